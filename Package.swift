@@ -13,11 +13,21 @@ let house: [SwiftSetting] = [
 // What they test is optimized; they themselves would take longer to be than to run.
 let tests: [SwiftSetting] = house + [.unsafeFlags(["-Onone"])]
 
+// Debian's packages have an archive of each library. With these, programs also run where only glibc is installed.
+let hasArchives = ["x86_64", "aarch64"].contains { architecture in
+  ["yaml", "z", "zstd"].allSatisfy {
+    FileManager.default.fileExists(atPath: "/usr/lib/\(architecture)-linux-gnu/lib\($0).a")
+  }
+}
+let archives =
+  hasArchives
+  ? ["-L", "\(Context.packageDirectory)/Sources/StaticLibraries", "-Xclang-linker", "-static-libgcc"] : []
+
 // The standard library and Foundation go into the program: a process starts in 4 ms of cpu time instead of 7, and each
 // task of a workflow is one. Order matters: a library stands before what it needs.
 let selfContained: [LinkerSetting] = [
   .unsafeFlags(
-    ["-static-stdlib"]
+    archives + ["-static-stdlib"]
       + [
         "Foundation", "FoundationInternationalization", "FoundationEssentials", "_FoundationCShims",
         "_FoundationCollections", "CoreFoundation", "_FoundationICU", "dispatch", "BlocksRuntime", "stdc++",
@@ -50,11 +60,6 @@ let web: [Target.Dependency] = [
   .product(name: "HTTPTypes", package: "swift-http-types"),
 ]
 let arguments: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
-
-// Few machines have libyaml installed. Its archive, if there is one, makes `reeve` run on all of them.
-let libyaml =
-  ["x86_64-linux-gnu/", "aarch64-linux-gnu/", ""].map { "/usr/lib/\($0)libyaml.a" }
-  .first { FileManager.default.fileExists(atPath: $0) } ?? "-lyaml"
 
 let package = Package(
   name: "reeve",
@@ -90,14 +95,13 @@ let package = Package(
     // The words and the decisions: neither I/O nor clock nor concurrency.
     .target(name: "ReeveModel", swiftSettings: house),
     .target(name: "ReeveCore", dependencies: ["ReeveModel"] + collections, swiftSettings: house),
-    .systemLibrary(name: "CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
-    // Without pkg-config, which would link the shared library.
+    // Without pkg-config, whose options would hide the archives.
+    .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
     .systemLibrary(name: "CYaml", providers: [.apt(["libyaml-dev"])]),
     .target(
       name: "ReeveJobFile",
       dependencies: ["ReeveModel", "CZlib", "CYaml"],
-      swiftSettings: house,
-      linkerSettings: [.unsafeFlags(["-Xlinker", libyaml])]
+      swiftSettings: house
     ),
 
     // What the module Glibc leaves out.
@@ -110,11 +114,7 @@ let package = Package(
       dependencies: ["ReeveModel"] + protobuf + [grpc[0]],
       swiftSettings: house
     ),
-    .systemLibrary(
-      name: "CZstd",
-      pkgConfig: "libzstd",
-      providers: [.apt(["libzstd-dev"])]
-    ),
+    .systemLibrary(name: "CZstd", providers: [.apt(["libzstd-dev"])]),
     .target(name: "ReeveReplication", dependencies: ["ReeveModel", "CZstd"], swiftSettings: house),
     .target(
       name: "ReeveNode",
@@ -177,7 +177,12 @@ let package = Package(
       ] + grpc + nio,
       swiftSettings: house
     ),
-    .executableTarget(name: "ReeveSpawn", cSettings: [.unsafeFlags(["-Wall", "-Wextra"])]),
+    .executableTarget(
+      name: "ReeveSpawn",
+      cSettings: [.unsafeFlags(["-Wall", "-Wextra"])],
+      // The start files of Swift would need its whole runtime.
+      linkerSettings: [.unsafeFlags(["-static-executable", "-nostartfiles"])]
+    ),
 
     // Runs first in each program that is linked with it.
     .target(name: "CStartup", cSettings: [.unsafeFlags(["-Wall", "-Wextra"])]),
@@ -311,8 +316,8 @@ let package = Package(
     .testTarget(
       name: "ClusterTests",
       dependencies: [
-        "ReeveModel", "ReeveRuntime", "ReeveClient", "ReeveFaults", "ReeveFramework", "ReeveWire",
-        "ReeveTestSupport",
+        "ReeveModel", "ReeveProcess", "ReeveRuntime", "ReeveClient", "ReeveFaults", "ReeveFramework",
+        "ReeveWire", "ReeveTestSupport",
       ] + grpc + protobuf,
       exclude: ["Support/slow_line.py", "HTTP/browser.py", "HTTP/failover.py", "HTTP/strangers.py"],
       swiftSettings: tests
@@ -320,8 +325,8 @@ let package = Package(
     .testTarget(
       name: "ChaosTests",
       dependencies: [
-        "ReeveModel", "ReeveCore", "ReeveRuntime", "ReeveClient", "ReeveWire", "ReeveReplication",
-        "ReeveFaults", "ReeveSimulation", "ReeveTestSupport",
+        "ReeveModel", "ReeveCore", "ReeveProcess", "ReeveRuntime", "ReeveClient", "ReeveWire",
+        "ReeveReplication", "ReeveFaults", "ReeveSimulation", "ReeveTestSupport",
       ],
       exclude: ["TrackRecord.md"],
       swiftSettings: tests

@@ -38,3 +38,40 @@ build() {
     swift build -c release --explicit-target-dependency-import-check error --product "$product"
   done
 }
+
+# Builds programs of Reeve, and shows only the progress. Does nothing if no source file has changed since the last time.
+build_programs() { # PRODUCT...
+  local product log=.build/build.log stamp
+  mkdir -p .build
+  for product; do
+    stamp=.build/$product.built
+    if [ -e ".build/release/$product" ] && [ -e "$stamp" ] \
+      && [ -z "$(find Package.swift Sources -newer "$stamp" -print -quit)" ]; then continue; fi
+    touch "$stamp.next"
+    if ! build "$product" 2>&1 | tee "$log" | show_progress "building $product"; then
+      grep -m 20 error: "$log" >&2 || tail -n 20 "$log" >&2
+      echo "$product can't be built. All messages of the build are in $PWD/$log" >&2
+      return 1
+    fi
+    mv "$stamp.next" "$stamp"
+  done
+}
+
+# Reads the output of `swift build`. A terminal shows one line, and a log gets a line for every ten per cent.
+show_progress() { # LABEL
+  local line percent shown=0
+  echo "$1"
+  while IFS= read -r line; do
+    [[ $line =~ ^\[([0-9]+)/([1-9][0-9]*)\] ]] || continue
+    percent=$((100 * BASH_REMATCH[1] / BASH_REMATCH[2]))
+    if [ -t 1 ] && ((percent > shown)); then
+      printf '\r%s: %d %%' "$1" "$percent"
+    elif ((percent >= shown + 10)); then
+      echo "$1: $percent %"
+    else
+      continue
+    fi
+    shown=$percent
+  done
+  if [ -t 1 ]; then echo; fi
+}

@@ -9,7 +9,7 @@ import ReeveModel
 final class AgentRuntime<Tasks: Executor>: Sendable {
   let membership: AgentMembership
   let fence: FencingRecord
-  let sessions = Counter()
+  let sessions = SequenceGenerator()
   let racks = LockedDictionary<SessionNumber, Outbox<NodeUpMessage>>()
   let node = LatestValue<NodeNumber>()
   /// Posts an event to the core.

@@ -9,6 +9,8 @@ struct AttemptMetadata: Equatable, Sendable {
   /// The maximum memory to which the attempt may grow, in bytes. `nil`: it can't grow, or memory isn't
   /// limited.
   var memoryMax: Int64?
+  /// Whether the requested memory is also the attempt's limit.
+  var hasMemoryLimit = false
   /// The custom resources of the attempt.
   var units: [CustomResourceAmount]
   var isExclusive: Bool
@@ -20,27 +22,40 @@ struct AttemptMetadata: Equatable, Sendable {
   /// Whether the task reads or writes data. The attempt's manifest lists the files.
   var hasData: Bool
   var checkpoint: CheckpointRule?
+  /// The files for the output, without placeholders. Relative paths start at the sandbox.
+  var outputFiles: OutputFiles
   /// The name `JOB/TASK`, under which the attempt's files are kept.
   var name: String
+  /// The directory that the task has requested, for messages. It isn't stored. `nil`: unknown, or the
+  /// sandbox.
+  var directory: String?
+  /// The first process of the attempt. It isn't stored. `nil`: it hasn't started.
+  var pid: Int32?
+  /// The processors to which the attempt is pinned. They aren't stored. Empty: the kernel chooses.
+  var processors: [Int] = []
 
   var job: JobID { JobID(String(name.prefix { $0 != "/" })) }
 
   /// Whether the agent has to process files after the end of the attempt.
   var hasFiles: Bool { hasData || checkpoint != nil }
 
-  /// Format 5: a version byte, seventeen little-endian words, the claims, the checkpoint directory and the
-  /// name. The claims and the directory have the lengths in the twelfth and the sixteenth word.
+  /// Format 6: a version byte, nineteen little-endian words, the claims, the checkpoint directory, the output
+  /// files and the name. The twelfth, the sixteenth and the last two words are the lengths of the texts before
+  /// the name. The second word also has a flag, in a bit that older versions ignore.
   ///
-  /// Older formats lack some words at the end. Format 4 lacks the maximum memory (one word), 3 also
-  /// checkpoints (four words), 2 also data and claims (three words), and 1 also warnings (two words).
-  private static let version: UInt8 = 5
-  private static let wordCounts: [UInt8: Int] = [1: 7, 2: 9, 3: 12, 4: 16, 5: 17]
+  /// Older formats lack some words at the end. Format 5 lacks the output files (two words), 4 also the maximum
+  /// memory (one word), 3 also checkpoints (four words), 2 also data and claims (three words), and 1 also
+  /// warnings (two words).
+  private static let version: UInt8 = 6
+  private static let memoryLimitFlag: UInt64 = 1 << 32
+  private static let wordCounts: [UInt8: Int] = [1: 7, 2: 9, 3: 12, 4: 16, 5: 17, 6: 19]
 
   var bytes: [UInt8] {
     let claims = units.map(\.text) + (antiAffinity.isEmpty ? [] : [Self.apartMark + antiAffinity])
     let units = claims.joined(separator: " ").utf8
     let (limit, ahead) = (timeLimit?.microseconds ?? 0, warning?.before.microseconds ?? 0)
     let directory = (checkpoint?.directory ?? "").utf8
+    let files = [outputFiles.stdout ?? "", outputFiles.stderr ?? ""]
     let saved: [Int64] = [
       checkpoint?.interval.microseconds ?? 0, Int64(checkpoint?.warning?.signal ?? 0),
       checkpoint?.warning?.before.microseconds ?? 0,
@@ -50,15 +65,17 @@ struct AttemptMetadata: Equatable, Sendable {
       Int64(warning?.signal ?? 0), ahead,
     ]
     let flags: [UInt64] = [hasData ? 1 : 0, isExclusive ? 1 : 0]
+    let place = UInt64(node.rawValue) | (hasMemoryLimit ? Self.memoryLimitFlag : 0)
     let words: [UInt64] =
-      [task.rawValue, UInt64(node.rawValue)] + signed.map(UInt64.init(bitPattern:)) + flags
+      [task.rawValue, place] + signed.map(UInt64.init(bitPattern:)) + flags
       + [UInt64(units.count)] + saved.map(UInt64.init(bitPattern:)) + [UInt64(directory.count)]
-      + [UInt64(bitPattern: memoryMax ?? 0)]
+      + [UInt64(bitPattern: memoryMax ?? 0)] + files.map { UInt64($0.utf8.count) }
     var bytes = [Self.version]
     bytes.reserveCapacity(1 + 8 * words.count + units.count + directory.count + name.utf8.count)
     for word in words { withUnsafeBytes(of: word.littleEndian) { bytes += $0 } }
     bytes += units
     bytes += directory
+    for file in files { bytes += file.utf8 }
     bytes += name.utf8
     return bytes
   }
@@ -76,6 +93,7 @@ struct AttemptMetadata: Equatable, Sendable {
     warning: TimeWarning?,
     hasData: Bool = false,
     checkpoint: CheckpointRule? = nil,
+    outputFiles: OutputFiles = .none,
     name: String
   ) {
     self.task = task
@@ -90,6 +108,7 @@ struct AttemptMetadata: Equatable, Sendable {
     self.warning = warning
     self.hasData = hasData
     self.checkpoint = checkpoint
+    self.outputFiles = outputFiles
     self.name = name
   }
 
@@ -99,12 +118,16 @@ struct AttemptMetadata: Equatable, Sendable {
       return nil
     }
     let words = (0..<count).map { Self.word(bytes[(1 + 8 * $0)...]) }
-    let rest = bytes[(1 + 8 * count)...]
-    let unitBytes = count > 11 ? Int(clamping: words[11]) : 0
-    let directoryBytes = count > 15 ? Int(clamping: words[15]) : 0
-    guard unitBytes <= rest.count, directoryBytes <= rest.count - unitBytes else { return nil }
+    var rest = bytes[(1 + 8 * count)...]
+    var texts: [String] = []
+    for word in [11, 15, 17, 18] {
+      let length = count > word ? Int(clamping: words[word]) : 0
+      guard length <= rest.count else { return nil }
+      texts.append(String(decoding: rest.prefix(length), as: UTF8.self))
+      rest = rest.dropFirst(length)
+    }
     let limit = Int64(bitPattern: words[5])
-    let claims = String(decoding: rest.prefix(unitBytes), as: UTF8.self).split(separator: " ")
+    let claims = texts[0].split(separator: " ")
     self.init(
       task: TaskNumber(words[0]),
       node: NodeNumber(UInt32(truncatingIfNeeded: words[1])),
@@ -124,15 +147,20 @@ struct AttemptMetadata: Equatable, Sendable {
       grace: TimeSpan(microseconds: Int64(bitPattern: words[6])),
       warning: count > 8 ? Self.warning(words[7], words[8]) : nil,
       hasData: count > 9 && words[9] != 0,
-      checkpoint: directoryBytes == 0
+      checkpoint: texts[1].isEmpty
         ? nil
         : CheckpointRule(
-          directory: String(decoding: rest.dropFirst(unitBytes).prefix(directoryBytes), as: UTF8.self),
+          directory: texts[1],
           interval: TimeSpan(microseconds: Int64(bitPattern: words[12])),
           warning: Self.warning(words[13], words[14])
         ),
-      name: String(decoding: rest.dropFirst(unitBytes + directoryBytes), as: UTF8.self)
+      outputFiles: OutputFiles(
+        stdout: texts[2].isEmpty ? nil : texts[2],
+        stderr: texts[3].isEmpty ? nil : texts[3]
+      ),
+      name: String(decoding: rest, as: UTF8.self)
     )
+    hasMemoryLimit = words[1] & Self.memoryLimitFlag != 0
   }
 
   private static func warning(_ signal: UInt64, _ before: UInt64) -> TimeWarning? {

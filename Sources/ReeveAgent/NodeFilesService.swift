@@ -12,6 +12,7 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
   let sandboxes: Sandboxes
   let store: DataStore
   let live: RunningTasks
+  let cleaner: FileCleaner
   let post: @Sendable (AgentEvent) -> Void
   private let readers = Readers()
 
@@ -23,11 +24,13 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
     sandboxes: Sandboxes,
     store: DataStore,
     live: RunningTasks,
+    cleaner: FileCleaner,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) {
     self.sandboxes = sandboxes
     self.store = store
     self.live = live
+    self.cleaner = cleaner
     self.post = post
   }
 
@@ -36,11 +39,31 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
     response: RPCWriter<Reeve_V1_LogChunk>,
     context: ServerContext
   ) async throws {
+    if request.hasFiles { return try await readSandbox(request, to: response) }
+    do { try await read(request, to: response) } catch let error as MissingOutput {
+      throw RPCError(code: .notFound, message: "\(error)")
+    }
+  }
+
+  @concurrent private func read(
+    _ request: Reeve_V1_ReadLogRequest,
+    to response: RPCWriter<Reeve_V1_LogChunk>
+  ) async throws {
     let attempt = AttemptID(request.attempt)
     var offset = request.offset
     if request.last > 0 {
-      let size = sandboxes.size(of: request.stream, of: attempt, name: request.keptAs)
+      let size = sandboxes.size(of: request.source)
       offset = max(offset, size - min(size, request.last))
+    }
+    if request.lastLines > 0 {
+      let size = sandboxes.size(of: request.source)
+      // Each line has at least one byte.
+      if size > request.lastLines {
+        let lines = Int(clamping: request.lastLines)
+        offset = max(offset, try sandboxes.start(ofLast: lines, in: request.source))
+      }
+      // An empty part says that all output is new. The reader shows only the last lines of existing output.
+      if request.follow, size == 0 { try await response.write(Reeve_V1_LogChunk()) }
     }
     guard request.follow else { return try await send(request, to: response, from: &offset) }
     let changes = Outbox<Bool>()
@@ -69,11 +92,8 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
     from offset: inout UInt64
   ) async throws {
     while true {
-      let attempt = AttemptID(request.attempt)
       let piece = try sandboxes.read(
-        request.stream,
-        of: attempt,
-        name: request.keptAs,
+        request.source,
         from: offset,
         count: request.limit == 0 ? Self.chunk : min(Self.chunk, Int(request.limit))
       )
@@ -81,7 +101,7 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
       var chunk = Reeve_V1_LogChunk()
       chunk.offset = piece.offset
       chunk.data = Data(piece.bytes)
-      chunk.size = sandboxes.size(of: request.stream, of: attempt, name: request.keptAs)
+      chunk.size = sandboxes.size(of: request.source)
       try await response.write(chunk)
       if request.limit > 0 { return }
       offset = piece.offset + UInt64(piece.bytes.count)
@@ -158,5 +178,14 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
 }
 
 extension Reeve_V1_ReadLogRequest {
-  fileprivate var stream: OutputLog.Stream { stderr ? .stderr : .stdout }
+  var source: AttemptStream {
+    AttemptStream(
+      attempt: AttemptID(attempt),
+      name: keptAs,
+      stream: stderr ? .stderr : .stdout,
+      file: file.isEmpty ? nil : file,
+      ended: WallTime(microseconds: endedMicros),
+      hasFailed: failed
+    )
+  }
 }

@@ -9,15 +9,15 @@ import Synchronization
 /// Runs tasks as processes under the supervisor, each in its own slot.
 final class ProcessExecutor: Executor {
   private let options: AgentOptions
-  private let rights: ProcessRights
-  private let supervisor: Supervisor
-  private let sandboxes: Sandboxes
-  private let data: TaskData
-  private let live: RunningTasks
+  let rights: ProcessRights
+  let supervisor: Supervisor
+  let sandboxes: Sandboxes
+  let data: TaskData
+  let live: RunningTasks
   private let environment: TaskEnvironment
-  /// Attempts that wait for their checkpoint. If one is killed meanwhile, the value is the reason.
-  private let restoring = Mutex<[AttemptID: FailureReason]>([:])
-  private let post: @Sendable ([AgentEvent]) -> Void
+  /// Attempts that wait for uploaded files or a checkpoint. If one is killed meanwhile, the value is the reason.
+  let restoring = Mutex<[AttemptID: FailureReason]>([:])
+  let post: @Sendable ([AgentEvent]) -> Void
   private let log: Logger
 
   /// The extra time after which the supervisor enforces a time limit. It acts only if there is no agent,
@@ -48,7 +48,9 @@ final class ProcessExecutor: Executor {
       node: options.membership.node,
       in: options.data,
       socket: TaskSocket.path(in: options.data),
-      account: rights.account
+      account: rights.account,
+      units: options.membership.units,
+      cpuMillis: options.membership.resources.cpuMillis
     )
     self.log = log
     self.post = post
@@ -60,8 +62,12 @@ final class ProcessExecutor: Executor {
   }
 
   /// Running attempts with a disk limit, and their names.
+  ///
+  /// While files are unpacked, an uploaded standard input is in the sandbox, and doesn't count.
   var withDisk: [(AttemptID, String)] {
-    live.running.all.filter { $0.value.resources.disk > 0 }.map { ($0.key, $0.value.name) }
+    let starting = restoring.withLock { $0 }
+    return live.running.all.filter { $0.value.resources.disk > 0 && starting[$0.key] == nil }
+      .map { ($0.key, $0.value.name) }
   }
 
   func spawn(_ spawns: [AgentEffect.Spawn], on node: NodeNumber) {
@@ -69,8 +75,8 @@ final class ProcessExecutor: Executor {
       spawns.compactMap { spawn in
         do {
           guard let request = try prepare(spawn, on: node) else { return nil }
-          guard let rule = spawn.template.checkpoint else { return request }
-          restore(rule, of: spawn, on: node, for: request)
+          guard spawn.needsFiles else { return request }
+          fillSandbox(of: spawn, on: node, for: request)
         } catch {
           abandon(spawn, on: node, .couldNotStart, "\(error)")
         }
@@ -79,78 +85,23 @@ final class ProcessExecutor: Executor {
     )
   }
 
-  /// Restores the checkpoint of an earlier attempt, and then starts the new one.
-  private func restore(
-    _ rule: CheckpointRule,
-    of spawn: AgentEffect.Spawn,
-    on node: NodeNumber,
-    for request: SpawnRequest
-  ) {
-    let (attempt, name) = (spawn.attempt, spawn.keptAs)
-    restoring.withLock { $0[attempt] = FailureReason.none }
-    live.checkpoints.prepare(attempt, spawn.task, called: name) { [self] found in
-      let directory = "\(sandboxes.workDirectory(of: attempt, name: name))/\(rule.directory)"
-      let result = Result {
-        try found.get()
-        try live.checkpoints.restore(attempt, into: directory)
-      }
-      // The lock makes sure that a kill command is handled either before or after the start.
-      let order = restoring.withLock { restoring in
-        let order = restoring.removeValue(forKey: attempt) ?? .none
-        if order == .none, case .success = result { supervisor.spawn([request]) }
-        return order
-      }
-      if order != .none {
-        abandon(spawn, on: node, order, "")
-      } else if case .failure(let error) = result {
-        abandon(spawn, on: node, .couldNotStart, "Its checkpoint cannot be read: \(error).")
-      }
-    }
-  }
-
-  /// Reports the end of an attempt that was never sent to the supervisor.
-  private func abandon(
-    _ spawn: AgentEffect.Spawn,
-    on node: NodeNumber,
-    _ reason: FailureReason,
-    _ message: String
-  ) {
-    let name = spawn.keptAs
-    live.running.remove(spawn.attempt)
-    _ = data.collect(
-      spawn.attempt,
-      in: sandboxes.workDirectory(of: spawn.attempt, name: name),
-      publishing: false
-    )
-    sandboxes.giveBack(spawn.attempt, touched: true, name: name)
-    let now = WallTime(Date())
-    let end = TaskEnd(
-      attempt: spawn.attempt,
-      task: spawn.task,
-      node: node,
-      reason: reason,
-      started: now,
-      ended: now,
-      detail: TaskEnd.Detail(message: message)
-    )
-    post([.ended(end)])
-  }
-
   /// Prepares the sandbox of an attempt.
   /// - Returns: `nil` if inputs are missing. The core then prepares the attempt again.
   /// - Throws: The reason why the attempt can't be started.
   private func prepare(_ spawn: AgentEffect.Spawn, on node: NodeNumber) throws -> SpawnRequest? {
+    try live.supervision.validate(spawn.template.outputFiles)
     let hasFiles = TaskData.concerns(spawn.template) || spawn.template.checkpoint != nil
     let slot = try sandboxes.take(for: spawn.attempt, isOwn: hasFiles && rights.account != nil)
     let work = "\(options.data)/\(slot.path)/work"
     guard try data.prepare(spawn, in: work) else {
       // The sandbox is still empty.
-      sandboxes.giveBack(spawn.attempt, touched: false, name: spawn.keptAs)
+      sandboxes.giveBack(spawn.attempt, [], name: spawn.keptAs, hasFailed: true)
       return nil
     }
     if hasFiles { try rights.account?.own(work) }
-    let request = request(for: spawn, on: node, in: slot)
+    var request = request(for: spawn, on: node, in: slot)
     try request.validate()
+    request.input = try live.inputs.prepare(spawn.template.standardInput, for: spawn.attempt)
     return request
   }
 
@@ -166,13 +117,8 @@ final class ProcessExecutor: Executor {
   }
 
   func resize(_ attempt: AttemptID, to resources: Resources) {
-    guard var tag = live.running[attempt] else { return }
-    var limits = options.limits.limits(of: resources)
-    // If the memory stays the same, its limit does, too. Otherwise a task without a limit would get one.
-    if resources.memory == tag.resources.memory { limits.memory = 0 }
-    tag.resources = resources
-    live.running.insert(tag, for: attempt)
-    supervisor.change(attempt.rawValue, limits, tag: tag.bytes)
+    guard let new = live.resize(attempt, to: resources, limits: options.limits) else { return }
+    supervisor.change(attempt.rawValue, new.limits, tag: new.metadata.bytes)
   }
 
   func answer(_ ticket: UInt64, _ result: Result<Resources, Refusal>) { live.resizing.answer(ticket, result) }
@@ -234,7 +180,11 @@ final class ProcessExecutor: Executor {
 
   private func request(for spawn: AgentEffect.Spawn, on node: NodeNumber, in slot: Slot) -> SpawnRequest {
     let template = spawn.template
-    let tag = AttemptMetadata(
+    var placeholders = spawn.placeholders
+    placeholders.node = options.membership.node
+    let directory = template.directory.map(placeholders.expand)
+    let files = template.outputFiles.map(placeholders.expand)
+    var tag = AttemptMetadata(
       task: spawn.task,
       node: node,
       resources: template.resources,
@@ -248,14 +198,17 @@ final class ProcessExecutor: Executor {
       warning: template.warning,
       hasData: TaskData.concerns(template),
       checkpoint: template.checkpoint,
+      outputFiles: files.relative(to: directory),
       name: spawn.keptAs
     )
+    tag.directory = directory
+    tag.hasMemoryLimit = template.memoryLimit != nil
+    tag.processors = live.pin(spawn.attempt, template.resources)
     live.running.insert(tag, for: spawn.attempt)
-    let placeholders = spawn.placeholders
     var request = SpawnRequest(
       attempt: spawn.attempt.rawValue,
       slot: slot.path,
-      directory: template.directory.map(placeholders.expand) ?? "",
+      directory: directory ?? "",
       arguments: (template.command + spawn.arguments).map(placeholders.expand),
       environment: environment.variables(of: spawn, placeholders, in: slot),
       tag: tag.bytes,
@@ -265,7 +218,9 @@ final class ProcessExecutor: Executor {
         return (.microseconds(limit.microseconds) + Self.time(forAgentOf: template), order)
       }
     )
+    request.limits.processors = tag.processors
     request.rights = rights
+    request.outputFiles = files
     return request
   }
 
@@ -277,7 +232,8 @@ final class ProcessExecutor: Executor {
     var isGone = false
     for event in events {
       switch event {
-      case .started(let attempt, _, let micros):
+      case .started(let attempt, let pid, let micros):
+        live.started(AttemptID(attempt), pid)
         found.append(.started(AttemptID(attempt), WallTime(microseconds: Int64(clamping: micros))))
       case .ended(let process): if let end = ended(process) { found.append(.ended(end)) }
       case .failed(let failure): if let end = failed(failure) { found.append(.ended(end)) }
@@ -299,9 +255,10 @@ final class ProcessExecutor: Executor {
     let attempt = AttemptID(process.attempt)
     let tag = live.running.remove(attempt)
     live.supervision.ended(attempt)
+    live.inputs.ended(attempt)
     live.desk.ended(attempt)
     guard let tag = tag ?? AttemptMetadata(bytes: process.tag) else { return nil }
-    guard tag.hasFiles else { return end(of: process, tag) }
+    guard tag.hasFiles || tag.outputFiles != .none else { return end(of: process, tag) }
     // Reading the outputs may take long, and other attempts end meanwhile.
     let queue = tag.checkpoint == nil ? data.queue : live.checkpoints.stopped(attempt, tag)
     queue.async { [self] in post([.ended(end(of: process, tag))]) }
@@ -321,17 +278,18 @@ final class ProcessExecutor: Executor {
     }
     if let rule = tag.checkpoint { keepState(of: process, tag, rule, &end) }
     if end.reason != .none {
-      let tails =
-        process.stdoutBytes + process.stderrBytes > 0
-        ? sandboxes.tails(of: attempt, name: tag.name) : ([], [])
+      let hasOutput = process.stdoutBytes + process.stderrBytes > 0 || tag.outputFiles != .none
+      let tails = hasOutput ? sandboxes.tails(of: attempt, tag) : ([], [])
       let message = end.detail?.message ?? ""
       end.detail = TaskEnd.Detail(message: message, stdoutTail: tails.0, stderrTail: tails.1)
     } else if let outputs = data.outputs[attempt] {
       end.detail = TaskEnd.Detail(outputs: outputs)
     }
-    // The supervisor doesn't notice files that were written next to a linked input, so the slot counts as
-    // touched.
-    sandboxes.giveBack(attempt, touched: process.touchedSlot || tag.hasFiles, name: tag.name)
+    if tag.hasData { UploadMark.removeUploads(from: sandboxes.workDirectory(of: attempt, name: tag.name)) }
+    // The supervisor doesn't notice files that were written next to a linked input, so the directory counts
+    // as changed.
+    let changes = tag.hasFiles ? process.changes.union(.work) : process.changes
+    sandboxes.giveBack(attempt, changes, name: tag.name, hasFailed: end.reason != .none)
     return end
   }
 
@@ -356,15 +314,28 @@ final class ProcessExecutor: Executor {
     )
   }
 
+  /// - Returns: `nil` if the result is reported later.
   private func failed(_ failure: ProcessFailure) -> TaskEnd? {
     let attempt = AttemptID(failure.attempt)
     let tag = live.running.remove(attempt)
+    live.inputs.ended(attempt)
     guard let tag = tag ?? AttemptMetadata(bytes: failure.tag) else { return nil }
+    guard tag.hasData else { return end(of: failure, tag) }
+    // Deleting uploaded files may take long, and other attempts end meanwhile.
+    data.queue.async { [self] in post([.ended(end(of: failure, tag))]) }
+    return nil
+  }
+
+  private func end(of failure: ProcessFailure, _ tag: AttemptMetadata) -> TaskEnd {
+    let attempt = AttemptID(failure.attempt)
     if tag.hasData {
       let work = sandboxes.workDirectory(of: attempt, name: tag.name)
       _ = data.collect(attempt, in: work, publishing: false)
+      UploadMark.removeUploads(from: work)
     }
-    sandboxes.giveBack(attempt, touched: tag.hasFiles, name: tag.name)
+    // Files for output are made before the program starts.
+    let hasChanged = tag.hasFiles || tag.outputFiles != .none
+    sandboxes.giveBack(attempt, hasChanged ? .work : [], name: tag.name, hasFailed: true)
     return TaskEnd(failure, tag: tag)
   }
 }
@@ -378,9 +349,4 @@ extension ProcessEnd {
     default: reason.leavesUnfinished
     }
   }
-}
-
-extension AgentEffect.Spawn {
-  /// The name `JOB/TASK`, under which the attempt's files are kept.
-  fileprivate var keptAs: String { "\(job)/\(name)" }
 }

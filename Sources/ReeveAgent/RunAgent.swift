@@ -18,6 +18,12 @@ package func discoverMachine(data: String) throws -> Resources {
   )
 }
 
+/// The GPUs of this machine as a custom resource, which an agent offers by default. `nil`: there are none.
+package func discoverGPUs() -> CustomResourceAmount? {
+  guard let gpus = GPUs.discover(), !gpus.ids.isEmpty else { return nil }
+  return CustomResourceAmount("gpu", ids: gpus.ids)
+}
+
 /// The maximum resources that an agent may offer.
 ///
 /// Disk space counts as a whole, even if some is used. CPUs count 32 times, because several tasks may share
@@ -44,19 +50,23 @@ package func machineLimits(data: String) throws -> Resources {
     onEvents: { early.handle($0) }
   )
   let rights = try options.rights.give(in: options.data, by: found.controls)
-  let recovered = Recovered(
-    found,
-    kept: OutputLog(directory: options.data),
-    missingLimits: options.missingLimits(found, log)
-  )
+  let archive = try AttemptArchive(directory: options.data) { WallTime(Date()) }
+  let recovered = Recovered(found, archive, missingLimits: options.missingLimits(found, log))
   let store = try DataStore(directory: options.data)
   let shared = try SharedData(options.shares, store: store)
-  let sandboxes = try Sandboxes(directory: options.data, running: recovered.slots, log: log)
+  let sandboxes = try Sandboxes(
+    directory: options.data,
+    archive: archive,
+    owner: rights.account?.user,
+    running: recovered.slots,
+    log: log
+  )
   let fence = try FencingRecord(directory: options.data)
   let loop = CoreLoop<AgentCore>(clock: clock)
   let post: @Sendable (AgentEvent) -> Void = { loop.post($0) }
   let data = try TaskData(store, of: options, recovered, found, log: log, post: post)
-  let supervision = SupervisorWatch(supervisor, found.controls, log: log, post: post)
+  let supervision = SupervisorWatch(supervisor, found, log: log, post: post)
+  let inputs = try TaskInputs(supervisor, found, in: options.data, account: rights.account)
   let live = try RunningTasks(
     recovered.tags,
     options,
@@ -64,6 +74,7 @@ package func machineLimits(data: String) throws -> Resources {
     supervision,
     data,
     sandboxes,
+    inputs,
     account: rights.account,
     fence: fence,
     log: log,
@@ -71,12 +82,8 @@ package func machineLimits(data: String) throws -> Resources {
   )
   let processes = ProcessExecutor(supervisor, options, rights, sandboxes, data, live, log) { loop.post($0) }
   let runtime = AgentRuntime(options.membership, tasks: processes, fence: fence, log: log, post: post)
-  let listener = makeListener(
-    at: options.reach.address,
-    services: [NodeFilesService(sandboxes: sandboxes, store: store, live: live, post: post)]
-      + (live.copies.map { [CheckpointService(copies: $0)] } ?? []),
-    check: TokenCheck(options.membership.token, log: log)
-  )
+  let cleaner = FileCleaner(sandboxes, store, options, node: runtime.node, log: log, post: post)
+  let listener = options.listener(for: live, sandboxes, store, cleaner, log: log, post: post)
   let watch = HealthMonitor(options.health, node: node, directory: options.data, log: log, post: post)
   let sandboxWatch = DiskUsageMonitor(processes: processes, sandboxes: sandboxes, post: post)
   let life = try countStart(options.data + "/incarnation")
@@ -93,6 +100,7 @@ package func machineLimits(data: String) throws -> Resources {
     await watch.start()
     await withDiscardingTaskGroup { group in
       keep(shared, watch, sandboxWatch, post, in: &group)
+      group.addTask { await cleaner.keep() }
       group.addTask { await live.keep(in: options.data, owner: rights.account?.user, log: log) }
       group.addTask { await NodeSessionClient(runtime: runtime, log: log).keep() }
     }
@@ -137,13 +145,40 @@ private func keep(
 }
 
 extension AgentOptions {
+  /// Creates the listener of the agent's services.
+  fileprivate func listener(
+    for live: RunningTasks,
+    _ sandboxes: Sandboxes,
+    _ store: DataStore,
+    _ cleaner: FileCleaner,
+    log: Logger,
+    post: @escaping @Sendable (AgentEvent) -> Void
+  ) -> Listener {
+    let files = NodeFilesService(
+      sandboxes: sandboxes,
+      store: store,
+      live: live,
+      cleaner: cleaner,
+      post: post
+    )
+    return makeListener(
+      at: reach.address,
+      services: [files]
+        + (live.copies.map { [CheckpointService(copies: $0)] } ?? []),
+      check: TokenCheck(membership.token, log: log)
+    )
+  }
+
   /// The resources that the node can't limit. If there are any, it logs a warning.
   fileprivate func missingLimits(_ found: SupervisorState, _ log: Logger) -> [String] {
     let missingLimits = limits == .none ? [] : found.controls.missingLimits
     if !missingLimits.isEmpty {
       log.warning(
         "tasks may take more than they ask for",
-        metadata: ["of": "\(missingLimits.joined(separator: ", "))", "reason": "see spawn.log"]
+        metadata: [
+          "of": "\(missingLimits.joined(separator: ", "))",
+          "reason": "\(SupervisorLog.limitsProblem(in: data) ?? "see spawn.log")",
+        ]
       )
     }
     return missingLimits
@@ -208,11 +243,12 @@ private struct Recovered {
   /// The resources that this node can't limit.
   let missingLimits: [String]
 
-  init(_ state: SupervisorState, kept: OutputLog, missingLimits: [String]) {
+  init(_ state: SupervisorState, _ archive: AttemptArchive, missingLimits: [String]) {
     self.missingLimits = missingLimits
     for process in state.running {
       let attempt = AttemptID(process.attempt)
-      guard let tag = AttemptMetadata(bytes: process.tag) else { continue }
+      guard var tag = AttemptMetadata(bytes: process.tag) else { continue }
+      tag.pid = process.pid
       tags[attempt] = tag
       slots[attempt] = Slot(path: process.slot)
       running.append(
@@ -236,13 +272,20 @@ private struct Recovered {
         )
       )
     }
-    // An earlier agent may have handled some of these results. Other attempts may then use their slots.
-    // Untouched slots need no clean-up.
-    for end in state.ended {
-      guard let tag = AttemptMetadata(bytes: end.tag), end.touchedSlot || tag.hasFiles else { continue }
-      if !kept.isKept(task: tag.name, attempt: "\(AttemptID(end.attempt))") {
-        slots[AttemptID(end.attempt)] = Slot(path: end.slot)
-      }
+    // An earlier agent has emptied a slot before another attempt got it. So only the last attempt may have
+    // left something there. Untouched slots need no clean-up.
+    var last: [String: ProcessEnd] = [:]
+    for end in state.ended where end.startedMicros >= last[end.slot]?.startedMicros ?? 0 {
+      last[end.slot] = end
+    }
+    for process in state.running { last[process.slot] = nil }
+    for end in last.values {
+      let attempt = AttemptID(end.attempt)
+      guard let tag = AttemptMetadata(bytes: end.tag), end.touchedSlot || tag.hasFiles,
+        // An earlier agent may have moved the files before the result was acknowledged.
+        archive.workDirectory(task: tag.name, attempt: attempt) == nil
+      else { continue }
+      slots[attempt] = Slot(path: end.slot)
     }
   }
 }

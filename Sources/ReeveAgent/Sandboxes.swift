@@ -1,4 +1,4 @@
-import Glibc
+import Foundation
 import Logging
 import ReeveNode
 import ReeveModel
@@ -19,20 +19,34 @@ final class Sandboxes: Sendable {
     var told: Set<AttemptID> = []
 
     func location(of attempt: AttemptID, name: String) -> OutputLog.Location {
-      running[attempt].map { .slot($0) } ?? .kept(task: name, attempt: "\(attempt)")
+      running[attempt].map { .slot($0) } ?? .kept(task: name, attempt: attempt)
     }
   }
 
   private let directory: String
+  /// The user that runs the tasks. `nil`: the agent's user.
+  let owner: UInt32?
   private let state: Mutex<State>
-  private let output: OutputLog
+  /// The files of ended attempts.
+  let archive: AttemptArchive
+  let output: OutputLog
+  /// The time for which files of finished jobs are kept. `nil`: no master has answered yet.
+  let keptFor = LatestValue<TimeSpan>()
   private let log: Logger
 
-  init(directory: String, running: [AttemptID: Slot], log: Logger) throws {
+  init(
+    directory: String,
+    archive: AttemptArchive,
+    owner: UInt32?,
+    running: [AttemptID: Slot],
+    log: Logger
+  ) throws {
     self.directory = directory
-    let slots = try SlotPool(directory: directory, inUse: Set(running.values))
+    self.owner = owner
+    self.archive = archive
+    let slots = try SlotPool(directory: directory, archive: archive, inUse: Set(running.values))
     state = Mutex(State(slots: slots, running: running))
-    output = OutputLog(directory: directory)
+    output = OutputLog(directory: directory, archive: archive)
     self.log = log
   }
 
@@ -60,12 +74,6 @@ final class Sandboxes: Sendable {
     }
   }
 
-  /// The last bytes of each output stream of an ended attempt.
-  func tails(of attempt: AttemptID, name: String) -> (stdout: [UInt8], stderr: [UInt8]) {
-    let location = location(of: attempt, name: name)
-    return ((try? output.tail(.stdout, at: location)) ?? [], (try? output.tail(.stderr, at: location)) ?? [])
-  }
-
   /// The working directory of an attempt, during and after its run.
   func workDirectory(of attempt: AttemptID, name: String) -> String {
     output.workDirectory(at: location(of: attempt, name: name))
@@ -88,42 +96,45 @@ final class Sandboxes: Sendable {
     output.directory(at: location(of: attempt, name: name))
   }
 
+  /// Calls `body` with the location of an attempt's files, and whether it is running. Meanwhile, no other attempt
+  /// can get its slot.
+  func withLocation<R: Sendable>(
+    of attempt: AttemptID,
+    name: String,
+    _ body: (OutputLog.Location, Bool) throws -> R
+  ) rethrows -> R {
+    try state.withLock { state in
+      try body(state.location(of: attempt, name: name), state.running[attempt] != nil)
+    }
+  }
+
   private func location(of attempt: AttemptID, name: String) -> OutputLog.Location {
     state.withLock { $0.location(of: attempt, name: name) }
   }
 
-  /// Releases the slot of an ended attempt. Its files are kept under the attempt's name.
-  func giveBack(_ attempt: AttemptID, touched: Bool, name: String) {
+  /// Releases the slot of an ended attempt. Output and files are moved to the archive.
+  /// - Parameters:
+  ///   - attempt: The attempt.
+  ///   - changes: The parts of the slot that were written to.
+  ///   - name: The name `JOB/TASK`.
+  ///   - hasFailed: Whether the attempt has failed.
+  func giveBack(_ attempt: AttemptID, _ changes: SlotChanges, name: String, hasFailed: Bool) {
     let readers = state.withLock { state -> [Outbox<Bool>] in
       guard let slot = state.running.removeValue(forKey: attempt) else { return [] }
       let isTold = state.told.remove(attempt) != nil
+      if isTold { unlink("\(directory)/\(slot.messages)") }
       do {
-        try state.slots.giveBack(slot, end: touched || isTold, keepAs: name, attempt: "\(attempt)")
+        try state.slots.giveBack(
+          slot,
+          isTold ? changes.union(.work) : changes,
+          of: ArchivedAttempt(attempt, of: name, hasFailed: hasFailed)
+        )
       } catch {
         log.error("a slot is lost", metadata: ["attempt": "\(attempt)", "reason": "\(error)"])
       }
       return state.readers.removeValue(forKey: attempt) ?? []
     }
     for reader in readers { reader.post(true) }
-  }
-
-  /// Reads up to `count` bytes of an attempt's output, during or after its run.
-  func read(
-    _ stream: OutputLog.Stream,
-    of attempt: AttemptID,
-    name: String,
-    from offset: UInt64,
-    count: Int
-  ) throws -> OutputLog.Piece {
-    // The lock is held while reading. Otherwise another attempt could get the slot.
-    try state.withLock { state in
-      try output.read(stream, at: state.location(of: attempt, name: name), from: offset, atMost: count)
-    }
-  }
-
-  /// The current size of an attempt's output, in bytes.
-  func size(of stream: OutputLog.Stream, of attempt: AttemptID, name: String) -> UInt64 {
-    state.withLock { output.size(of: stream, at: $0.location(of: attempt, name: name)) }
   }
 
   /// Posts `true` when the attempt ends, or at once if it has ended.

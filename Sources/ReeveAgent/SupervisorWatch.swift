@@ -23,8 +23,8 @@ final class SupervisorWatch: Sendable {
   }
 
   private let supervisor: Supervisor
-  /// Whether the supervisor answers pings. An older version doesn't.
-  private let answers: Bool
+  /// The features of the supervisor and its host. An older version lacks some.
+  private let controls: HostControls
   private let state = Mutex(State())
   private let log: Logger
   private let post: @Sendable (AgentEvent) -> Void
@@ -38,21 +38,38 @@ final class SupervisorWatch: Sendable {
 
   init(
     _ supervisor: Supervisor,
-    _ controls: HostControls,
+    _ found: SupervisorState,
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) {
     self.supervisor = supervisor
-    answers = controls.contains(.answers)
+    controls = found.controls
     self.log = log
     self.post = post
   }
 
-  /// Checks the supervisor until cancelled.
-  @concurrent func keep() async {
-    guard answers else { return }
+  /// Whether the kernel can limit the memory of tasks.
+  var limitsMemory: Bool { controls.contains(.memory) }
+
+  /// Rejects files for output if the supervisor would ignore them.
+  func validate(_ files: OutputFiles) throws(Refusal) {
+    guard files != .none, !controls.contains(.outputFiles) else { return }
+    throw Refusal(
+      .unavailable,
+      "The reeve-spawn of an older version still runs on its node, and can't write output to files. It is "
+        + "replaced as soon as no task runs there: drain the node."
+    )
+  }
+
+  /// Checks the supervisor until cancelled. Restarts the agent when an outdated supervisor can be replaced.
+  @concurrent func keep(_ running: LockedDictionary<AttemptID, AttemptMetadata>) async {
+    let isKeptForTasks = controls.areOutdated && !running.isEmpty
     while !Task.isCancelled {
-      look()
+      if isKeptForTasks, running.isEmpty, !state.withLock({ $0.isLeaving }) {
+        log.notice("the supervisor of an older version is replaced")
+        restartProgram()
+      }
+      if controls.contains(.answers) { look() }
       do { try await Task.sleep(for: Self.interval) } catch { return }
     }
   }

@@ -37,12 +37,17 @@ extension TaskEnd {
       detail = Detail(
         message: "Its node no longer knows how it ended: its supervisor was killed, or the machine restarted."
       )
-    case ProcessEnd.outOfMemory:
+    case ProcessEnd.outOfMemory, ProcessEnd.machineFull:
       reason = .outOfMemory
-      detail = Detail(message: process.killing("its processes needed more memory than it had asked for"))
-    case ProcessEnd.machineFull:
-      reason = .outOfMemory
-      detail = Detail(message: process.killing("the machine or its container had no memory left"))
+      let shortage = MemoryShortage(
+        process: process.killed,
+        used: usage.memoryPeak,
+        requested: tag.resources.memory,
+        mayGrow: tag.memoryMax != nil,
+        hasLimit: tag.hasMemoryLimit,
+        isNodeFull: process.reason == ProcessEnd.machineFull
+      )
+      detail = Detail(message: shortage.message)
     case FailureReason.outOfDisk.rawValue:
       reason = .outOfDisk
       detail = Detail(message: "It had more in its directory than it had asked for with --disk.")
@@ -52,13 +57,17 @@ extension TaskEnd {
 
   /// Creates the result of an attempt whose program couldn't be started.
   init(_ failure: ProcessFailure, tag: AttemptMetadata) {
-    let what =
+    let message =
       switch failure.step {
-      case .slot: "Its sandbox could not be made"
-      case .directory: "Its directory could not be entered"
-      case .program: "Its program could not be started"
-      case .fork: "The node could not make a process"
+      case .slot: "Its sandbox could not be made: \(failure.message)."
+      case .directory: failure.explainDirectory(tag.directory)
+      case .program: "Its program could not be started: \(failure.message)."
+      case .fork: "The node could not make a process: \(failure.message)."
+      case .output:
+        "Its output could not be written to \(tag.outputFiles.description): \(failure.message)."
       }
+    // A whole command in one word can be longer than any file name.
+    let isMissing = [ENOENT, ENAMETOOLONG].contains(failure.errno)
     // The launch arrived while the node was shutting down.
     let isShutdown = failure.errno == ESHUTDOWN
     let now = WallTime(Date())
@@ -67,19 +76,27 @@ extension TaskEnd {
       task: tag.task,
       node: tag.node,
       reason: isShutdown ? .nodeLost : .couldNotStart,
-      status: failure.step == .program ? (failure.errno == ENOENT ? 127 : 126) : 125,
+      status: failure.step == .program ? (isMissing ? 127 : 126) : 125,
       started: now,
       ended: now,
-      detail: Detail(message: isShutdown ? "Its node was shut down." : "\(what): \(failure.message).")
+      detail: Detail(message: isShutdown ? "Its node was shut down." : message)
     )
   }
 }
 
-extension ProcessEnd {
-  /// A sentence about the process that the kernel has killed, and the reason.
-  fileprivate func killing(_ reason: String) -> String {
-    let victim = killed.isEmpty ? "One of its processes" : "Its process \(killed)"
-    return "\(victim) was killed, as \(reason)."
+extension ProcessFailure {
+  /// - Parameter directory: the directory that the task has requested. `nil`: its sandbox, or unknown.
+  /// - Returns: a sentence about it, with a solution if the node lacks it.
+  fileprivate func explainDirectory(_ directory: String?) -> String {
+    guard let directory else { return "Its directory could not be entered: \(message)." }
+    let problem =
+      switch errno {
+      case ENOENT, ENOTDIR: "Its node has no directory \(directory.quoted)."
+      case EACCES: "The user that runs tasks on its node can't enter \(directory.quoted)."
+      default: "Its directory \(directory.quoted) could not be entered on its node: \(message)."
+      }
+    return
+      "\(problem) Submit with --upload to send your files along, or with --sandbox to start in an empty directory."
   }
 }
 

@@ -2,39 +2,72 @@ import Foundation
 import ReeveCore
 import ReeveNode
 import ReeveModel
+import ReeveRuntime
 
 /// Creates the environment variables of tasks.
 struct TaskEnvironment {
-  /// The variables that all tasks share. They are created once, because a node may start thousands of tasks
-  /// per second.
+  /// Variables that inherited ones replace.
+  private let defaults: [String]
+  /// Variables that replace inherited ones.
   private let common: [String]
   private let directory: String
+  private let slurm: SlurmCommands
+  /// The GPUs of the machine. `nil`: there are none.
+  private let gpus: GPUs?
+  /// The variables that tasks with the same inheritance share. They are kept, because a node may start
+  /// thousands of tasks per second.
+  private let latest = LatestValue<SharedVariables>()
 
-  /// The variables that tasks inherit from the agent, if they are set.
-  private static func inherited(_ names: [String]) -> [String] {
+  private struct SharedVariables: Sendable {
+    var inherited: [TaskTemplate.Variable]
+    var variables: [String]
+    /// Whether the variables say how many threads programs start.
+    var hasThreads: Bool
+  }
+
+  /// Programs with OpenMP, and many libraries for linear algebra, start as many threads as this says. By
+  /// default, it is one for each CPU of the machine.
+  private static let threads = "OMP_NUM_THREADS"
+
+  /// The variables that tasks get from the agent, if they are set.
+  private static func ofAgent(_ names: [String]) -> [String] {
     names.compactMap { name in ProcessInfo.processInfo.environment[name].map { "\(name)=\($0)" } }
   }
 
-  private static func identity(of account: Account?) -> [String] {
-    guard let account else { return inherited(["HOME", "USER", "LOGNAME"]) }
-    return ["HOME=\(account.home)", "USER=\(account.name)", "LOGNAME=\(account.name)"]
-  }
+  private static let identity = ["HOME", "USER", "LOGNAME"]
 
-  /// The default search path and the directory of this program, because tasks can call `reeve`.
-  private static let path =
-    "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-    + (Bundle.main.executableURL.map { ":\($0.deletingLastPathComponent().path)" } ?? "")
+  /// The directory of this program. Each search path has it, because tasks can call `reeve`.
+  static let programs = Bundle.main.executableURL?.deletingLastPathComponent().path
+
+  private static func searchPath(_ path: String) -> String {
+    guard let programs, !path.split(separator: ":").contains(programs[...]) else { return path }
+    return "\(path):\(programs)"
+  }
 
   /// - Parameters:
   ///   - node: The name of the node.
   ///   - directory: The node's directory, which contains the slots.
   ///   - socket: The path of the socket for requests of tasks.
   ///   - account: The user that runs the tasks. `nil`: the agent's user.
-  init(node: String, in directory: String, socket: String?, account: Account?) {
+  ///   - units: The custom resources of the node.
+  ///   - cpuMillis: The CPUs of the node.
+  init(
+    node: String,
+    in directory: String,
+    socket: String?,
+    account: Account?,
+    units: [CustomResourceAmount],
+    cpuMillis: Int64
+  ) {
+    let path = Self.searchPath("/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")
+    defaults = ["PATH=\(path)"] + Self.ofAgent(["LANG", "TZ"] + (account == nil ? Self.identity : []))
     common =
-      [Self.path] + Self.identity(of: account) + Self.inherited(["LANG", "TZ"]) + ["REEVE_NODE=\(node)"]
-      + (socket.map { ["REEVE_SOCKET=\($0)"] } ?? [])
+      (account.map { ["HOME=\($0.home)", "USER=\($0.name)", "LOGNAME=\($0.name)"] } ?? [])
+      + ["REEVE_NODE=\(node)"] + (socket.map { ["REEVE_SOCKET=\($0)"] } ?? [])
     self.directory = directory
+    slurm = SlurmCommands(in: directory, cpuMillis: cpuMillis)
+    // The operator may know of GPUs that aren't found.
+    gpus = GPUs.discover() ?? (units["gpu"] == nil ? nil : GPUs(.cuda))
   }
 
   /// - Parameters:
@@ -45,31 +78,66 @@ struct TaskEnvironment {
   func variables(of spawn: AgentEffect.Spawn, _ placeholders: Placeholders, in slot: Slot) -> [String] {
     let sandbox = "\(directory)/\(slot.path)/work"
     let cores = max(1, spawn.template.resources.cpuMillis / 1_000)
-    var variables = common
+    let inherited = shared(inheriting: spawn.template.inheritedEnvironment)
+    var variables = inherited.variables
     variables += [
       "REEVE_JOB_ID=\(spawn.job)", "REEVE_TASK_ID=\(spawn.name)", "REEVE_ATTEMPT=\(spawn.attempt)",
       "REEVE_SANDBOX=\(sandbox)", "REEVE_MESSAGES=\(directory)/\(slot.messages)", "REEVE_CPUS=\(cores)",
     ]
+    // A task with a node for itself may use all of its CPUs.
+    if !inherited.hasThreads, !spawn.template.placement.isExclusive {
+      variables.append("\(Self.threads)=\(cores)")
+    }
     if let index = spawn.index { variables.append("REEVE_ARRAY_INDEX=\(index)") }
     if let value = spawn.value { variables.append("REEVE_ARRAY_VALUE=\(value)") }
-    if !spawn.units.isEmpty { variables += Self.units(spawn) }
     if let rule = spawn.template.checkpoint {
       variables.append("REEVE_CHECKPOINT=\(sandbox)/\(rule.directory)")
     }
-    let own = spawn.template.environment
-    guard !own.isEmpty else { return variables }
-    let names = Set(own.map(\.name))
-    variables.removeAll { names.contains(String($0.prefix { $0 != "=" })) }
-    return variables + own.map { "\($0.name)=\(placeholders.expand($0.value))" }
+    let own = spawn.template.environment.map { "\($0.name)=\(placeholders.expand($0.value))" }
+    let isForSlurm = spawn.template.environment.contains { $0.name == SlurmCommands.mark }
+    let all = (isForSlurm ? variables.overridden(by: slurm.variables) : variables)
+      .overridden(by: units(of: spawn)).overridden(by: own)
+    return isForSlurm ? slurm.found(by: all) : all
   }
 
-  /// The variables for custom resources: their IDs, or the number if they have none. CUDA also finds its
-  /// GPUs.
-  private static func units(_ spawn: AgentEffect.Spawn) -> [String] {
-    spawn.units.flatMap { unit in
-      let got = unit.ids.isEmpty ? "\(unit.count)" : unit.ids.joined(separator: ",")
-      let own = "\(unit.variable)=\(got)"
-      return unit.name == "gpu" && !unit.ids.isEmpty ? [own, "CUDA_VISIBLE_DEVICES=\(got)"] : [own]
+  /// The variables of the process that submitted the task, with those that all tasks have.
+  private func shared(inheriting inherited: [TaskTemplate.Variable]) -> SharedVariables {
+    if let latest = latest.value, latest.inherited == inherited { return latest }
+    let texts = inherited.filter { !$0.name.hasPrefix("REEVE_") }.map { variable in
+      "\(variable.name)=\(variable.name == "PATH" ? Self.searchPath(variable.value) : variable.value)"
     }
+    let shared = SharedVariables(
+      inherited: inherited,
+      variables: defaults.overridden(by: texts).overridden(by: common),
+      hasThreads: inherited.contains { $0.name == Self.threads }
+    )
+    latest.value = shared
+    return shared
   }
+
+  /// The variables for custom resources: their IDs, or the number if they have none. The runtimes of GPUs
+  /// have their own. A task without GPUs sees none.
+  private func units(of spawn: AgentEffect.Spawn) -> [String] {
+    let own = spawn.units.map { unit in
+      "\(unit.variable)=\(unit.ids.isEmpty ? "\(unit.count)" : unit.ids.joined(separator: ","))"
+    }
+    let got = spawn.units["gpu"]
+    // Without IDs, the tasks of a node choose among its GPUs themselves.
+    guard let gpus, got == nil || got?.ids.isEmpty == false else { return own }
+    return own + gpus.variables(showing: got?.ids ?? [])
+  }
+}
+
+extension [String] {
+  /// Adds variables, which replace those with the same name.
+  fileprivate func overridden(by more: [String]) -> [String] {
+    guard !more.isEmpty else { return self }
+    let names = Set(more.map(\.variableName))
+    return filter { !names.contains($0.variableName) } + more
+  }
+}
+
+extension String {
+  /// The part before the equals sign.
+  fileprivate var variableName: Substring { Substring(utf8.prefix { $0 != UInt8(ascii: "=") }) }
 }

@@ -5,10 +5,11 @@ import ReeveModel
 package enum TaskLimits: String, Sendable, CaseIterable {
   /// No limits, and no cgroups.
   case none
-  /// Explicitly requested memory is a limit. CPUs are shared in proportion to the requests, and the number of
-  /// processes is limited to protect the machine.
+  /// Explicitly requested memory is a limit, and so is the memory of the node for all tasks together. CPUs
+  /// are shared in proportion to the requests, and the number of processes is limited to protect the machine.
   case soft
-  /// Like `soft`, but a task never gets more CPUs than it has requested.
+  /// Like `soft`, but a task never gets more CPUs than it has requested. If these are whole ones, it is
+  /// pinned to them.
   case hard
 
   /// The maximum number of processes per task. It is far more than programs need and far less than machines
@@ -19,6 +20,8 @@ package enum TaskLimits: String, Sendable, CaseIterable {
   func limits(of template: TaskTemplate, output: UInt64) -> ProcessLimits {
     var limits = limits(of: template.resources)
     if self != .none { limits.memory = UInt64(clamping: template.memoryLimit ?? 0) }
+    // No other task could use the rest of the node.
+    if template.placement.isExclusive { limits.cpuMostMillis = 0 }
     limits.output = output
     return limits
   }

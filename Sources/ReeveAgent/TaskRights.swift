@@ -55,8 +55,8 @@ package struct TaskRights: Sendable {
       throw Refusal(
         .unavailable,
         field: runAs == nil ? "--private-tmp" : "--run-as",
-        "The reeve-spawn of an older version still runs here and cannot do that. Leave it out until its tasks have ended, "
-          + "then end that process, whose number is in \(directory)/spawn.pid."
+        "The reeve-spawn of an older version still runs here and cannot do that. Leave it out until "
+          + "its tasks have ended."
       )
     }
     guard let runAs else { return ProcessRights(hasOwnTmp: hasOwnTmp) }

@@ -21,6 +21,7 @@ package enum CommandProcess {
   }
 
   private static func prepare(_ words: [String]) throws {
+    if let status = JobStep.perform(words) { exit(status) }
     // Workflow tasks skip the parser, because each of them is a process of this program.
     if let status = SyntheticTask.perform(words) { exit(status) }
     try LabProgram.start(for: words)
@@ -98,6 +99,7 @@ package enum CommandProcess {
       default: nil
       }
     if let command { return command }
+    try ForeignWords.check(words)
     let suspects = LongCommandLine.withoutCommand(words)
     if suspects.count < words.count { _ = try Reeve.parseAsRoot(suspects) }
     return try Reeve.parseAsRoot(words)

@@ -4,40 +4,47 @@ package import ArgumentParser
 package struct Reeve: ParsableCommand {
   package static let configuration = CommandConfiguration(
     commandName: "reeve",
-    abstract: "Runs commands on a cluster.",
+    abstract: "Run commands on a cluster",
     discussion: """
-      REEVE_ADDRESS names the cluster's masters and REEVE_TOKEN_FILE its secret; a cluster that `reeve up` started \
-      with the default data directory is found without them.
+      Start here:
+        reeve up                     start a cluster on this machine
+        reeve run -- python3 job.py  run a command on it, from the current directory
+        reeve submit -- ./job.sh     run it in the background
+        reeve logs last              print the output of your newest job
 
-      Exit status: 0 done; 1 some task failed; 2 usage, or a file that cannot be read; 3 refused; 4 not found; \
-      5 denied; 6 unavailable, worth a retry; 124 wait timed out; 125 Reeve itself failed; 130 interrupted. \
-      `run`, and `wait` for one task, end with that task's own code, or 128 + n for signal n.
+      Commands find a cluster in the default data directory. For another one, set REEVE_ADDRESS and \
+      REEVE_TOKEN_FILE as `reeve up` prints them.
+
+      Exit codes: 0 success; 1 a task failed; 2 wrong command line or unreadable file; 3 rejected; 4 not \
+      found; 5 access denied; 6 cluster unavailable; 124 timeout of `wait`; 125 Reeve itself failed; 130 \
+      interrupted. `run`, and `wait` for one task, exit with the code of the task, or with 128 + n after \
+      signal n.
       """,
     // The Python package has the same version.
     version: "0.1.0",
     groupedSubcommands: [
       CommandGroup(
-        name: "Jobs:",
+        name: "Job",
         subcommands: [
           Submit.self, Close.self, Run.self, Wait.self, Cancel.self, Hold.self, Release.self, Priority.self,
-          Retry.self, Resize.self,
+          Retry.self, Resize.self, Delete.self,
           WorkflowVerb.self, InsideTask.self,
         ]
       ),
       CommandGroup(
-        name: "What there is:",
+        name: "Status",
         subcommands: [
-          Ps.self, Show.self, Logs.self, Explain.self, Top.self, Nodes.self, Racks.self, Masters.self,
-          Policy.self, UI.self,
+          Ps.self, Show.self, Logs.self, ListFiles.self, GetFiles.self, Explain.self, Top.self, Nodes.self,
+          Racks.self, Masters.self, Policy.self, UI.self,
           Frameworks.self, Offers.self, Roles.self,
         ]
       ),
       CommandGroup(
-        name: "Clusters:",
-        subcommands: [Up.self, MasterRole.self, RackRole.self, AgentRole.self, Store.self]
+        name: "Cluster",
+        subcommands: [Up.self, ServerRole.self, MasterRole.self, RackRole.self, AgentRole.self, Store.self]
       ),
-      CommandGroup(name: "For editors and shells:", subcommands: [Schema.self, Completions.self]),
-      CommandGroup(name: "Figures and proofs:", subcommands: [Bench.self, Simulate.self]),
+      CommandGroup(name: "Editor and shell", subcommands: [Schema.self, Completions.self]),
+      CommandGroup(name: "Benchmark", subcommands: [Bench.self, Simulate.self]),
     ]
   )
 

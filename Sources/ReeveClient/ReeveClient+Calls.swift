@@ -7,7 +7,7 @@ import ReeveWire
 package struct Submitted: Hashable, Sendable {
   package var id: JobID
   package var tasks: Int
-  /// Whether the same job had been submitted before.
+  /// Whether an earlier call had submitted the same job.
   package var known: Bool
 
   package init(id: JobID, tasks: Int, known: Bool) {
@@ -26,9 +26,11 @@ extension ReeveClient {
   /// Larger jobs are sent in chunks.
   private static var unaryBytesMax: Int { 900 << 10 }
 
-  /// Submits a job. Repeating the call is safe, because the same job gets the same answer.
+  /// Submits a job. If the answer is lost, the call is repeated with the same key, so that there is one job.
   @concurrent package func submit(_ job: JobSpec) async throws -> Submitted {
-    job.wireBytesMax > Self.unaryBytesMax ? try await submitLarge(job) : try await submitSmall(job)
+    var job = job
+    job.addKey()
+    return job.wireBytesMax > Self.unaryBytesMax ? try await submitLarge(job) : try await submitSmall(job)
   }
 
   private func submitSmall(_ job: JobSpec) async throws -> Submitted {
@@ -96,7 +98,7 @@ extension ReeveClient {
     return try await atEachAddress { try await $0.questions.ask(wire) }
   }
 
-  private static func read(_ wire: Reeve_V1_Answer, to query: Query) throws -> Answer {
+  static func read(_ wire: Reeve_V1_Answer, to query: Query) throws -> Answer {
     let answer = try Answer(wire: wire, to: query)
     if case .refused(let refusal) = answer { throw refusal }
     return answer
@@ -127,16 +129,8 @@ extension ReeveClient {
   /// Returns the one task that matches.
   /// - Throws: `notFound` if no task matches, `invalid` if several do.
   @concurrent package func task(_ what: TaskSelector, details: Bool) async throws -> TaskView {
-    var filter = Query.TaskFilter(what: what, limit: 2, details: details)
-    var found: [TaskView] = []
-    repeat {
-      guard case .tasks(let tasks, let next) = try await ask(.tasks(filter)) else { break }
-      found += tasks
-      filter.after = next
-    } while found.count < 2 && filter.after != 0
-    guard let task = found.first else {
-      throw Refusal(.notFound, field: "task", "No task is meant by \(what.description.quoted).")
-    }
+    let found = try await firstTasks(2, of: what, details: details)
+    let task = found[0]
     guard found.count == 1 else {
       throw Refusal(
         .invalid,
@@ -145,6 +139,26 @@ extension ReeveClient {
       )
     }
     return task
+  }
+
+  /// Returns the first tasks that match, at most `count`, and at least one.
+  /// - Throws: `notFound` if no task matches.
+  @concurrent package func firstTasks(
+    _ count: Int,
+    of what: TaskSelector,
+    details: Bool = false
+  ) async throws -> [TaskView] {
+    var filter = Query.TaskFilter(what: what, limit: count, details: details)
+    var found: [TaskView] = []
+    repeat {
+      guard case .tasks(let tasks, let next) = try await ask(.tasks(filter)) else { break }
+      found += tasks
+      filter.after = next
+    } while found.count < count && filter.after != 0
+    guard !found.isEmpty else {
+      throw Refusal(.notFound, field: "task", "No task is meant by \(what.description.quoted).")
+    }
+    return Array(found.prefix(count))
   }
 
   /// Calls `page` with all matching tasks, page by page. The filter's limit is the size of a page.

@@ -79,10 +79,19 @@ package struct LogFollow: Sendable {
   package var stdout = true
   package var stderr = true
   package var position = LogPosition()
-  /// Maximum number of existing bytes to read of each stream. 0: unlimited.
-  package var last: UInt64 = 0
+  package var tail = LogTail()
+  /// The only attempt to read. `.none`: the latest one, and all later ones.
+  package var attempt = AttemptID.none
 
   package init(task: TaskSelector) { self.task = task }
+}
+
+/// The maximum amount of existing output to read of each stream. 0: unlimited.
+package struct LogTail: Hashable, Sendable {
+  package var bytes: UInt64 = 0
+  package var lines: UInt64 = 0
+
+  package init() {}
 }
 
 /// The position up to which a client knows the output of a task.

@@ -22,6 +22,8 @@ package struct MasterOptions: Sendable {
   package var nodeTimeout: TimeSpan
   /// A task fails when it has lost its node this many times.
   package var nodeLosses: UInt8
+  /// Agents keep files for this time after the end of their job.
+  package var keepFinished: TimeSpan
 
   /// The replay of this much takes less than a second.
   package static let defaultSnapshotBytes = 16 << 20
@@ -35,7 +37,8 @@ package struct MasterOptions: Sendable {
     snapshotBytes: Int = defaultSnapshotBytes,
     rackSize: Int = Limits.defaultRackSize,
     nodeTimeout: TimeSpan = Limits.defaultNodeTimeout,
-    nodeLosses: UInt8 = Limits.defaultNodeLosses
+    nodeLosses: UInt8 = Limits.defaultNodeLosses,
+    keepFinished: TimeSpan = Limits.defaultFileRetention
   ) {
     self.address = address
     self.data = data
@@ -46,6 +49,7 @@ package struct MasterOptions: Sendable {
     self.rackSize = rackSize
     self.nodeTimeout = nodeTimeout
     self.nodeLosses = nodeLosses
+    self.keepFinished = keepFinished
   }
 
   /// The addresses to try for HTTP, in order of preference. `own` is the address for gRPC.

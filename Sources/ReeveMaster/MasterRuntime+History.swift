@@ -15,6 +15,7 @@ extension MasterRuntime {
     case .explained(var explanation):
       explanation.task = complete(explanation.task)
       if explanation.code == .ended { explanation.sentence = explanation.task.sentenceOfEnd }
+      explanation.task.details = nil
       return .explained(explanation)
     default: return answer
     }
@@ -30,8 +31,22 @@ extension MasterRuntime {
     do {
       try history.fill(&views)
       commitTimes.fill(&views)
+      for i in views.indices where views[i].details != nil { try completeDetails(of: &views[i]) }
     } catch {
       log.error("history", metadata: ["tasks": "\(views.count)", "reason": "\(error)"])
+    }
+  }
+
+  /// Adds to the message why the task never ran, or how to write a shell command.
+  private func completeDetails(of view: inout TaskView) throws {
+    view.nameAttempt()
+    if let dependency = view.details?.failedDependency.take() {
+      var ended = [TaskView(dependency, of: view.job)]
+      try history.fill(&ended)
+      view.details?.end = TaskEnd.Detail(message: "not run: \(ended[0].name) \(ended[0].outcome)")
+    }
+    if let hint = view.shellHint, let message = view.details?.end?.message {
+      view.details?.end?.message = "\(message) \(hint)"
     }
   }
 
@@ -40,26 +55,55 @@ extension MasterRuntime {
     name.isEmpty ? "" : await nodeAddresses()[name] ?? ""
   }
 
-  /// The addresses of all agents, by the name of their node.
+  /// Whether a node is lost or was removed, so that it doesn't help to wait for its address.
+  func isGone(node name: String) async -> Bool {
+    guard !name.isEmpty, case .nodes(let nodes) = await look(answers, { .asked($0, .nodes) }).value else {
+      return false
+    }
+    return nodes.first { $0.status.name == name }.map { $0.status.state == .lost } ?? true
+  }
+
+  /// The addresses of all agents that aren't lost, by the name of their node.
   func nodeAddresses() async -> [String: String] {
     guard case .nodes(let nodes) = await look(answers, { .asked($0, .nodes) }).value else { return [:] }
     return Dictionary(
-      nodes.map { ($0.status.name, $0.status.address) },
+      nodes.filter { $0.status.state != .lost }.map { ($0.status.name, $0.status.address) },
       uniquingKeysWith: { first, _ in first }
     )
   }
 }
 
 extension TaskView {
+  /// Creates a view without its result, unless the dependency never ran.
+  fileprivate init(_ dependency: FailedDependency, of job: JobID) {
+    self.init(number: dependency.number, name: dependency.name, job: job, state: dependency.state)
+    guard dependency.reason != .none else { return }
+    reason = dependency.reason
+    ended = WallTime(microseconds: 1)
+  }
+
+  /// Replaces `%{attempt}` in the command of an ended task. The core has replaced all other placeholders.
+  fileprivate mutating func nameAttempt() {
+    guard state.isTerminal, attempt != .none, var details else { return }
+    details.command = details.command.map { $0.replacing("%{attempt}", with: "\(attempt)") }
+    for i in details.environment.indices {
+      details.environment[i].value.replace("%{attempt}", with: "\(attempt)")
+    }
+    self.details = details
+  }
+
   /// A sentence for users about how the task ended.
   fileprivate var sentenceOfEnd: String {
     let location = node.isEmpty ? "" : " on node \(node.quoted)"
+    let message = details?.end?.message ?? ""
     return switch state {
     case .succeeded: "It has completed\(location)."
     case .cancelled:
       "It was cancelled\(reason == .jobStopped ? ": too many tasks of its job had failed" : "")."
     case .skipped: "It was not needed: the failure that it waits for did not come."
-    default: "It has failed\(location): \(reason.code)\(reason == .exitCode ? " \(status)" : "")."
+    case .failed where isSkipped: "It was \(message.isEmpty ? "not run: a dependency failed" : message)."
+    default:
+      "It has failed\(location): \(reason.words(status: status)).\(message.isEmpty ? "" : " \(message)")"
     }
   }
 }

@@ -13,8 +13,8 @@ final class MasterRuntime: Sendable {
   let log: Logger
   let cluster: ClusterID
   let token: Token
-  let requests = Counter()
-  let sessions = Counter()
+  let requests = SequenceGenerator()
+  let sessions = SequenceGenerator()
   let racks = LockedDictionary<SessionNumber, Outbox<RackMessage>>()
   private let submissions = LockedDictionary<RequestNumber, PendingSubmission>()
   let commands = LockedDictionary<RequestNumber, Promise<Result<Int, Refusal>>>()

@@ -152,6 +152,7 @@ extension MasterOptions {
     settings.rackSize = rackSize
     settings.nodeTimeout = nodeTimeout
     settings.lossesMax = nodeLosses
+    settings.keepFinished = keepFinished
     return settings
   }
 }

@@ -175,7 +175,7 @@ package struct Generation: Hashable, Comparable, Sendable, CustomStringConvertib
   @usableFromInline package var description: String { "\(term).\(number)" }
 }
 
-/// The name of a job: 1 to 64 letters, digits, `-`, `_` or `.`. The client chooses it before its first try.
+/// The ID of a job: 1 to 64 letters, digits, `-`, `_` or `.`. Jobs without a chosen ID get a number.
 package struct JobID: Hashable, Comparable, Sendable, CustomStringConvertible {
   package var text: String
   package init(_ text: String) { self.text = text }

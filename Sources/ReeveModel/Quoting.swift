@@ -8,6 +8,15 @@ extension String {
     if unicodeScalars.count > 60 { shown += "…" }
     return shown + "\""
   }
+
+  /// The text as one word of a shell command, in single quotes if necessary.
+  package var shellWord: String {
+    let isPlain = utf8.allSatisfy {
+      $0 >= 0x30 && $0 <= 0x39 || $0 | 0x20 >= 0x61 && $0 | 0x20 <= 0x7a || "/._-+=:,@%".utf8.contains($0)
+    }
+    if isPlain, !isEmpty { return self }
+    return "'" + split(separator: "'", omittingEmptySubsequences: false).joined(separator: "'\\''") + "'"
+  }
 }
 
 extension Unicode.Scalar {

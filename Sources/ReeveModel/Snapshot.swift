@@ -48,6 +48,8 @@ package struct SnapshotHead: Hashable, Sendable {
   package var jobCount: Int
   package var taskCount: Int
   package var activeCount: Int
+  /// The last number that was assigned as a job's ID.
+  package var lastJobID: UInt64
   /// When the last journal entry was written.
   package var wall: WallTime
 
@@ -64,6 +66,7 @@ package struct SnapshotHead: Hashable, Sendable {
     jobCount: Int,
     taskCount: Int,
     activeCount: Int,
+    lastJobID: UInt64 = 0,
     wall: WallTime
   ) {
     self.term = term
@@ -78,6 +81,7 @@ package struct SnapshotHead: Hashable, Sendable {
     self.jobCount = jobCount
     self.taskCount = taskCount
     self.activeCount = activeCount
+    self.lastJobID = lastJobID
     self.wall = wall
   }
 }

@@ -49,6 +49,33 @@ enum Files {
     return file
   }
 
+  /// Writes all bytes, at the current position or at `offset`.
+  /// - Returns: `false` with `errno` if that fails. Some bytes may have been written.
+  static func write(_ bytes: ArraySlice<UInt8>, to file: Int32, at offset: Int64? = nil) -> Bool {
+    var rest = bytes
+    while !rest.isEmpty {
+      let done = Int64(rest.startIndex - bytes.startIndex)
+      let count = rest.withUnsafeBytes { room in
+        offset.map { pwrite(file, room.baseAddress, room.count, off_t($0 + done)) }
+          ?? Glibc.write(file, room.baseAddress, room.count)
+      }
+      if count < 0 && errno == EINTR { continue }
+      guard count > 0 else { return false }
+      rest = rest.dropFirst(count)
+    }
+    return true
+  }
+
+  /// Returns whether the file is open elsewhere, in any process. `file` must be open for reading and writing.
+  static func isOpenElsewhere(_ file: Int32) -> Bool {
+    // `F_SETSIG` and `F_SETLEASE` of GNU's <fcntl.h>. Linux grants a write lease only for files that aren't
+    // open elsewhere. If another process opens the file now, the default signal would end this process.
+    _ = fcntl(file, 10, SIGURG)
+    guard fcntl(file, 1_024, F_WRLCK) == 0 else { return errno == EAGAIN }
+    _ = fcntl(file, 1_024, F_UNLCK)
+    return false
+  }
+
   /// Gives the owner all rights to a directory that a task has locked.
   /// - Returns: whether it was locked and is usable now.
   static func unlock(_ path: String) -> Bool {
@@ -70,6 +97,28 @@ enum Files {
       if name != "." && name != ".." { names.append(name) }
     }
     return names
+  }
+
+  /// Calls `body` with the name of each entry of an open directory, except `.` and `..`. Closes `directory`.
+  ///
+  /// Names may contain any bytes, so they stay C strings.
+  static func visit(
+    _ directory: Int32,
+    while isWanted: () -> Bool = { true },
+    _ body: (UnsafePointer<CChar>) -> Void
+  ) {
+    guard let stream = fdopendir(directory) else {
+      close(directory)
+      return
+    }
+    defer { closedir(stream) }
+    while isWanted(), let entry = readdir(stream) {
+      withUnsafePointer(to: &entry.pointee.d_name) { pointer in
+        pointer.withMemoryRebound(to: CChar.self, capacity: 256) { name in
+          if strcmp(name, ".") != 0, strcmp(name, "..") != 0 { body(name) }
+        }
+      }
+    }
   }
 
   /// Reads a small text file of the kernel. `nil`: it can't be read.

@@ -49,18 +49,22 @@ package struct Machine: Equatable, Sendable {
     return UInt64(found.f_bavail) * UInt64(found.f_frsize)
   }
 
-  /// Counts the CPUs that are online and in this process's affinity mask.
+  /// Counts the CPUs that this process may use.
+  private static func allowedCPUs(_ root: String) -> Int {
+    let usable = processors(of: "self", root: root)
+    return usable.isEmpty ? max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN))) : usable.count
+  }
+
+  /// Returns the numbers of the CPUs that are online and in the affinity mask of a process, sorted. Empty:
+  /// the kernel doesn't say.
   ///
   /// Reads files of the kernel, because Swift can't import the C library's call.
-  private static func allowedCPUs(_ root: String) -> Int {
-    let status = (Files.text("\(root)/proc/self/status") ?? "").split(separator: "\n")
+  package static func processors(of process: String, root: String = "") -> [Int] {
+    let status = (Files.text("\(root)/proc/\(process)/status") ?? "").split(separator: "\n")
     let line = status.first { $0.hasPrefix("Cpus_allowed_list:") }
     let allowed = line.map { numbers($0.drop { $0 != ":" }.dropFirst()) }
     let online = Files.text("\(root)/sys/devices/system/cpu/online").map { numbers($0[...]) }
-    guard let usable = allowed.map({ $0.intersection(online ?? $0) }) ?? online, !usable.isEmpty else {
-      return max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN)))
-    }
-    return usable.count
+    return (allowed.map { $0.intersection(online ?? $0) } ?? online ?? []).sorted()
   }
 
   /// Parses a list of the kernel, such as `0-3,8`.

@@ -8,6 +8,8 @@ package struct NodeDirectory: Sendable {
     package var total: UInt64
     /// Whether no more files can be created, even if bytes are free.
     package var hasNoInodes: Bool
+    /// Whether fewer than 5 % of all inodes are left.
+    package var hasFewInodes: Bool
   }
 
   private let path: String
@@ -37,7 +39,8 @@ package struct NodeDirectory: Sendable {
       available: UInt64(found.f_bavail) * unit,
       total: UInt64(found.f_blocks) * unit,
       // Some file systems don't count inodes.
-      hasNoInodes: found.f_files > 0 && found.f_favail == 0
+      hasNoInodes: found.f_files > 0 && found.f_favail == 0,
+      hasFewInodes: found.f_files > 0 && found.f_favail < found.f_files / 20
     )
   }
 }

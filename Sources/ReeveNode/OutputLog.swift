@@ -1,4 +1,5 @@
 import Glibc
+package import ReeveModel
 
 /// Reads the standard output and error of running and ended attempts.
 package struct OutputLog: Sendable {
@@ -10,8 +11,8 @@ package struct OutputLog: Sendable {
   package enum Location: Hashable, Sendable {
     /// The attempt is running, or its end hasn't been processed.
     case slot(Slot)
-    /// The slot's files were moved to a directory with these names. Attempts without files have none.
-    case kept(task: String, attempt: String)
+    /// The files were moved to the archive. `task` is the name `JOB/TASK`.
+    case kept(task: String, attempt: AttemptID)
   }
 
   /// A range of bytes from a stream.
@@ -19,23 +20,41 @@ package struct OutputLog: Sendable {
     /// Position in the stream. This is higher than requested if the requested bytes were discarded.
     package var offset: UInt64
     package var bytes: [UInt8]
+
+    package init(offset: UInt64, bytes: [UInt8]) {
+      self.offset = offset
+      self.bytes = bytes
+    }
   }
 
   package static let tailBytes = 4096
 
   private let directory: String
+  private let archive: AttemptArchive
 
-  /// - Parameter directory: the node's directory.
-  package init(directory: String) { self.directory = directory }
+  /// - Parameters:
+  ///   - directory: the node's directory.
+  ///   - archive: the archive in this directory.
+  package init(directory: String, archive: AttemptArchive) {
+    self.directory = directory
+    self.archive = archive
+  }
 
-  /// Returns whether the attempt's files were moved out of its slot. Another attempt may use the slot now.
-  package func isKept(task: String, attempt: String) -> Bool {
-    access("\(directory)/\(KeptAttempt.path(task: task, attempt: attempt))", F_OK) == 0
+  /// Finds a stream. `nil`: an ended attempt has written nothing to it, or its output was removed.
+  private func source(of stream: Stream, at location: Location) -> AttemptArchive.StoredStream? {
+    switch location {
+    case .slot(let slot): .file(directory: "\(directory)/\(slot.path)", name: stream.rawValue)
+    case .kept(let task, let attempt): archive.source(of: stream, task: task, attempt: attempt)
+    }
   }
 
   /// Returns the current size of a stream in bytes. 0: nothing was written.
   package func size(of stream: Stream, at location: Location) -> UInt64 {
-    Files.size(path(of: stream, at: location)) ?? 0
+    switch source(of: stream, at: location) {
+    case .file(let directory, let name): Files.size("\(directory)/\(name)") ?? 0
+    case .pack(_, let extent): UInt64(extent.count)
+    case nil: 0
+    }
   }
 
   /// Reads up to `count` bytes from `offset` on. The result is empty only at the current end.
@@ -45,12 +64,36 @@ package struct OutputLog: Sendable {
     from offset: UInt64,
     atMost count: Int
   ) throws(FileError) -> Piece {
-    let path = path(of: stream, at: location)
-    let nothing = Piece(offset: offset, bytes: [])
-    let file = Files.open(stream.rawValue, in: self.path(at: location), O_RDONLY)
+    switch source(of: stream, at: location) {
+    case .file(let directory, let name):
+      return try Self.read(name, in: directory, from: offset, atMost: count)
+    case .pack(let path, let extent):
+      let start = min(offset, UInt64(extent.count))
+      let file = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC)
+      guard file >= 0 else { throw FileError(action: "open \(path)", errno: errno) }
+      defer { close(file) }
+      let bytes = try Self.readAll(
+        file,
+        path,
+        from: extent.offset + start,
+        count: min(count, extent.count - Int(start))
+      )
+      return Piece(offset: offset, bytes: bytes)
+    case nil: return Piece(offset: offset, bytes: [])
+    }
+  }
+
+  private static func read(
+    _ name: String,
+    in directory: String,
+    from offset: UInt64,
+    atMost count: Int
+  ) throws(FileError) -> Piece {
+    let path = "\(directory)/\(name)"
+    let file = Files.open(name, in: directory, O_RDONLY)
     guard file >= 0 else {
       // The task may have removed the file, or replaced its sandbox with a link.
-      if [ENOENT, ENOTDIR, ELOOP].contains(errno) { return nothing }
+      if [ENOENT, ENOTDIR, ELOOP].contains(errno) { return Piece(offset: offset, bytes: []) }
       throw FileError(action: "open \(path)", errno: errno)
     }
     defer { close(file) }
@@ -58,8 +101,55 @@ package struct OutputLog: Sendable {
     guard fstat(file, &found) == 0, found.st_mode & S_IFMT == S_IFREG else {
       throw FileError(action: "read \(path), which is no file", errno: EINVAL)
     }
-    let size = UInt64(found.st_size)
-    guard offset < size, count > 0 else { return nothing }
+    return try piece(of: file, path, found, from: offset, atMost: count)
+  }
+
+  /// Reads a file to which a task writes its output, anywhere on the node.
+  ///
+  /// - Parameters:
+  ///   - path: the absolute path. The task may have put anything there.
+  ///   - owner: the user that must own the file. Otherwise tasks could have files read that they can't read
+  ///     themselves. `nil`: any user.
+  ///   - offset: the position of the first byte.
+  ///   - count: the maximum number of bytes.
+  /// - Returns: `nil` if there is no such file.
+  /// - Throws: if the file can't be read.
+  package static func read(
+    file path: String,
+    owner: UInt32?,
+    from offset: UInt64,
+    atMost count: Int
+  ) throws(FileError) -> Piece? {
+    let file = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC)
+    guard file >= 0 else {
+      if [ENOENT, ENOTDIR].contains(errno) { return nil }
+      throw FileError(action: "open \(path)", errno: errno)
+    }
+    defer { close(file) }
+    var found = stat()
+    guard fstat(file, &found) == 0, owner == nil || found.st_uid == owner else {
+      throw FileError(action: "read \(path), which belongs to another user", errno: EACCES)
+    }
+    // Devices such as /dev/null keep nothing.
+    guard found.st_mode & S_IFMT == S_IFREG else { return Piece(offset: offset, bytes: []) }
+    return try piece(of: file, path, found, from: offset, atMost: count)
+  }
+
+  /// Returns the size of a file to which a task writes its output. 0: there is none.
+  package static func size(ofFile path: String) -> UInt64 {
+    var found = stat()
+    return stat(path, &found) == 0 && found.st_mode & S_IFMT == S_IFREG ? UInt64(found.st_size) : 0
+  }
+
+  private static func piece(
+    of file: Int32,
+    _ path: String,
+    _ found: stat,
+    from offset: UInt64,
+    atMost count: Int
+  ) throws(FileError) -> Piece {
+    let nothing = Piece(offset: offset, bytes: [])
+    guard offset < UInt64(found.st_size), count > 0 else { return nothing }
     let kept = kept(of: file, found, from: offset)
     guard !kept.isEmpty else { return nothing }
     let bytes = try readAll(file, path, from: kept.lowerBound, count: min(count, kept.count))
@@ -67,7 +157,7 @@ package struct OutputLog: Sendable {
   }
 
   /// Returns the range from `offset` to the next hole. The supervisor cuts holes into long output.
-  private func kept(of file: Int32, _ found: stat, from offset: UInt64) -> Range<UInt64> {
+  private static func kept(of file: Int32, _ found: stat, from offset: UInt64) -> Range<UInt64> {
     let size = UInt64(found.st_size)
     guard found.st_blocks * 512 < found.st_size else { return offset..<size }
     // `SEEK_DATA` (3) and `SEEK_HOLE` (4) of GNU's <unistd.h>.
@@ -85,7 +175,7 @@ package struct OutputLog: Sendable {
     return try read(stream, at: location, from: size - length, atMost: Int(length)).bytes
   }
 
-  private func readAll(
+  private static func readAll(
     _ file: Int32,
     _ path: String,
     from offset: UInt64,
@@ -105,20 +195,17 @@ package struct OutputLog: Sendable {
     return bytes
   }
 
-  /// Returns the attempt's working directory.
-  package func workDirectory(at location: Location) -> String { "\(path(at: location))/work" }
-
-  private func path(of stream: Stream, at location: Location) -> String {
-    "\(path(at: location))/\(stream.rawValue)"
+  /// Returns the attempt's working directory. It doesn't exist if an ended attempt has left no files in it.
+  package func workDirectory(at location: Location) -> String {
+    switch location {
+    case .slot(let slot): "\(directory)/\(slot.path)/work"
+    case .kept(let task, let attempt):
+      archive.workDirectory(task: task, attempt: attempt) ?? "\(directory)/finished/none"
+    }
   }
 
-  /// Returns the directory that contains the working directory and the output.
-  package func directory(at location: Location) -> String { path(at: location) }
-
-  private func path(at location: Location) -> String {
-    switch location {
-    case .slot(let slot): "\(directory)/\(slot.path)"
-    case .kept(let task, let attempt): "\(directory)/\(KeptAttempt.path(task: task, attempt: attempt))"
-    }
+  /// Returns the directory of a running attempt that contains the working directory and the output.
+  package func directory(at location: Location) -> String {
+    if case .slot(let slot) = location { "\(directory)/\(slot.path)" } else { workDirectory(at: location) }
   }
 }

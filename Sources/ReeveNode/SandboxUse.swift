@@ -23,25 +23,13 @@ package enum SandboxUse {
 
   /// Closes `directory`.
   private static func visit(_ directory: Int32, depth: Int, _ body: (stat) -> Void) {
-    guard let stream = fdopendir(directory) else {
-      close(directory)
-      return
-    }
-    defer { closedir(stream) }
-    while let entry = readdir(stream) {
+    Files.visit(directory) { name in
       var found = stat()
-      let below = withUnsafePointer(to: &entry.pointee.d_name) { pointer in
-        pointer.withMemoryRebound(to: CChar.self, capacity: 256) { name -> Int32? in
-          guard strcmp(name, ".") != 0, strcmp(name, "..") != 0,
-            fstatat(directory, name, &found, AT_SYMLINK_NOFOLLOW) == 0
-          else { return nil }
-          body(found)
-          guard found.st_mode & S_IFMT == S_IFDIR, depth < depthMax else { return nil }
-          let next = openat(directory, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
-          return next < 0 ? nil : next
-        }
-      }
-      if let below { visit(below, depth: depth + 1, body) }
+      guard fstatat(directory, name, &found, AT_SYMLINK_NOFOLLOW) == 0 else { return }
+      body(found)
+      guard found.st_mode & S_IFMT == S_IFDIR, depth < depthMax else { return }
+      let next = openat(directory, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+      if next >= 0 { visit(next, depth: depth + 1, body) }
     }
   }
 }

@@ -36,7 +36,22 @@ package struct Slot: Hashable, Sendable {
   ///
   /// The first message creates the file, because most tasks get none and creating it is expensive. Because
   /// the file lies in `work/`, its slot counts as touched.
-  package var messages: String { "\(path)/work/.messages" }
+  package var messages: String { "\(path)/work/\(Self.messagesName)" }
+  static let messagesName = ".messages"
+  /// The names of Reeve's other files in `work/` begin with this, such as that of a submitted script.
+  private static let ownPrefix = ".reeve-"
+
+  /// Whether a file in `work/` belongs to Reeve, and not to the task.
+  static func isOwnFile(_ name: String) -> Bool { name == messagesName || name.hasPrefix(ownPrefix) }
+
+  /// Deletes Reeve's own files from the working directory of an ended attempt. Messages are deleted earlier.
+  static func removeOwnFiles(from work: String) {
+    let directory = open(work, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+    guard directory >= 0 else { return }
+    Files.visit(directory) { name in
+      if strncmp(name, ownPrefix, ownPrefix.utf8.count) == 0 { unlinkat(directory, name, 0) }
+    }
+  }
 
   /// Appends a line in one write, so that readers never see a part of it.
   /// - Throws: if the file can't be written or the task has replaced it.
@@ -44,7 +59,7 @@ package struct Slot: Hashable, Sendable {
     // The task may have replaced the file. Links could lead out of the sandbox, and pipes would block the
     // agent.
     let work = "\(directory)/\(path)/work"
-    let file = Files.open(".messages", in: work, O_WRONLY | O_CREAT | O_APPEND, mode: 0o644)
+    let file = Files.open(Self.messagesName, in: work, O_WRONLY | O_CREAT | O_APPEND, mode: 0o644)
     guard file >= 0 else { throw FileError(action: "open \(messages)", errno: errno) }
     defer { close(file) }
     var found = stat()
@@ -59,13 +74,13 @@ package struct Slot: Hashable, Sendable {
   }
 }
 
-/// Directories with the files of ended attempts: `tasks/TASK/ATTEMPT` in the node's directory.
+/// Names of directories for tasks and attempts.
 enum KeptAttempt {
   /// File names have at most 255 bytes. The difference leaves room for a suffix.
   static let longestName = 200
 
   static func path(task: String, attempt: String) -> String {
-    "tasks/\(directoryName(task))/\(directoryName(attempt))"
+    "\(directoryName(task))/\(directoryName(attempt))"
   }
 
   /// Encodes a name as one directory name.
@@ -88,6 +103,24 @@ enum KeptAttempt {
     if result.isEmpty { return "%" }
     guard result.utf8.count > longestName else { return result }
     return "\(result.prefix(longestName - 17))~\(hexadecimal(hash(name), digits: 16))"
+  }
+
+  /// Decodes the name of a directory. Names that were too long stay encoded.
+  static func name(ofDirectory directory: String) -> String {
+    guard directory.utf8.contains(UInt8(ascii: "%")) else { return directory }
+    var bytes: [UInt8] = []
+    var rest = Substring(directory)
+    while let next = rest.utf8.first {
+      let isEncoded = next == UInt8(ascii: "%")
+      if isEncoded, let byte = UInt8(rest.dropFirst().prefix(2), radix: 16) {
+        bytes.append(byte)
+        rest = rest.dropFirst(3)
+      } else {
+        bytes.append(next)
+        rest = rest.dropFirst()
+      }
+    }
+    return String(decoding: bytes, as: UTF8.self)
   }
 
   private static func percent(_ byte: UInt8) -> String { "%" + hexadecimal(UInt64(byte), digits: 2) }

@@ -2,10 +2,11 @@ import Glibc
 
 /// The slots of a node.
 ///
-/// A slot is reused as long as tasks leave it unchanged. Otherwise it is moved away with its files, and a new
-/// one is created under its number.
+/// The archive takes output and files out of a slot, so that it can be reused. If a task has damaged the
+/// slot, it is moved away with everything in it, and a new one is created under its number.
 package struct SlotPool {
   private let directory: String
+  private let archive: AttemptArchive
   /// Used from the end. The supervisor still has the files of the last slot open.
   private var free: [Slot] = []
   private var unmade: [Slot] = []
@@ -15,19 +16,21 @@ package struct SlotPool {
   ///
   /// - Parameters:
   ///   - directory: the node's directory, which must exist.
+  ///   - archive: the archive of the node, for files that tasks have left.
   ///   - inUse: the slots of all attempts that the supervisor has reported, running or ended. All others are
-  ///     free. If they contain files, they are moved to `tasks/orphan-K`.
+  ///     free. If they contain files, they are moved to the archive's `orphans`.
   /// - Throws: if the directories can't be created, read or moved.
-  package init(directory: String, inUse: Set<Slot>) throws {
+  package init(directory: String, archive: AttemptArchive, inUse: Set<Slot>) throws {
     self.directory = directory
-    for name in ["slots", "tasks"] { try Files.makeDirectory("\(directory)/\(name)") }
+    self.archive = archive
+    try Files.makeDirectory("\(directory)/slots")
     let found = Set(try Files.list("\(directory)/slots").compactMap { Slot(path: "slots/\($0)") })
     next = (found.union(inUse).map(\.number).max() ?? -1) + 1
     for slot in found.subtracting(inUse).sorted(by: { $0.number > $1.number }) {
       if isClean(slot) {
         free.append(slot)
       } else {
-        try moveAway(slot, to: "tasks/orphan-\(slot.number)")
+        try archive.takeOrphan(slot) { try moveAway(slot, to: $0) }
         unmade.append(slot)
       }
     }
@@ -46,7 +49,7 @@ package struct SlotPool {
       // A task has changed this slot since it became free. If it can't be moved away, it is never used again.
       // Otherwise the next task would find the changes.
       do {
-        try moveAway(slot, to: "tasks/orphan-\(slot.number)")
+        try archive.takeOrphan(slot) { try moveAway(slot, to: $0) }
         unmade.append(slot)
       } catch {}
     }
@@ -82,65 +85,61 @@ package struct SlotPool {
   ///
   /// - Parameters:
   ///   - slot: the slot, from `take` or from the supervisor's report.
-  ///   - touched: whether the attempt or the agent wrote anything to the slot.
-  ///   - task: the task's name, in any characters.
-  ///   - attempt: the attempt's name.
-  /// - Returns: the new path of the attempt's files, relative to the node's directory. `nil`: there are none.
-  /// - Throws: if the slot can't be moved. The pool then never uses it again.
-  @discardableResult
+  ///   - changes: the parts that the attempt or the agent has written to.
+  ///   - attempt: the attempt, under which the archive keeps the files.
+  /// - Throws: if the slot can't be emptied or moved. The pool then never uses it again.
   package mutating func giveBack(
     _ slot: Slot,
-    end touched: Bool,
-    keepAs task: String,
-    attempt: @autoclosure () -> String
-  ) throws -> String? {
-    guard touched else {
-      free.append(slot)
-      return nil
+    _ changes: SlotChanges,
+    of attempt: @autoclosure () -> ArchivedAttempt
+  ) throws {
+    guard !changes.isEmpty else { return free.append(slot) }
+    let attempt = attempt()
+    if !changes.contains(.work) || isWhole(slot) {
+      do {
+        try archive.store(attempt, from: "\(directory)/\(slot.path)", changes)
+        return free.append(slot)
+      } catch {
+        // The disk may be full. Moving the slot needs no space.
+      }
     }
-    let kept = KeptAttempt.path(task: task, attempt: attempt())
-    let group = "\(directory)/tasks/\(KeptAttempt.directoryName(task))"
-    do { try Files.makeDirectory(group) } catch {
-      // A task may have deleted the parent of all kept files.
-      try Files.makeDirectory("\(directory)/tasks")
-      try Files.makeDirectory(group)
-    }
-    let target = try moveAway(slot, to: kept)
+    try archive.takeSlot(of: attempt) { try moveAway(slot, to: $0) }
     unmade.append(slot)
-    return target
+  }
+
+  /// Returns whether the slot has exactly its usual parts, with their usual types.
+  private func isWhole(_ slot: Slot) -> Bool {
+    guard isSound(slot), hasStreams(slot), let entries = try? Files.list("\(directory)/\(slot.path)") else {
+      return false
+    }
+    return entries.allSatisfy(["work", "stdout", "stderr"].contains)
   }
 
   private func isClean(_ slot: Slot) -> Bool {
-    guard isSound(slot) else { return false }
+    guard isWhole(slot) else { return false }
     let path = "\(directory)/\(slot.path)"
     for name in ["stdout", "stderr"] where Files.size("\(path)/\(name)") ?? 0 > 0 { return false }
-    guard let entries = try? Files.list(path), entries.allSatisfy(["work", "stdout", "stderr"].contains)
-    else {
-      return false
-    }
     return (try? Files.list("\(path)/work").isEmpty) == true
   }
 
-  /// Renames the slot's directory. Adds a number if the name is taken.
-  /// - Returns: `nil` if a task has deleted the directory or replaced it with a link.
-  @discardableResult
-  private func moveAway(_ slot: Slot, to wanted: String) throws -> String? {
+  /// Renames the slot's directory, unless a task has deleted it. Adds a number if the name is taken.
+  private func moveAway(_ slot: Slot, to wanted: String) throws {
     let path = "\(directory)/\(slot.path)"
     var found = stat()
     guard lstat(path, &found) == 0 else {
-      if errno == ENOENT || errno == ENOTDIR { return nil }
+      if errno == ENOENT || errno == ENOTDIR { return }
       if errno == EACCES, Files.unlock("\(directory)/slots") { return try moveAway(slot, to: wanted) }
       throw FileError(action: "look at \(slot.path)", errno: errno)
     }
     guard found.st_mode & S_IFMT == S_IFDIR else {
       guard unlink(path) == 0 else { throw FileError(action: "remove \(slot.path)", errno: errno) }
-      return nil
+      return
     }
     var target = wanted
     var number = 1
     while true {
       // This replaces an empty directory of that name, which contains nothing to keep.
-      if rename(path, "\(directory)/\(target)") == 0 { return target }
+      if rename(path, target) == 0 { return }
       let reason = errno
       // Moving a directory requires write permission to it.
       if reason == EACCES, Files.unlock(path) { continue }

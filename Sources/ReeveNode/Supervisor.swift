@@ -1,5 +1,6 @@
 import Foundation
 import Glibc
+import ReeveModel
 import Synchronization
 
 /// The agent's connection to `reeve-spawn`, the parent process of all tasks, which outlives the agent.
@@ -20,6 +21,9 @@ package final class Supervisor: Sendable {
 
   /// Connects to the supervisor of a node, and starts one if there is none.
   ///
+  /// A supervisor of an older version is replaced if it has no running tasks. It has written their results to
+  /// the disk.
+  ///
   /// - Parameters:
   ///   - directory: the node's directory, which must exist.
   ///   - executable: the path of `reeve-spawn`.
@@ -33,13 +37,19 @@ package final class Supervisor: Sendable {
   ) throws -> (Supervisor, SupervisorState) {
     let deadline = ContinuousClock.now + timeout
     var tries = 0
+    var hasReplaced = false
     while true {
       if let file = try SupervisorSocket.open(in: directory) {
         // An exiting supervisor accepts connections without answering. The next try then finds none.
         if let (connection, state) = try SupervisorConnection.greet(file, until: deadline, onEvents: onEvents)
         {
-          connection.startReading()
-          return (Supervisor(connection), state)
+          let supervisor = Supervisor(connection)
+          if hasReplaced || !state.running.isEmpty || !state.controls.areOutdated {
+            connection.startReading()
+            return (supervisor, state)
+          }
+          hasReplaced = true
+          supervisor.shutdown(grace: .zero)
         }
       } else if tries < guardTries, access("\(directory)/spawn.sock", F_OK) == 0 {
         // The supervisor was killed. If its guard is alive, it starts another one.
@@ -50,6 +60,14 @@ package final class Supervisor: Sendable {
       guard ContinuousClock.now < deadline else { throw SupervisorError.noAnswer(directory: directory) }
       usleep(5_000)
     }
+  }
+
+  /// The state of a node's supervisor. `nil`: there is none.
+  ///
+  /// An agent would lose its connection, so that it must have ended before.
+  package static func state(in directory: String) throws -> SupervisorState? {
+    guard let file = try SupervisorSocket.open(in: directory) else { return nil }
+    return try SupervisorConnection.greet(file, until: .now + timeout) { _ in }?.1
   }
 
   /// Stops the supervisor of a node and all its tasks.
@@ -90,6 +108,10 @@ package final class Supervisor: Sendable {
         frame.put(request.environment)
         frame.put(request.tag)
         frame.put(request.allLimits)
+        guard request.outputFiles != .none else { return }
+        frame.put(request.outputFiles.stdout ?? "")
+        frame.put(request.outputFiles.stderr ?? "")
+        frame.put(UInt8(request.outputFiles.appends ? 1 : 0))
       }
     }
     connection.send(writer.bytes)
@@ -125,6 +147,13 @@ package final class Supervisor: Sendable {
       frame.put(tag)
       frame.put(limits.keyed)
     }
+    connection.send(writer.bytes)
+  }
+
+  /// Ends the standard input of an attempt, which was a pipe.
+  package func endInput(_ attempt: UInt64) {
+    var writer = SupervisorFrameWriter()
+    writer.frame(.endInput) { $0.put(attempt) }
     connection.send(writer.bytes)
   }
 
@@ -174,7 +203,7 @@ extension ProcessLimits {
     [
       (.memory, memory), (.cpu, cpuMillis), (.cpuMost, cpuMostMillis), (.processes, processes),
       (.output, output),
-    ]
+    ] + processors.map { (.pin, UInt64($0) + 1) }
   }
 }
 
@@ -192,6 +221,7 @@ extension SpawnRequest {
     return limits.keyed + [
       (.time, timeLimit.map { UInt64(max(0, $0.after / .milliseconds(1))) } ?? 0),
       (.timeReason, UInt64(order?.reason ?? 0)), (.timeGrace, UInt64(order?.grace.wholeMilliseconds ?? 0)),
+      (.input, UInt64(input.rawValue)),
     ] + rights.keyed
   }
 }

@@ -1,7 +1,7 @@
 /// The kinds of frames, as numbered in the supervisor's `protocol.h`.
 enum FrameKind: UInt8 {
   case hello = 1
-  case spawn, kill, forget, shutdown, signal, measure, change, ping
+  case spawn, kill, forget, shutdown, signal, measure, change, ping, endInput
   case welcome = 65
   case started, ended, failed, usage, pong
 }
@@ -9,7 +9,8 @@ enum FrameKind: UInt8 {
 /// The keys of limits, as in `protocol.h`.
 enum LimitKey: UInt8 {
   case memory = 1
-  case cpu, cpuMost, processes, time, timeReason, timeGrace, output, user, group, ownTmp
+  case cpu, cpuMost, processes, time, timeReason, timeGrace, output, user, group, ownTmp, input
+  case pin = 40
 }
 
 let supervisorProtocolVersion: UInt32 = 1

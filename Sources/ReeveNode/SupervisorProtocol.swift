@@ -1,4 +1,5 @@
 import Glibc
+package import ReeveModel
 
 /// A program for the supervisor to start. The supervisor knows attempts only by number.
 package struct SpawnRequest: Sendable {
@@ -16,6 +17,18 @@ package struct SpawnRequest: Sendable {
   /// The supervisor stops the program after this time, even without an agent.
   package var timeLimit: (after: Duration, order: SupervisorKill)?
   package var rights = ProcessRights()
+  package var input = InputKind.none
+
+  /// The kind of file from which a program reads its standard input. `InputDirectory` creates it.
+  package enum InputKind: UInt8, Sendable {
+    case none
+    /// The supervisor deletes the file when it is open.
+    case file
+    /// The input ends with `Supervisor.endInput`.
+    case pipe
+  }
+  /// Files for the output, without placeholders. The program's user opens them.
+  package var outputFiles = OutputFiles.none
 
   package init(
     attempt: UInt64,
@@ -51,6 +64,8 @@ package struct ProcessLimits: Equatable, Sendable {
   package var processes: UInt64
   /// Bytes to keep of each output stream, half of them from its end.
   package var output: UInt64
+  /// The numbers of the processors on which it may run. Empty: all, or no change.
+  package var processors: [Int] = []
 
   package init(
     memory: UInt64 = 0,
@@ -73,13 +88,17 @@ extension SpawnRequest {
   private static let pathBytesMax = 4_000
   private static let stringsMax = 65_536
   /// The size of a frame without its fixed fields.
-  private static let bytesMax = (4 << 20) - 64
+  private static let bytesMax = (4 << 20) - 64 - 2 * pathBytesMax
 
   /// Checks the limits of the protocol. The supervisor closes the connection if a request exceeds them.
   /// - Throws: a sentence that says which limit is exceeded.
   package func validate() throws(SpawnLimit) {
     guard directory.utf8.count <= Self.pathBytesMax else {
       throw SpawnLimit("its directory has \(directory.utf8.count) bytes, and may have \(Self.pathBytesMax)")
+    }
+    for file in [outputFiles.stdout, outputFiles.stderr] {
+      guard let bytes = file?.utf8.count, bytes > Self.pathBytesMax else { continue }
+      throw SpawnLimit("the path of its output file has \(bytes) bytes, and may have \(Self.pathBytesMax)")
     }
     for (strings, what) in [(arguments, "arguments"), (environment, "environment variables")] {
       guard strings.count <= Self.stringsMax else {
@@ -177,7 +196,7 @@ package struct ProcessEnd: Equatable, Sendable {
 package struct ProcessFailure: Equatable, Sendable {
   package enum Step: UInt8, Sendable {
     case slot = 1
-    case directory, program, fork
+    case directory, program, fork, output
   }
 
   package var attempt: UInt64
@@ -222,6 +241,13 @@ package struct HostControls: OptionSet, Sendable {
   package static let rights = HostControls(rawValue: 16)
   /// Answers `ping`.
   package static let answers = HostControls(rawValue: 32)
+  /// Supports `SpawnRequest.input`.
+  package static let input = HostControls(rawValue: 64)
+  /// Opens files for the output of tasks.
+  package static let outputFiles = HostControls(rawValue: 128)
+
+  /// Whether a supervisor of an older version has sent them. The features of the host don't matter.
+  package var areOutdated: Bool { !isSuperset(of: [.rights, .answers, .input, .outputFiles]) }
 }
 
 /// The resource usage of an attempt's processes.

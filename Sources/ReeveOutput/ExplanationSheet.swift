@@ -6,7 +6,7 @@ package struct ExplanationSheet: Sendable {
 
   package init(_ explanation: Explanation) { self.explanation = explanation }
 
-  private var selector: String { "\(explanation.task.job)/\(explanation.task.name)" }
+  private var selector: String { explanation.task.fullName }
 
   package var fields: [Field] {
     [

@@ -22,8 +22,6 @@ package struct Progress: Sendable {
   private var ended: Int { jobs.values.reduce(0) { $0 + $1.counts.ended } }
   private var total: Int { jobs.values.reduce(0) { $0 + $1.counts.total } }
 
-  private func sum(_ state: TaskState) -> Int { jobs.values.reduce(0) { $0 + $1.counts[state] } }
-
   /// Formats a line for terminals, cut to `width`.
   ///
   /// For example: `[#####-----] 500/1,000  210/s, 2.4s left  12 running, 488 pending, 3 failed`
@@ -41,10 +39,11 @@ package struct Progress: Sendable {
   }
 
   private var states: [String] {
-    let pending = jobs.values.reduce(0) { $0 + $1.counts.pending }
+    func sum(_ count: (JobProgress) -> Int) -> Int { jobs.values.reduce(0) { $0 + count($1) } }
     let words: [(Int, String)] = [
-      (sum(.running), "running"), (pending, "pending"), (sum(.succeeded), "completed"),
-      (sum(.failed), "failed"), (sum(.cancelled) + sum(.skipped), "cancelled"),
+      (sum(\.counts.running), "running"), (sum(\.counts.pending), "pending"),
+      (sum { $0.counts[.succeeded] }, "completed"), (sum(\.ownFailures), "failed"),
+      (sum(\.skipped), "skipped"), (sum { $0.counts[.cancelled] }, "cancelled"),
     ]
     return words.filter { $0.0 > 0 }.map { "\(Amounts.count($0.0)) \($0.1)" }
   }

@@ -1,3 +1,5 @@
+import ReeveModel
+
 /// Formats the fields of one item for people, one per line. Empty fields are omitted.
 package enum Sheet {
   package static func text(_ fields: [Field]) -> String {
@@ -22,7 +24,9 @@ package enum Sheet {
     case .list(let values) where values.contains(where: \.isObject):
       return values.map(line).joined(separator: "\n")
     case .list(let values):
-      return values.isEmpty ? nil : values.map(word).joined(separator: field.name == "command" ? " " : ", ")
+      if values.isEmpty { return nil }
+      return field.name == "command"
+        ? values.map(shellWord).joined(separator: " ") : values.map(word).joined(separator: ", ")
     case .object(let fields):
       return fields.isEmpty ? nil : fields.map { "\($0.name)=\(word($0.value))" }.joined(separator: "\n")
     case .flag, .integer, .thousandths, .millionths: return JSON.line(field.value)
@@ -38,6 +42,14 @@ package enum Sheet {
   private static func word(_ value: Value) -> String {
     guard case .text(let text) = value else { return JSON.line(value) }
     return text.contains { $0 == " " || $0 == "\n" || $0 == "\"" } || text.isEmpty ? JSON.line(value) : text
+  }
+
+  /// Formats a word so that the command can be pasted into a shell. Unprintable characters are escaped.
+  private static func shellWord(_ value: Value) -> String {
+    guard case .text(let text) = value, text.unicodeScalars.allSatisfy({ $0.isPrintable || $0 == " " }) else {
+      return word(value)
+    }
+    return text.shellWord
   }
 
   /// Fields with numbers of bytes.

@@ -23,7 +23,8 @@ package enum ProcessSpawn {
   /// - Parameters:
   ///   - arguments: the arguments, beginning with the program's name.
   ///   - program: the path of the program. `nil`: the first argument.
-  ///   - variables: variables that are added to those of this process.
+  ///   - variables: environment variables of the child.
+  ///   - inheritsVariables: whether the child also gets the other variables of this process.
   ///   - files: the child's files by their descriptors.
   ///   - hasOwnGroup: whether the child leads a new process group.
   /// - Returns: the process ID.
@@ -32,6 +33,7 @@ package enum ProcessSpawn {
     _ arguments: [String],
     program: String? = nil,
     variables: [String: String] = [:],
+    inheritsVariables: Bool = true,
     files: [Int32: ChildFile] = [:],
     hasOwnGroup: Bool = false
   ) throws(SpawnError) -> Int32 {
@@ -62,7 +64,8 @@ package enum ProcessSpawn {
     let words = arguments.map { strdup($0) }
     let added = variables.sorted { $0.key < $1.key }.map { strdup("\($0.key)=\($0.value)") }
     defer { for text in words + added { free(text) } }
-    let environment = inheritedVariables(except: variables) + added + [nil]
+    let inherited = inheritsVariables ? inheritedVariables(except: variables) : []
+    let environment = inherited + added + [nil]
     var pid: pid_t = 0
     let error = posix_spawn(&pid, program ?? arguments[0], &actions, &attributes, words + [nil], environment)
     guard error == 0 else { throw SpawnError(errno: error) }

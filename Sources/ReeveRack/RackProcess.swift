@@ -36,7 +36,7 @@ final class RackProcess: Sendable {
   let log: Logger
   /// The cluster of the racks. `nil`: no master has named it yet.
   let cluster = LatestValue<ClusterID>()
-  let sessions = Counter()
+  let sessions = SequenceGenerator()
   let racks = ServedRacks()
 
   init(log: Logger) { self.log = log }

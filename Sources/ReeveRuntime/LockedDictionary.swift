@@ -10,6 +10,15 @@ public import Synchronization
   @inlinable @discardableResult package func remove(_ key: Key) -> Value? {
     entries.withLock { $0.removeValue(forKey: key) }
   }
+  /// Changes a value. `nil`: there is none.
+  package func change(_ key: Key, _ body: (inout Value) -> Void) -> Value? {
+    entries.withLock { entries in
+      guard var value = entries[key] else { return nil }
+      body(&value)
+      entries[key] = value
+      return value
+    }
+  }
   package func removeAll() -> [Value] {
     entries.withLock { entries in
       defer { entries = [:] }
@@ -22,7 +31,7 @@ public import Synchronization
 }
 
 /// Returns 1, 2, 3 and so on.
-package final class Counter: Sendable {
+package final class SequenceGenerator: Sendable {
   private let last = Atomic<UInt64>(0)
   package init() {}
   package func next() -> UInt64 { last.add(1, ordering: .relaxed).newValue }

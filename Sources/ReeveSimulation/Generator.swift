@@ -11,18 +11,11 @@ struct Generator: Sendable {
   private var d: UInt64
 
   init(seed: UInt64) {
-    var mix = seed
-    func draw() -> UInt64 {
-      mix &+= 0x9e37_79b9_7f4a_7c15
-      var z = mix
-      z = (z ^ (z >> 30)) &* 0xbf58_476d_1ce4_e5b9
-      z = (z ^ (z >> 27)) &* 0x94d0_49bb_1331_11eb
-      return z ^ (z >> 31)
-    }
-    a = draw()
-    b = draw()
-    c = draw()
-    d = draw()
+    var words = SeededRandom(seed)
+    a = words.next()
+    b = words.next()
+    c = words.next()
+    d = words.next()
   }
 
   mutating func next() -> UInt64 {

@@ -39,6 +39,8 @@ enum WorkloadFeature: CaseIterable {
   /// Submits the same job again, later or at once.
   case submitsAgain
   case submitsAgainAtOnce
+  /// Submits a short job without an ID, usually several times with the same key.
+  case submitsWithoutID
 
   var chance: Double {
     switch self {
@@ -46,7 +48,7 @@ enum WorkloadFeature: CaseIterable {
     case .cancelsJob, .submitsOther, .cancelsTwice, .asksCluster: 0.1
     case .cancelsBefore, .submitsOtherAtOnce: 0.05
     case .cancelsAtTheEnd, .follows, .prioritises, .retries: 0.2
-    case .holdsTask, .holdsJob: 0.1
+    case .holdsTask, .holdsJob, .submitsWithoutID: 0.1
     case .setsPolicy, .setsRole, .drains, .moves: 0.05
     case .asksTasks, .asksWhy: 0.3
     }
@@ -119,6 +121,7 @@ extension Workload {
       if !mustEnd, !job.spec.isOpen, !clients[job.client][job.errand].mayBeRefused {
         submitAtOnce(job, isOther: feature == .submitsOtherAtOnce)
       }
+    case .submitsWithoutID: submitWithoutID(job)
     case .submitsOther:
       add(.submit(other(job.spec)), to: job, within: .seconds(20))
       clients[job.client][clients[job.client].count - 1].mustBeRefused = true
@@ -244,6 +247,21 @@ extension Workload {
     errand.mayBeRefused = isOther
     if isOther { clients[job.client][job.errand].mayBeRefused = true }
     clients[chance.below(clients.count)].append(errand)
+  }
+
+  /// Submits a short job that the master numbers. Any client may repeat the call, with the same key.
+  private mutating func submitWithoutID(_ job: Submission) {
+    var spec = JobSpec(id: JobID(""), user: job.spec.user)
+    spec.key = "key-of-\(job.spec.id)"
+    spec.templates = [
+      TaskTemplate(command: ["work"], resources: Resources(cpuMillis: 100, memory: 32 << 20, disk: 0))
+    ]
+    let behaviour = Behaviour(milliseconds: Int64(chance.within(1...50)), status: 0)
+    spec.append(name: "t0", template: 0, arguments: behaviour.arguments, after: EmptyCollection<UInt32>())
+    for _ in 0..<chance.within(1...3) {
+      let time = job.time + chance.skewedSpan(.zero, .seconds(20))
+      clients[chance.below(clients.count)].append(Client.Errand(request: .submit(spec), time: time))
+    }
   }
 
   private func other(_ spec: JobSpec) -> JobSpec {

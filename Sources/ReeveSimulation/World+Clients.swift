@@ -101,6 +101,7 @@ extension World {
     case .submitted(_, .success(let submission)):
       if submission.known { promises.tally[.sameJobAgain] += 1 }
       if clients[i].errands[tag].mustBeRefused { find("an id names one job", "\(effect)") }
+      checkKey(of: submission, clients[i].errands[tag].request)
       clients[i].errands[tag].isDone = true
     case .submitted(_, .failure(let refusal)):
       if refusal.code == .conflict { promises.tally[.otherJobAgain] += 1 }
@@ -123,6 +124,15 @@ extension World {
     case .followed(_, let view, _): if view.state.isTerminal { clients[i].errands[tag].isDone = true }
     default: break
     }
+  }
+}
+
+extension World {
+  /// Checks that a repeated call without an ID gets the job that the first one created.
+  private mutating func checkKey(of submission: Submission, _ request: Request) {
+    guard case .submit(let spec) = request, !spec.key.isEmpty else { return }
+    let key = promises.ledger.jobs[submission.id]?.parts.first?.spec.key
+    if key != spec.key { find("a repeated submission creates no second job", "\(submission)") }
   }
 }
 

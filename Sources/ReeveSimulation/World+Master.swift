@@ -215,7 +215,7 @@ extension World {
 
   private func masterEvent(_ request: Request, _ number: RequestNumber) -> MasterEvent {
     switch request {
-    case .submit(let spec): .submitted(number, spec)
+    case .submit(let spec): .submitted(number, planted(spec))
     case .order(let order, let what): .ordered(number, order, what)
     case .watch(let job): .watchOpened(number, [job])
     case .follow(let what): .followOpened(number, what)

@@ -79,11 +79,22 @@ static void take_limits(struct reader *r, struct command *command) {
       case LIMIT_USER: command->account.user = (uint32_t)value; break;
       case LIMIT_GROUP: add_group(&command->account, value); break;
       case LIMIT_OWN_TMP: command->own_tmp = value != 0; break;
+      case LIMIT_INPUT: command->input = (uint8_t)value; break;
+      case LIMIT_PIN: pins_add(&command->pins, value); break;
       case LIMIT_TIME: command->time_ms = value; break;
       case LIMIT_TIME_REASON: command->reason = (uint8_t)value; break;
       case LIMIT_TIME_GRACE: command->grace_ms = value < UINT32_MAX ? (uint32_t)value : UINT32_MAX; break;
     }
   }
+}
+
+/// An older agent sends none.
+static void take_output_files(struct reader *r, struct command *command) {
+  if (r->bad || r->at == r->end) return;
+  command->output_file = take_name(r, PATH_BYTES_MAX);
+  command->error_file = take_name(r, PATH_BYTES_MAX);
+  command->appends = take_u8(r) != 0;
+  command->bytes += command->output_file.length + command->error_file.length + 2;
 }
 
 static bool spawn(struct reader *r) {
@@ -94,6 +105,7 @@ static bool spawn(struct reader *r) {
   if (!take_strings(r, &command.environment, &command.environment_count, &command.bytes)) return false;
   command.tag = take_string(r, TAG_MAX);
   take_limits(r, &command);
+  take_output_files(r, &command);
   if (r->bad || command.argument_count == 0) return false;
   tasks_spawn(&command, &agent_out);
   return true;
@@ -113,6 +125,13 @@ static bool send_signal(struct reader *r) {
   uint8_t number = take_u8(r);
   if (r->bad) return false;
   tasks_signal(attempt, number);
+  return true;
+}
+
+static bool end_input(struct reader *r) {
+  uint64_t attempt = take_u64(r);
+  if (r->bad) return false;
+  tasks_end_input(attempt);
   return true;
 }
 
@@ -171,6 +190,7 @@ static bool handle(uint8_t kind, struct reader *r) {
     case FRAME_FORGET: return forget(r);
     case FRAME_SHUTDOWN: return shut_down(r);
     case FRAME_CHANGE: return change(r);
+    case FRAME_END_INPUT: return end_input(r);
     case FRAME_MEASURE: usage_put_all(&agent_out); return true;
     case FRAME_PING:
       has_asked = true;

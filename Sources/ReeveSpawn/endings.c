@@ -106,7 +106,9 @@ static void look_for_killing(struct task *task) {
 }
 
 static struct text victim_of(const struct task *task) {
-  if (task->reason != REASON_OUT_OF_MEMORY && task->reason != REASON_MACHINE_FULL) return (struct text){0};
+  bool is_short = task->reason == REASON_OUT_OF_MEMORY || task->reason == REASON_MACHINE_FULL;
+  // Without groups, the agent watches the memory, and the kernel has killed nobody.
+  if (!is_short || task->group == NULL) return (struct text){0};
   const char *name = victim_in(group_name(task->group));
   return (struct text){(const unsigned char *)name, (uint32_t)strlen(name)};
 }
@@ -121,6 +123,7 @@ static void finish(struct task *task, struct buffer *out) {
   struct slot *slot = task->slot;
   struct text killed = victim_of(task);
   usage_complete(task);
+  tasks_end_input(task->attempt);
   tasks_leave_group(task);
   if (error != 0) {
     report_failure(task, error, step, (struct text){(const unsigned char *)slot->path, (uint32_t)strlen(slot->path)}, out);

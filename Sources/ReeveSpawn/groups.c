@@ -40,6 +40,7 @@ static int spare_count;
 
 const char *group_name(const struct group *group) { return group->name; }
 const char *group_door(const struct group *group) { return group->door; }
+bool group_limits_memory(const struct group *group) { return group->limits.memory > 0; }
 
 static void close_events(struct group *group) {
   if (group->events >= 0) close(group->events);

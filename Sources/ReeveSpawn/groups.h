@@ -32,6 +32,8 @@ const char *group_name(const struct group *group);
 /// The file to which a process writes "0" to join, from each hierarchy's `place`.
 const char *group_door(const struct group *group);
 
+bool group_limits_memory(const struct group *group);
+
 /// Since it was taken. Asked once, when nothing is left in it.
 enum killing group_killing(struct group *group);
 

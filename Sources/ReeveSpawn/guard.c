@@ -164,9 +164,9 @@ static void end_or_replace(pid_t supervisor, int status) {
   if (failures >= FAILURES_MAX) _exit(1);
 }
 
-/// Forks don't inherit this.
+/// Forks don't inherit this. Only emulators of other processors refuse it: tasks still run there.
 static void adopt_orphans(void) {
-  if (prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) != 0) die("cannot become the reaper of orphans: %s", strerror(errno));
+  if (prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) != 0) note("cannot become the reaper of orphans: %s", strerror(errno));
 }
 
 void guard_stand(void) {

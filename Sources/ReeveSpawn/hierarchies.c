@@ -115,7 +115,7 @@ static bool has_word(const char *list, const char *word) {
   return false;
 }
 
-/// The group of version 1 that this process is in, as /proc/self/cgroup has it.
+/// The group that this process is in, as /proc/self/cgroup has it. Without a controller: that of version 2.
 static bool own_group(const char *controller, char *path) {
   static char text[PLACE_MAX * 4];
   read_file(AT_FDCWD, "/proc/self/cgroup", text, sizeof text);
@@ -124,7 +124,7 @@ static bool own_group(const char *controller, char *path) {
     char *names = strchr(line, ':'), *group = names == NULL ? NULL : strchr(names + 1, ':');
     if (group == NULL) continue;
     *group = 0;
-    if (!has_word(names + 1, controller)) continue;
+    if (controller == NULL ? names[1] != 0 : !has_word(names + 1, controller)) continue;
     snprintf(path, PLACE_MAX, "%s", group + 1);
     return true;
   }
@@ -149,12 +149,23 @@ static void add_place(const char *parent, const char *below, bool is_unified, ui
   struct hierarchy *new = &hierarchies[hierarchy_count];
   unsigned long long device = here.st_dev, inode = here.st_ino;
   int length = snprintf(new->path, sizeof new->path, "%s%s/reeve-%llx-%llx", parent, below, device, inode);
-  if (length >= (int)sizeof new->path || (mkdir(new->path, 0755) != 0 && errno != EEXIST)) return;
-  new->place = open(new->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (new->place < 0) return;
+  if (length >= (int)sizeof new->path) return;
+  bool made = mkdir(new->path, 0755) == 0 || errno == EEXIST;
+  new->place = made ? open(new->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+  if (new->place < 0) {
+    // `reeve up` shows the last of these notes to its user.
+    note("no control groups in %s%s: %s", parent, below, strerror(errno));
+    return;
+  }
   new->is_unified = is_unified;
   new->controls = controls;
   hierarchy_count++;
+}
+
+/// The path of a group below the mount point, which may show only a part of the hierarchy.
+static const char *visible_part(const struct mount *mount, const char *group) {
+  size_t shown = strcmp(mount->shown, "/") == 0 ? 0 : strlen(mount->shown);
+  return strncmp(group, mount->shown, shown) == 0 ? group + shown : group;
 }
 
 /// Below its own group.
@@ -167,8 +178,7 @@ static void add_version_1(const struct mount *mount) {
     }
   }
   if (controls == 0 || (hierarchies_controls() & controls) != 0) return;
-  size_t shown = strcmp(mount->shown, "/") == 0 ? 0 : strlen(mount->shown);
-  add_place(mount->path, strncmp(group, mount->shown, shown) == 0 ? group + shown : group, false, controls);
+  add_place(mount->path, visible_part(mount, group), false, controls);
 }
 
 /// The controls that a list of version 2 names.
@@ -183,14 +193,12 @@ static uint8_t controls_in(int at, const char *path) {
   return controls;
 }
 
-/// Only the root may have both processes and groups with limits. What groups get each one above them must allow.
-static void add_version_2(const struct mount *mount) {
-  char file[PLACE_MAX + 32], wanted[32];
-  snprintf(file, sizeof file, "%s/cgroup.controllers", mount->path);
-  if (controls_in(AT_FDCWD, file) == 0 || hierarchies_controls() != 0) return;
+/// Makes the place in a group, and has that pass its controllers on. False: this user may not change the group.
+static bool add_unified(const struct mount *mount, const char *group) {
+  char wanted[32];
   int before = hierarchy_count;
-  add_place(mount->path, "", true, 0);
-  if (hierarchy_count == before) return;
+  add_place(mount->path, group, true, 0);
+  if (hierarchy_count == before) return false;
   struct hierarchy *new = &hierarchies[before];
   for (size_t i = 0; i < CONTROLLER_COUNT; i++) {
     snprintf(wanted, sizeof wanted, "+%s", controllers[i].name_of_version_2);
@@ -199,6 +207,24 @@ static void add_version_2(const struct mount *mount) {
     write_file(new->place, "cgroup.subtree_control", 0, wanted);
   }
   new->controls = controls_in(new->place, "cgroup.subtree_control");
+  return true;
+}
+
+/// In the highest group above its own that this user may change. For root, that is the root of the hierarchy. To others, systemd
+/// may have delegated a part of it. Only groups without processes can pass controllers on, so its own one is out of the question.
+static void add_version_2(const struct mount *mount) {
+  char file[PLACE_MAX + 32], group[PLACE_MAX] = "/", above[PLACE_MAX];
+  snprintf(file, sizeof file, "%s/cgroup.controllers", mount->path);
+  if (controls_in(AT_FDCWD, file) == 0 || hierarchies_controls() != 0) return;
+  own_group(NULL, group);
+  const char *path = visible_part(mount, group);
+  if (*path == 0) path = "/";
+  size_t length = 0;
+  do {
+    snprintf(above, sizeof above, "%.*s", (int)length, path);
+    if (add_unified(mount, above)) return;
+    length += 1 + strcspn(path + length + 1, "/");
+  } while (path[length] != 0);
 }
 
 static void find_places(void) {
@@ -206,11 +232,14 @@ static void find_places(void) {
   static struct mount mount;
   read_file(AT_FDCWD, "/proc/self/mountinfo", text, sizeof text);
   char *rest = NULL;
+  bool any = false;
   for (char *line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
     if (!read_mount(line, &mount)) continue;
     if (strcmp(mount.kind, "cgroup") == 0) add_version_1(&mount);
     if (strcmp(mount.kind, "cgroup2") == 0) add_version_2(&mount);
+    any |= strncmp(mount.kind, "cgroup", strlen("cgroup")) == 0;
   }
+  if (!any) note("no control groups are mounted");
 }
 
 // MARK: The end of groups
@@ -335,6 +364,7 @@ static bool works(const struct hierarchy *hierarchy) {
 void hierarchies_prepare(void) {
   if (!guard_has_replaced()) end_former_places();
   find_places();
+  if (hierarchy_count == 0) note("no control groups: this user may not make any");
   note_places();
   int kept = 0;
   for (int i = 0; i < hierarchy_count; i++) {

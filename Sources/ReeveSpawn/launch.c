@@ -39,6 +39,8 @@ struct launch {
   struct surroundings around;
   const char *program;
   const char *directory;  // by its name; NULL: its own
+  char *output_file, *error_file;  // NULL: the slot's
+  bool appends;
   char **arguments, **environment;
   char *strings;
 };
@@ -67,7 +69,7 @@ static void block_return(struct launch *l) {
   spare = l;
 }
 
-static bool has_left(struct launch *l) { return __atomic_load_n(&l->on_its_way, __ATOMIC_ACQUIRE) == 0; }
+static bool has_left(const struct launch *l) { return __atomic_load_n(&l->on_its_way, __ATOMIC_ACQUIRE) == 0; }
 
 /// Takes back the memory of children that have left it. A block with an error stays with its task.
 static void collect(void) {
@@ -122,7 +124,7 @@ static char **copy_strings(struct launch *l, struct reader items, uint32_t count
   return array + count + 1;
 }
 
-static const char *copy_text(struct launch *l, struct text text) {
+static char *copy_text(struct launch *l, struct text text) {
   if (text.length == 0) return NULL;
   char *copy = l->strings;
   memcpy(copy, text.bytes, text.length);
@@ -204,19 +206,48 @@ static void child_become(struct launch *l, const struct account *who) {
   if (l->directory != NULL) child_fail(l, bare_call(SYS_chdir, (long)l->directory, 0, 0, 0, 0), STEP_DIRECTORY);
 }
 
+static long child_open(const struct launch *l, const char *path) {
+  // A pipe that nobody reads from is refused; without O_NONBLOCK it would be waited for.
+  int flags = O_WRONLY | O_CREAT | O_APPEND | O_NONBLOCK | O_CLOEXEC | (l->appends ? 0 : O_TRUNC);
+  return bare_call(SYS_openat, AT_FDCWD, (long)path, flags, 0666, 0);
+}
+
+/// Has a stream go to a file, in directories that are made if they are missing. With the task's rights, and from where it runs.
+static void child_redirect(struct launch *l, char *path, int stream) {
+  if (path == NULL) return;
+  long file = child_open(l, path);
+  if (file == -ENOENT) {
+    for (char *end = path + 1; *end != 0; end++) {
+      if (*end != '/') continue;
+      *end = 0;
+      bare_call(SYS_mkdirat, AT_FDCWD, (long)path, 0777, 0, 0);
+      *end = '/';
+    }
+    file = child_open(l, path);
+  }
+  child_fail(l, file, STEP_OUTPUT);
+  child_fail(l, bare_call(SYS_fcntl, file, F_SETFL, O_APPEND, 0, 0), STEP_OUTPUT);
+  child_fail(l, bare_call(SYS_dup3, file, stream, 0, 0, 0), STEP_OUTPUT);
+}
+
 /// The child, until it is another program. No C library here: see system.h.
 static int child_run(void *pointer) {
   struct launch *l = pointer;
   unsigned long no_signals = 0;
   if (l->around.door != NULL) child_join(l);
   child_fail(l, bare_call(SYS_setsid, 0, 0, 0, 0, 0), STEP_FORK);
-  child_fail(l, bare_call(SYS_dup3, null_file, 0, 0, 0, 0), STEP_EXEC);
+  child_fail(l, bare_call(SYS_dup3, l->around.input < 0 ? null_file : l->around.input, 0, 0, 0, 0), STEP_EXEC);
   child_fail(l, bare_call(SYS_dup3, l->around.output, 1, 0, 0, 0), STEP_EXEC);
   child_fail(l, bare_call(SYS_dup3, l->around.error, 2, 0, 0, 0), STEP_EXEC);
   child_fail(l, bare_call(SYS_fchdir, l->around.work, 0, 0, 0, 0), STEP_DIRECTORY);
   bare_call(SYS_prlimit64, 0, RLIMIT_NOFILE, (long)&files_limit, 0, 0);
+  const struct pins *pins = &l->around.pins;
+  // It runs anywhere if these processors are gone: slower, but right.
+  if (pins->any) bare_call(SYS_sched_setaffinity, 0, sizeof pins->mask, (long)pins->mask, 0, 0);
   if (l->around.own_tmp) child_hide_tmp(l);
   if (l->around.account.group_count > 0) child_become(l, &l->around.account);
+  child_redirect(l, l->output_file, 1);
+  child_redirect(l, l->error_file, 2);
   bare_call(SYS_rt_sigprocmask, SIG_SETMASK, (long)&no_signals, 0, sizeof no_signals, 0);
   child_fail(l, bare_call(SYS_execve, (long)l->program, (long)l->arguments, (long)l->environment, 0, 0), STEP_EXEC);
   return 127;
@@ -251,6 +282,9 @@ struct launch_result launch(const struct command *command, const struct surround
   l->environment = copy_strings(l, command->arguments, command->argument_count, l->arguments);
   copy_strings(l, command->environment, command->environment_count, l->environment);
   l->directory = copy_text(l, command->directory);
+  l->output_file = copy_text(l, command->output_file);
+  l->error_file = copy_text(l, command->error_file);
+  l->appends = command->appends;
   int missing = find_program(l);
   if (missing != 0) return failed(missing, STEP_EXEC, l);
   pid_t pid = child_make(l);
@@ -262,6 +296,8 @@ struct launch_result launch(const struct command *command, const struct surround
   launching++;
   return (struct launch_result){.pid = pid};
 }
+
+bool launch_has_left(const struct launch *l) { return l == NULL || plainly || has_left(l); }
 
 bool launch_has_failed(const struct launch *l) { return l != NULL && l->error != 0; }
 

@@ -10,6 +10,7 @@
 
 #include "buffer.h"
 #include "groups.h"
+#include "pins.h"
 #include "protocol.h"
 
 struct launch;
@@ -29,6 +30,10 @@ struct command {
   uint8_t reason;
   struct account account;
   bool own_tmp;
+  struct pins pins;
+  uint8_t input;                         // enum input
+  struct text output_file, error_file;   // empty: the slot's
+  bool appends;                          // to these files
   struct reader arguments, environment;  // the items alone
   uint32_t argument_count, environment_count;
   size_t bytes;                          // an upper bound for all strings with terminators
@@ -44,17 +49,21 @@ struct launch_result {
 /// checkers, which do not follow a child that shares memory.
 void launch_prepare(bool fork_plainly);
 
-/// What a child gets from the supervisor: three descriptors, the file that lets it into its control group, and its rights.
+/// What a child gets from the supervisor: four descriptors, the file that lets it into its control group, and its rights.
 struct surroundings {
-  int work, output, error;
+  int work, input, output, error;  // no input: -1
   const char *door;  // in each hierarchy; NULL: none
   struct account account;
   bool own_tmp;
+  struct pins pins;
   pid_t *birth;      // gets the child's pid before that runs
 };
 
 /// Starts `command`. `*owner` points to the launch until the child has become the program; then it turns NULL.
 struct launch_result launch(const struct command *command, const struct surroundings *around, struct launch **owner);
+
+/// Whether the child doesn't share the supervisor's memory any more; for an owner, which may be NULL.
+bool launch_has_left(const struct launch *launch);
 
 /// Whether the child could not become the program; for an owner, which may be NULL.
 bool launch_has_failed(const struct launch *launch);

@@ -10,7 +10,9 @@
 //   SPAWN     u64 attempt, string slot, string directory (where to run; empty: the slot's own `work`), list of string argv,
 //             list of string env ("A=B", the whole of it), string tag (opaque, given back with everything said of the attempt),
 //             list of limits: u8 key, u64 value. One that cannot be had here is none; see `enum limit`, which also has whose
-//             rights it gets.
+//             rights it gets. Then, or nothing: string file for standard output, string file for standard error (empty: the
+//             slot's), u8 whether they keep what they have. They count from where it runs, and are opened with its rights;
+//             directories that are missing are made.
 //             An attempt that is already known is not started again: what is known of it is said again.
 //   KILL      u64 attempt, u8 reason, u32 grace in ms. TERM to the process group now, KILL when the grace is
 //             over. The first reason that is not 0 stays, is on disk before the signal, and comes with the end.
@@ -19,15 +21,17 @@
 //   MEASURE   USAGE is wanted.
 //   PING      PONG is wanted.
 //   CHANGE    u64 attempt, string tag, list of limits as in SPAWN. What runs has this tag from now on, and those of its limits
-//             of memory, cores and processes that are there. What the kernel refuses, such as less memory than is in use,
+//             of memory, cores, processes and pins that are there. What the kernel refuses, such as less memory than is in use,
 //             stays as it was.
+//   END_INPUT u64 attempt. Nothing more comes on its standard input, which was a pipe.
 //   SHUTDOWN  u32 grace in ms. Every task is killed so (with REASON_SHUTDOWN), then the supervisor exits.
 //
 // Supervisor to agent
 //   WELCOME   u32 version, u32 how many ENDED and FAILED frames follow at once (the unacknowledged ones),
 //             list of running: u64 attempt, u32 pid, u64 started, u8 reason, string tag, string slot; u8 what
 //             can be had here, as bits: by control groups, a limit of memory (1), shares of cores (2), counted cpu time (4), a
-//             limit of processes (8); rights as in LIMIT_USER and on (16); and that PING is answered (32).
+//             limit of processes (8); rights as in LIMIT_USER and on (16); that PING is answered (32); standard input as in
+//             LIMIT_INPUT (64); and files for output (128).
 //   STARTED   u64 attempt, u32 pid, u64 started. The process exists; FAILED may still follow if the kernel
 //             refuses the program (a program that is not there is refused before).
 //   ENDED     u64 attempt, i32 status as of wait(2), u8 reason (0: nobody ordered it), u64 started, u64 ended,
@@ -59,6 +63,7 @@ enum frame_kind {
   FRAME_MEASURE = 7,
   FRAME_CHANGE = 8,
   FRAME_PING = 9,
+  FRAME_END_INPUT = 10,
 
   FRAME_WELCOME = 65,
   FRAME_STARTED = 66,
@@ -80,9 +85,11 @@ enum limit {
   LIMIT_USER = 9,         // uid of who it runs as, with LIMIT_GROUP; else it is the supervisor's
   LIMIT_GROUP = 10,       // gid plus 1; once for each of the user's groups, the main one first
   LIMIT_OWN_TMP = 11,     // 1: /tmp is empty, in memory, its own, and gone with it
+  LIMIT_INPUT = 12,       // its standard input is `input/ATTEMPT` in DIR; 1: a file, which is deleted then, 2: a pipe
+  LIMIT_PIN = 40,         // number of a processor plus 1; once for each on which it may run. None: on all
 };
 
-enum failed_step { STEP_SLOT = 1, STEP_DIRECTORY = 2, STEP_EXEC = 3, STEP_FORK = 4 };
+enum failed_step { STEP_SLOT = 1, STEP_DIRECTORY = 2, STEP_EXEC = 3, STEP_FORK = 4, STEP_OUTPUT = 5 };
 
 // The reasons that are the supervisor's own; all others are the agent's business.
 #define REASON_SHUTDOWN 255u
@@ -98,3 +105,5 @@ enum failed_step { STEP_SLOT = 1, STEP_DIRECTORY = 2, STEP_EXEC = 3, STEP_FORK =
 #define GROUPS_MAX 256u
 #define CAN_GIVE_RIGHTS 16u
 #define CAN_ANSWER 32u
+#define CAN_GIVE_INPUT 64u
+#define CAN_OPEN_OUTPUT 128u

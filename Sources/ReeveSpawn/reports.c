@@ -38,7 +38,7 @@ void report_all(struct buffer *out) {
     put_string(out, task->tag, task->tag_length);
     put_string(out, task->slot->path, strlen(task->slot->path));
   }
-  put_u8(out, hierarchies_controls() | CAN_GIVE_RIGHTS | CAN_ANSWER);
+  put_u8(out, hierarchies_controls() | CAN_GIVE_RIGHTS | CAN_ANSWER | CAN_GIVE_INPUT | CAN_OPEN_OUTPUT);
   frame_end(out, frame);
   for (struct task *task = ended.first; task != NULL; task = task->next) report(task, out);
 }

@@ -29,6 +29,7 @@ struct task *table_add(uint64_t attempt) {
   struct task *task = must_allocate(sizeof *task);
   struct task **bucket = attempt_bucket(attempt);
   task->attempt = attempt;
+  task->input = -1;
   task->next_of_attempt = *bucket;
   *bucket = task;
   return task;

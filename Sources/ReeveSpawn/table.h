@@ -32,6 +32,7 @@ struct task {
   bool is_missing;               // its process was gone at the last look, and the guard has not told of it
   bool is_gone;                  // nothing of it is left
   bool answers_term;             // its main process caught or ignored TERM
+  bool gets_oom_score;           // see oom_scores.h
   uint64_t tell_at_ms;           // its end is held back until then
   uint32_t grace_ms;
   uint64_t kill_at_ms;           // 0: no order, or KILL was sent
@@ -43,6 +44,7 @@ struct task {
   struct usage usage;            // of what has been reaped; the peak, of all that was seen
   struct usage now;              // of what ran at the last look
   uint64_t output_most;          // bytes that are kept of each stream; 0: all
+  int input;                     // keeps its standard input open for more; -1: that has ended, or is no pipe
   struct launch *launch;
   struct slot *slot;
   struct group *group;           // NULL: it has no limits

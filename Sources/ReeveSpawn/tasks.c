@@ -15,8 +15,10 @@
 #include "groups.h"
 #include "guard.h"
 #include "hierarchies.h"
+#include "inputs.h"
 #include "ledger.h"
 #include "log.h"
+#include "oom_scores.h"
 #include "protocol.h"
 #include "reports.h"
 #include "table.h"
@@ -32,6 +34,7 @@ uint8_t tasks_shutting_down(void) { return shutdown_reason; }
 bool tasks_none_running(void) { return living.count == 0; }
 uint64_t tasks_next_tick(void) {
   uint64_t next = next_kill_ms < next_trim_ms ? next_kill_ms : next_trim_ms;
+  if (oom_scores_next_tick() < next) next = oom_scores_next_tick();
   return next < endings_next_look() ? next : endings_next_look();
 }
 
@@ -51,14 +54,33 @@ static int working_directory(const struct command *command, const struct slot *s
   return open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 }
 
+static void end_input(struct task *task) {
+  if (task->input >= 0) close(task->input);
+  task->input = -1;
+}
+
+void tasks_end_input(uint64_t attempt) {
+  struct task *task = table_find(attempt);
+  if (task != NULL) end_input(task);
+}
+
 static struct launch_result start(struct task *task, const struct command *command) {
-  struct surroundings around = {.output = task->slot->output, .error = task->slot->error};
+  struct surroundings around = {.input = -1, .output = task->slot->output, .error = task->slot->error};
   around.account = command->account;
   around.own_tmp = command->own_tmp;
+  around.pins = command->pins;
   uint32_t owner = command->account.group_count > 0 ? command->account.user : geteuid();
   if (!slot_give(task->slot, owner)) return (struct launch_result){.error = errno, .step = STEP_SLOT};
+  if (command->input != INPUT_NONE) {
+    around.input = input_open(task->attempt, command->input, &task->input);
+    if (around.input < 0) return (struct launch_result){.error = errno, .step = STEP_SLOT};
+  }
   around.work = working_directory(command, task->slot);
-  if (around.work < 0) return (struct launch_result){.error = errno, .step = STEP_DIRECTORY};
+  if (around.work < 0) {
+    struct launch_result failure = {.error = errno, .step = STEP_DIRECTORY};
+    if (around.input >= 0) close(around.input);
+    return failure;
+  }
   const struct limits *limits = &command->limits;
   bool is_limited = limits->memory + limits->cpu + limits->cpu_most + limits->processes > 0 && hierarchy_count > 0;
   if (is_limited) task->group = group_take(limits);
@@ -74,6 +96,7 @@ static struct launch_result start(struct task *task, const struct command *comma
     result = launch(command, &around, &task->launch);
   }
   if (around.work != task->slot->work) close(around.work);
+  if (around.input >= 0) close(around.input);
   if (result.pid == 0) tasks_leave_group(task);
   return result;
 }
@@ -92,6 +115,8 @@ void tasks_change(const struct command *command) {
   if (task->group != NULL && !group_change(task->group, &command->limits)) {
     note("attempt %llu keeps some limits: %s", (unsigned long long)task->attempt, strerror(errno));
   }
+  if (command->limits.memory > 0) oom_scores_reset(task);
+  if (command->pins.any) pins_change(&command->pins, task->group, task->pid);
   ledger_begin(task);
 }
 
@@ -127,12 +152,15 @@ void tasks_spawn(const struct command *command, struct buffer *out) {
   task->output_most = command->output;
   struct launch_result result = start(task, command);
   if (result.pid == 0) {
+    end_input(task);
     slot_release(task->slot, true);
     report_failure(task, result.error, result.step, command->slot, out);
     return;
   }
   task->pid = result.pid;
   watch(task);
+  // Without any limits, the agent leaves memory to the kernel alone.
+  if (command->limits.memory == 0 && command->limits.cpu > 0) oom_scores_expect(task);
   table_add_pid(task);
   list_add(&living, task);
   ledger_start(task);
@@ -140,9 +168,11 @@ void tasks_spawn(const struct command *command, struct buffer *out) {
 }
 
 void tasks_adopt(struct task *task) {
+  task->input = input_hold(task->attempt);
   table_add_pid(task);
   endings_adopt(task);
   watch(task);
+  if (task->group != NULL && !group_limits_memory(task->group)) oom_scores_expect(task);
   if (task->reason == 0) return;
   // The supervisor before may not have carried the order out.
   task->order_waits = true;
@@ -244,6 +274,7 @@ static void trim_output(uint64_t now) {
 void tasks_tick(struct buffer *out) {
   uint64_t now = boot_ms();
   if (next_trim_ms <= now) trim_output(now);
+  oom_scores_tick(now);
   if (next_kill_ms <= now) {
     tasks_reap(out);
     end_those_over(now, out);

@@ -19,6 +19,9 @@ void tasks_change(const struct command *command);
 /// Sends a signal to a task and its group. It is no order to end: what ends for it ends by itself.
 void tasks_signal(uint64_t attempt, uint8_t number);
 
+/// Ends the standard input of a task, which was a pipe.
+void tasks_end_input(uint64_t attempt);
+
 /// Notes a kill order. It is carried out by `tasks_carry_out_orders`, once the order is on disk.
 void tasks_order_kill(uint64_t attempt, uint8_t reason, uint32_t grace_ms);
 void tasks_carry_out_orders(struct buffer *out);

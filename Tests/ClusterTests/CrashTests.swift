@@ -143,6 +143,27 @@ extension ClusterTests {
       }
     }
 
+    /// The next agent reports the result again, although the first one has moved the files of the task.
+    @Test func `a task has succeeded even if its agent dies before anybody knows that`() async throws {
+      try await TemporaryCluster.run(nodes: 1) { cluster in
+        let script = "echo begun; while [ ! -e \(cluster.directory)/go ]; do sleep 0.05; done; echo a > made"
+        let options = ["--id", "one", "--output", "made", "--", "sh", "-c", script]
+        #expect(try await cluster.reeve(["submit"] + options).status == 0)
+        try await waitUntil("it has begun") { try await cluster.reeve("logs", "one").stdout == "begun\n" }
+        let (rack, agent) = (try cluster.pid("rack"), try cluster.pid("agent"))
+        kill(rack, SIGSTOP)
+        _ = try cluster.write("", to: "go")
+        try await waitUntil("its files have moved") {
+          let files = FileManager.default.subpaths(atPath: cluster.data) ?? []
+          return files.contains { $0.contains("/finished/") && $0.hasSuffix("/made") }
+        }
+        for pid in [agent, rack] { kill(pid, SIGKILL) }
+        let ended = try await cluster.reeve("wait", "one")
+        #expect(ended.status == 0, "\(ended)")
+        #expect(try await cluster.tasks("one").map(\.attempts) == [1])
+      }
+    }
+
     @Test func `if an agent dies before a warning is due, the next one sends it`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         let script = "trap 'echo warned; exit 0' USR1; echo begun; while :; do sleep 0.05; done"

@@ -127,7 +127,7 @@ extension ClusterTests.ParallelTests {
         )
         #expect(added.status == 0, "\(added)")
         for _ in 0..<3 {
-          let found = try await cluster.reeve("run", "--", "find", ".", "-mindepth", "1")
+          let found = try await cluster.reeve("run", "--sandbox", "--", "find", ".", "-mindepth", "1")
           #expect(found.status == 0 && found.stdout.isEmpty, "\(found)")
         }
       }

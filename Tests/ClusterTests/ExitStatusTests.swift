@@ -29,7 +29,7 @@ extension ClusterTests.ParallelTests {
           (["--cpus", "1000", "--", "true"], "exceeds-largest-node"),
           (["--memory", "1PiB", "--", "true"], "exceeds-largest-node"),
           (["--id", "a b", "--", "true"], "invalid"), (["--", ""], "invalid"),
-          (["--directory", "here", "--", "true"], "invalid"),
+          (["--directory", "", "--", "true"], "invalid"),
         ] {
           let ended = try await cluster.reeve(["submit", "--json"] + arguments)
           #expect(ended.status == 3 && ended.stdout.isEmpty, "\(arguments): \(ended)")

@@ -11,8 +11,9 @@ extension ClusterTests.ParallelTests {
       "exclusive", "apart", "apartBy", "resources", "memoryMax",
     ]
     private let details: Set = [
-      "time", "command", "env", "after", "message", "stdoutTail", "stderrTail", "outputValues", "durable",
-      "queued", "history", "inheritedPriority", "inheritedFrom",
+      "time", "begin", "command", "value", "env", "stdoutFile", "stderrFile", "after", "message",
+      "stdoutTail", "stderrTail", "outputValues", "durable", "queued", "history", "inheritedPriority",
+      "inheritedFrom",
       "cpusUsed", "memoryUsed", "processes", "cpusHistory", "memoryHistory",
       "progress", "progressMessage", "checkpointed", "checkpointBytes", "resumedFrom", "checkpointProblem",
     ]
@@ -20,6 +21,7 @@ extension ClusterTests.ParallelTests {
       "id", "name", "user", "labels", "state", "submitted", "ended", "tasks", "pending", "running",
       "completed",
       "failed", "cancelled", "blocked", "queued", "assigned", "open", "reason", "exitCode", "signal",
+      "skipped", "keptUntil",
     ]
     private let room: Set = ["cpus", "memory", "disk", "cpusFree", "memoryFree", "diskFree"]
 
@@ -31,7 +33,11 @@ extension ClusterTests.ParallelTests {
         )
         #expect(run.status == 3)
         #expect(try await cluster.reeve("ps", "mine", "--json").fieldNames() == [task])
-        #expect(try await cluster.reeve("show", "mine/sh", "--json").fieldNames() == [task.union(details)])
+        #expect(
+          try await cluster.reeve("show", "mine/sh", "--json").fieldNames() == [
+            task.union(details).union(["keptUntil"])
+          ]
+        )
         #expect(try await cluster.reeve("ps", "--json").fieldNames() == [job])
         #expect(try await cluster.reeve("show", "mine", "--json").fieldNames() == [job])
 

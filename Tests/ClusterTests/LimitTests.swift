@@ -30,6 +30,7 @@ extension ClusterTests {
           script
         )
         #expect(ended.status == 137, "\(ended)")
+        #expect(ended.stderr.contains("32MiB") && ended.stderr.contains("--memory"), "\(ended)")
         let shown = try await cluster.reeve("ps", "much", "-o", "jsonl")
         #expect(shown.stdout.contains(#""reason":"out-of-memory""#), "\(shown)")
       }
@@ -38,7 +39,7 @@ extension ClusterTests {
     @Test func `a task that exceeds its disk space is killed, and the reason says so`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         let script = "echo begun; head -c 20000000 /dev/zero > large; sleep 100"
-        let ended = try await cluster.reeve("run", "--disk", "4MiB", "--", "sh", "-c", script)
+        let ended = try await cluster.reeve("run", "--sandbox", "--disk", "4MiB", "--", "sh", "-c", script)
         #expect(ended.stdout == "begun\n" && ended.stderr.contains("out-of-disk"), "\(ended)")
         #expect(ended.status != 0)
       }
@@ -105,12 +106,17 @@ extension ClusterTests {
           grep NoNewPrivs /proc/self/status; test -w "$REEVE_SOCKET" && echo can speak
           touch "$REEVE_SANDBOX/../../own" || echo stays inside
           """
-        let ended = try await cluster.reeve("run", "--", "sh", "-c", script)
+        let ended = try await cluster.reeve("run", "--sandbox", "--", "sh", "-c", script)
         #expect(
           ended.stdout == "nobody\nnobody\nNoNewPrivs:\t1\ncan speak\nstays inside\n",
           "\(ended)"
         )
         #expect(ended.stderr.hasPrefix("also\n"), "\(ended)")
+        let home = "\(cluster.directory)/home"
+        #expect(mkdir(home, 0o700) == 0)
+        let refused = try await cluster.reeve("run", "--directory", home, "--", "true")
+        #expect(refused.status == 125 && refused.stderr.contains("can't enter \"\(home)\""), "\(refused)")
+        #expect(refused.stderr.contains("--sandbox"), "\(refused)")
         let job = try cluster.write(
           """
           tasks:

@@ -5,8 +5,8 @@ extension ClusterTests.ParallelTests {
   /// Runs all examples of the manual and the README.
   @Suite("Manual", .timeLimit(.minutes(5))) struct ManualTests {
     private static let pages = [
-      "Checkpoints", "Data", "ExitCodes", "Files", "Frameworks", "Orders", "Placement", "Policies", "Start",
-      "StatesAndReasons", "Submit",
+      "Checkpoints", "Data", "ExitCodes", "Files", "Frameworks", "Install", "Orders", "Output", "Placement",
+      "Policies", "Results", "Start", "StatesAndReasons", "Submit", "Upload",
     ]
 
     @Test(arguments: pages)

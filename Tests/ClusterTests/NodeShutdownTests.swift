@@ -46,6 +46,9 @@ extension ClusterTests.ParallelTests {
         var nodes: Set<String> = []
         for id in scripts.keys { nodes.insert(try await node(of: "\(id)/bash", cluster)) }
         try await waitUntil("all have begun") { cluster.lines("ran").count == 3 }
+        // Successful ends are held back for a part of the run time. On a busy machine, the supervisor needs some
+        // time to get its signal.
+        try await Task.sleep(for: .seconds(3))
         for node in nodes {
           var pids = try processes(of: node, cluster)
           switch order {
@@ -154,10 +157,10 @@ extension ClusterTests.ParallelTests {
           "rm -rf \"$REEVE_SANDBOX\"", "chmod 000 .", "chmod 000 .. ../..", "rm -rf ../*", "rm -rf ../../*",
           "cd ..; rm stdout; mkfifo stdout", "cd ..; mv work old; ln -s \(target) work",
         ] {
-          let ended = try await cluster.reeve("run", "--", "sh", "-c", spoiler)
+          let ended = try await cluster.reeve("run", "--sandbox", "--", "sh", "-c", spoiler)
           #expect(ended.status == 0, "\(spoiler): \(ended)")
           for _ in 0..<2 {
-            let next = try await cluster.reeve("run", "--", "sh", "-c", "touch x; ls")
+            let next = try await cluster.reeve("run", "--sandbox", "--", "sh", "-c", "touch x; ls")
             #expect(next.status == 0 && next.stdout == "x\n", "after \(spoiler): \(next)")
           }
         }

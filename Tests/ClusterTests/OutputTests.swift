@@ -39,7 +39,7 @@ extension ClusterTests.ParallelTests {
         let script =
           "echo one; while [ ! -e \(cluster.directory)/go ]; do sleep 0.05; done; echo two; echo 2 >&2"
         #expect(try await cluster.reeve("submit", "--id", "talk", "--", "sh", "-c", script).status == 0)
-        let logs = try cluster.begin("logs", "-f", "talk")
+        let logs = try cluster.begin("logs", "-f", "--stdout", "talk")
         let errors = try cluster.begin("logs", "-f", "--stderr", "talk/sh")
         try await logs.says("one\n")
         #expect(!logs.hasEnded)
@@ -108,33 +108,56 @@ extension ClusterTests.ParallelTests {
     @Test func `the same job under the same ID is recognised and runs once`() async throws {
       try await TemporaryCluster.run { cluster in
         let script = "echo ran >> \(cluster.directory)/ran"
-        for known in [false, true, true] {
-          let ended = try await cluster.reeve(
-            "submit",
-            "--id",
-            "once",
-            "--json",
-            "--wait",
-            "--",
-            "sh",
-            "-c",
-            script
-          )
-          let submitted: SubmittedRecord = try ended.decoded()
-          #expect(
-            ended.status == 0 && submitted.known == known && submitted.tasks == 1 && submitted.id == "once"
-          )
-        }
+        let words = ["submit", "--id", "once", "--json", "--wait", "--", "sh", "-c", script]
+        let first = try await cluster.reeve(words)
+        let submitted: SubmittedRecord = try first.decoded()
+        #expect(first.status == 0 && !submitted.known && submitted.tasks == 1 && submitted.id == "once")
+        let again = try await cluster.reeve(words)
+        #expect(again.status == 3 && again.stdout.isEmpty, "\(again)")
+        #expect(try again.error().code == "conflict")
         #expect(cluster.lines("ran") == ["ran"])
         #expect(try await cluster.tasks("once").count == 1)
+        for known in [false, true] {
+          let ended = try await cluster.reeve("submit", "--id", "long", "--", "sleep", "60")
+          let isFound = ended.stdout.hasPrefix("nothing submitted: job long exists already (")
+          #expect(ended.status == 0 && isFound == known, "\(ended)")
+        }
+      }
+    }
+
+    @Test func `a finished job isn't submitted again, and the error says how to run it again`() async throws {
+      try await TemporaryCluster.run { cluster in
         let file = try cluster.write("id: filed\ntasks: [{id: a, command: [\"true\"]}]\n", to: "job.yaml")
         let job = try cluster.write("#!/bin/sh\n#REEVE --id scripted\ntrue\n", to: "job.sh")
-        for words in [["-f", file], [job]] {
-          for known in [false, true] {
-            let submitted = try await cluster.reeve(["submit"] + words)
-            #expect(submitted.stdout.contains("(known already)") == known, "\(submitted)")
-          }
+        for words in [
+          ["submit", "--wait", "-q", "-f", file], ["submit", "--wait", "-q", job],
+          ["run", "--id", "ran", "--", "true"],
+        ] {
+          #expect(try await cluster.reeve(words).status == 0)
+          let again = try await cluster.reeve(words)
+          #expect(again.status == 3 && again.stdout.isEmpty, "\(again)")
+          #expect(again.stderr.contains("exists already (completed). To run it again, submit it"), "\(again)")
         }
+        _ = try await cluster.reeve("submit", "--id", "bad", "--wait", "--", "false")
+        let bad = try await cluster.reeve("submit", "--id", "bad", "--", "false")
+        #expect(bad.status == 3 && bad.stderr.contains("`reeve retry --failed bad`"), "\(bad)")
+      }
+    }
+
+    @Test func `a job without an ID gets a number, which selects it and its tasks`() async throws {
+      try await TemporaryCluster.run { cluster in
+        let script = "echo %{job} $REEVE_JOB_ID; test %{index} != 2"
+        let words = ["submit", "--array", "1-3", "--", "sh", "-c", script]
+        for number in 1...2 {
+          let submitted = try await cluster.reeve(words)
+          #expect(submitted.stdout == "submitted job \(number): 3 tasks\n", "\(submitted)")
+        }
+        try await cluster.killRole("master")
+        #expect(try await cluster.reeve("wait", "-q", "1", "2").status == 1)
+        #expect(try await cluster.reeve("logs", "2.3").stdout == "2 2\n")
+        #expect(try await cluster.reeve("logs", "1/sh.3").stdout == "1 1\n")
+        #expect(try await cluster.reeve("ps", "last.1", "-o", "name").stdout == "2/sh.1\n")
+        #expect(try await cluster.reeve("submit", "-q", "--after", "2.3", "--", "true").stdout == "3\n")
       }
     }
 

@@ -8,7 +8,7 @@ extension ClusterTests.ParallelTests {
         let script = try cluster.write(
           """
           #!/usr/bin/env -S python3 -u
-          #REEVE --name picture --cpus 0.5
+          #REEVE --name picture --cpus 0.5 --sandbox
           #REEVE --env "MODE=very fast" --env SIZE=1
           import os, sys
           print(sys.argv[1:], os.environ["MODE"], os.environ["SIZE"], os.listdir("."))
@@ -30,7 +30,9 @@ extension ClusterTests.ParallelTests {
         )
         #expect(ended.status == 3, "\(ended)")
         let logs = try await cluster.reeve("logs", "picture")
-        #expect(logs.stdout == "['--tile', 'a b'] very fast 2 ['.picture.py']\n", "\(logs)")
+        #expect(logs.stdout == "['--tile', 'a b'] very fast 2 ['.reeve-picture.py']\n", "\(logs)")
+        let left = try await cluster.reeve("ls", "picture")
+        #expect(left.status == 4 && left.stderr.contains("has no files"), "\(left)")
         let listed = try await cluster.reeve("ps", "--all", "-o", "csv")
         #expect(listed.stdout.contains("picture"))
       }
@@ -42,19 +44,21 @@ extension ClusterTests.ParallelTests {
       try await TemporaryCluster.run { cluster in
         let script = try cluster.write(
           """
-          #!/bin/bash
-          #SBATCH --job-name=train -c 1
+          #!/bin/bash -l
+          #SBATCH --job-name=train -c 1 --ntasks=2
           #SBATCH --mem=64M --time=10 --export=NONE,MODE=fast
           #SBATCH --partition=gpu
           echo "$SLURM_JOB_ID $SLURM_JOB_NAME $SLURM_CPUS_PER_TASK $SLURM_MEM_PER_NODE $MODE"
           [ "$PWD" = "$SLURM_SUBMIT_DIR" ] && pwd
+          srun --label sh -c 'echo $SLURM_PROCID of $SLURM_NTASKS' | sort
           """,
           to: "train.sh"
         )
         let ended = try await cluster.reeve("submit", "--id", "t-1", "--wait", script)
         #expect(ended.status == 0 && ended.stderr.contains("line 4: --partition is ignored"), "\(ended)")
         let lines = try await cluster.reeve("logs", "t-1").stdout.split(separator: "\n")
-        #expect(lines.count == 2 && lines[0] == "t-1 train 1 64 fast", "\(lines)")
+        #expect(lines.count == 4 && lines[0] == "t-1 train 1 64 fast", "\(lines)")
+        #expect(lines.suffix(2) == ["0: 0 of 2", "1: 1 of 2"], "\(lines)")
       }
     }
   }

@@ -22,6 +22,21 @@ extension ClusterTests.ParallelTests {
       }
     }
 
+    @Test func `after five seconds, up says what it waits for`() async throws {
+      try await TemporaryCluster.prepare { cluster in
+        // No node can start without a supervisor.
+        let up = try cluster.program(
+          try Built.reeve(),
+          ["up", "--data", cluster.data],
+          environment: ["REEVE_SPAWN": "/nowhere/reeve-spawn"]
+        )
+        try await waitUntil("it says so") { up.stderr.contains("reeve: waiting for 1 of 1 node. The log of") }
+        #expect(up.stdout.isEmpty)
+        up.send(15)
+        #expect(try await up.end().status == 0)
+      }
+    }
+
     @Test func `thousands of arguments and variables arrive unchanged and in order`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         let ended = try await cluster.shell(

@@ -99,7 +99,10 @@ extension ClusterTests.ParallelTests {
         let script =
           "echo first > a; reeve task publish a nix; reeve task publish a && until [ -e '\(cluster.directory)/go' ]; do "
           + "sleep 0.1; done; exit 3"
-        #expect(try await cluster.reeve("submit", "-q", "--id", "feed", "--", "sh", "-c", script).status == 0)
+        let submitted = try await cluster.reeve(
+          ["submit", "-q", "--id", "feed", "--sandbox", "--", "sh", "-c", script]
+        )
+        #expect(submitted.status == 0, "\(submitted)")
         for reader in 1...2 {
           let read = try await cluster.reeve("run", "--input", "feed:a", "--", "cat", "a")
           #expect(read.status == 0 && read.stdout == "first\n", "\(read)")

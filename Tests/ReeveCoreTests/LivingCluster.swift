@@ -104,8 +104,8 @@ struct LivingCluster {
     settle()
   }
 
-  mutating func order(_ order: OperatorCommand) {
-    inbox.append(.ordered(request(), order, []))
+  mutating func order(_ order: OperatorCommand, _ jobs: JobID...) {
+    inbox.append(.ordered(request(), order, jobs.map { TaskSelector(job: $0) }))
     settle()
   }
 

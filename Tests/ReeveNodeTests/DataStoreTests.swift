@@ -55,6 +55,8 @@ import Testing
       )
       let again = try DataStore(directory: node.directory)
       #expect(again.held == stored)
+      let sets = again.writtenSets
+      #expect(sets.map(\.job) == [JobID("job")] && Set(sets[0].names) == Set(stored.map(\.item.name)))
       #expect(try read(again, stored[1].item) == "two")
     }
   }
@@ -75,6 +77,17 @@ import Testing
       #expect(error.description.contains("give this another") && store.held == first)
       #expect(try read(store, first[0].item) == "one")
       #expect(try read(store, try publish(by: 8)[0].item) == "two")
+    }
+  }
+
+  @Test func `a file can be published with any modification time`() async throws {
+    try await withStore { _, store, sandbox in
+      try put("one", "\(sandbox)/a")
+      // The year 2300, whose nanoseconds don't fit into 64 bits.
+      let time = timespec(tv_sec: 10_413_792_000, tv_nsec: 0)
+      #expect(utimensat(AT_FDCWD, "\(sandbox)/a", [time, time], 0) == 0)
+      let stored = try store.publish(["a"], from: sandbox, set: "job", origin: AttemptID(1))
+      #expect(try read(store, stored[0].item) == "one")
     }
   }
 

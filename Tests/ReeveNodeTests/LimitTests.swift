@@ -6,23 +6,6 @@ import Testing
 @Suite struct `A supervisor sees to limits` {
   private static let small: UInt64 = 32 << 20
 
-  /// Runs a test if the node's control groups support it. Otherwise prints that it is skipped.
-  private func run(
-    _ needed: HostControls = .memory,
-    _ body: (TestNode, Supervisor, Events) async throws -> Void
-  ) async throws {
-    try await TestNode.run { node in
-      try node.makeSlots()
-      let events = Events()
-      let (supervisor, state) = try node.connect(events)
-      guard state.controls.isSuperset(of: needed) else {
-        print("skipped: no control groups can be made here: \(node.text("spawn.log"))")
-        return
-      }
-      try await body(node, supervisor, events)
-    }
-  }
-
   private func limited(_ attempt: UInt64, _ script: String, _ node: TestNode) -> SpawnRequest {
     var request = node.shell(attempt, script)
     request.limits.memory = Self.small
@@ -30,7 +13,7 @@ import Testing
   }
 
   @Test func `a task that exceeds its memory limit is killed, and the reason says so`() async throws {
-    try await run { node, supervisor, events in
+    try await TestNode.runWithLimits { node, supervisor, events in
       // `tail` keeps a whole line in memory, however long it is.
       supervisor.spawn([
         limited(1, "head -c 200000000 /dev/zero | tail -n 1 | wc -c; exit ${PIPESTATUS[1]}", node),
@@ -47,7 +30,7 @@ import Testing
   }
 
   @Test func `a process killed inside a pipe fails its task, whatever the shell returns`() async throws {
-    try await run { node, supervisor, events in
+    try await TestNode.runWithLimits { node, supervisor, events in
       supervisor.spawn([limited(1, "head -c 200000000 /dev/zero | tail -n 1 | cat; exit 0", node)])
       let end = try await events.end(of: 1)
       #expect(end.reason == ProcessEnd.outOfMemory && end.exit == .code(0))
@@ -60,7 +43,7 @@ import Testing
   }
 
   @Test func `a task without a limit fails if its machine runs out of memory`() async throws {
-    try await run { node, supervisor, events in
+    try await TestNode.runWithLimits { node, supervisor, events in
       let groups = node.text("groups").split(separator: "\n").map(String.init)
       // Only version 1 allows a limit on the supervisor's own group, which simulates a container.
       guard let memory = groups.first(where: { access("\($0)/memory.limit_in_bytes", W_OK) == 0 }) else {
@@ -75,8 +58,25 @@ import Testing
     }
   }
 
+  @Test func `the log says why the last supervisor can't limit tasks`() async throws {
+    try await TestNode.run { node in
+      #expect(SupervisorLog.limitsProblem(in: node.directory) == nil)
+      func log(_ notes: [String]) throws {
+        let lines = notes.map { "2026-03-01T10:00:00Z \($0)\n" }.joined()
+        try lines.write(toFile: "\(node.directory)/spawn.log", atomically: false, encoding: .utf8)
+      }
+      let first = ["no control groups in /a: Permission denied", "started", "ended"]
+      try log(first)
+      #expect(
+        SupervisorLog.limitsProblem(in: node.directory) == "no control groups in /a: Permission denied"
+      )
+      try log(first + ["started"])
+      #expect(SupervisorLog.limitsProblem(in: node.directory) == nil)
+    }
+  }
+
   @Test func `a process that left the session ends with its task, and no control group stays`() async throws {
-    try await run { node, supervisor, events in
+    try await TestNode.runWithLimits { node, supervisor, events in
       supervisor.spawn([limited(1, "setsid -f sleep 1000; pgrep -n sleep; sleep 0.1", node)])
       _ = try await events.end(of: 1)
       let stray = try #require(Int32(node.text("slots/1/stdout").split(separator: "\n").first ?? ""))
@@ -91,7 +91,7 @@ import Testing
   }
 
   @Test func `a fork bomb fails without harming other tasks`() async throws {
-    try await run(.processes) { node, supervisor, events in
+    try await TestNode.runWithLimits(.processes) { node, supervisor, events in
       // Each call starts two more, forever.
       var bomb = node.shell(1, "bomb() { bomb | bomb & }; bomb; sleep 0.5; exit 3")
       bomb.limits.processes = 50
@@ -108,7 +108,7 @@ import Testing
   }
 
   @Test func `a reused control group counts from zero`() async throws {
-    try await run([.memory, .cpuTime]) { node, supervisor, events in
+    try await TestNode.runWithLimits([.memory, .cpuTime]) { node, supervisor, events in
       supervisor.spawn([
         limited(1, "head -c 20000000 /dev/zero | tail -n 1 >/dev/null; ulimit -t 1; sha1sum /dev/zero", node)
       ])
@@ -134,7 +134,7 @@ import Testing
       #expect(end.exit == .code(0) && end.stdoutBytes == 14_888_896)
       var found = stat()
       #expect(stat("\(node.directory)/slots/1/stdout", &found) == 0 && found.st_blocks * 512 < 1_300_000)
-      let log = OutputLog(directory: node.directory)
+      let log = OutputLog(directory: node.directory, archive: try node.archive())
       let location = OutputLog.Location.slot(Slot(number: 1))
       #expect(try log.tail(.stdout, at: location).suffix(8) == Array("2000000\n".utf8))
       var (at, pieces) = (0 as UInt64, [OutputLog.Piece]())

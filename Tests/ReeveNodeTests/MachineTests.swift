@@ -65,14 +65,7 @@ import Testing
       "proc/sys/kernel/random/boot_id": "b-o-o-t\n",
       "proc/sys/kernel/hostname": "n-17\n",
     ]
-    for (path, text) in files.merging(machine, uniquingKeysWith: { first, _ in first }) {
-      let file = URL(fileURLWithPath: "\(node.directory)/\(path)")
-      try FileManager.default.createDirectory(
-        at: file.deletingLastPathComponent(),
-        withIntermediateDirectories: true
-      )
-      try Data(text.utf8).write(to: file)
-    }
+    try node.write(files.merging(machine) { first, _ in first })
     return try Machine.discover(directory: node.directory, root: node.directory)
   }
 }

@@ -1,5 +1,6 @@
 import Foundation
 import Glibc
+import ReeveModel
 import ReeveNode
 import Testing
 
@@ -20,7 +21,9 @@ import Testing
     try await TestNode.run { node in
       let target = "\(node.directory)/target"
       try FileManager.default.createDirectory(atPath: target, withIntermediateDirectories: false)
-      var pool = try SlotPool(directory: node.directory, inUse: [])
+      let archive = try node.archive()
+      var pool = try node.pool(archive)
+      let log = OutputLog(directory: node.directory, archive: archive)
       let events = Events()
       let (supervisor, _) = try node.connect(events)
       // Three slots are free, and the supervisor has their files open.
@@ -28,35 +31,39 @@ import Testing
       for slot in first.reversed() {
         supervisor.spawn([node.shell(UInt64(slot.number) + 1, "true", slot: slot.number)])
         let end = try await events.end(of: UInt64(slot.number) + 1)
-        try pool.giveBack(slot, end: end.touchedSlot, keepAs: "t", attempt: "\(slot.number)")
+        try pool.giveBack(slot, end.changes, of: Self.attempt(end))
       }
       let script = spoiler.replacingOccurrences(of: "TARGET", with: target)
       try await run(script, 10, &pool, node, supervisor, events)
       for attempt in UInt64(11)...14 {
-        let slot = try await run("touch x; ls; pwd", attempt, &pool, node, supervisor, events, isKept: true)
-        let output = node.text("\(slot)/stdout")
-        #expect(output.hasPrefix("x\n\(node.directory)/slots/"), "\(output) \(node.text("\(slot)/stderr"))")
+        let end = try await run("touch x; ls; pwd", attempt, &pool, node, supervisor, events)
+        #expect(end.exit == .code(0))
+        let kept = OutputLog.Location.kept(task: "job/t", attempt: AttemptID(attempt))
+        let output = String(decoding: try log.tail(.stdout, at: kept), as: UTF8.self)
+        let errors = String(decoding: try log.tail(.stderr, at: kept), as: UTF8.self)
+        #expect(output.hasPrefix("x\n\(node.directory)/slots/"), "\(output) \(errors)")
       }
       #expect(try FileManager.default.contentsOfDirectory(atPath: target).isEmpty)
     }
   }
 
   /// Runs a script in the next slot, and returns the slot to the pool like an agent.
-  /// - Returns: The directory with the script's files.
   @discardableResult private func run(
     _ script: String,
     _ attempt: UInt64,
     _ pool: inout SlotPool,
     _ node: TestNode,
     _ supervisor: Supervisor,
-    _ events: Events,
-    isKept: Bool = false
-  ) async throws -> String {
+    _ events: Events
+  ) async throws -> ProcessEnd {
     let slot = try pool.take()
     supervisor.spawn([node.shell(attempt, script, slot: slot.number)])
     let end = try await events.end(of: attempt)
-    if isKept { #expect(end.exit == .code(0)) }
-    let kept = try pool.giveBack(slot, end: end.touchedSlot, keepAs: "t", attempt: "\(attempt)")
-    return kept ?? slot.path
+    try pool.giveBack(slot, end.changes, of: Self.attempt(end))
+    return end
+  }
+
+  private static func attempt(_ end: ProcessEnd) -> ArchivedAttempt {
+    ArchivedAttempt(AttemptID(end.attempt), of: "job/t", hasFailed: false)
   }
 }

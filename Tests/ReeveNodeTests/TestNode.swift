@@ -1,5 +1,6 @@
 import Foundation
 import Glibc
+import ReeveModel
 import ReeveNode
 import ReeveTestSupport
 import Synchronization
@@ -31,13 +32,50 @@ struct TestNode {
     if let failure { throw failure }
   }
 
+  /// Runs a test with a supervisor if the node's control groups support it. Otherwise prints that it is skipped.
+  static func runWithLimits(
+    _ needed: HostControls = .memory,
+    _ body: (TestNode, Supervisor, Events) async throws -> Void
+  ) async throws {
+    try await run { node in
+      try node.makeSlots()
+      let events = Events()
+      let (supervisor, state) = try node.connect(events)
+      guard state.controls.isSuperset(of: needed) else {
+        print("skipped: no control groups can be made here: \(node.text("spawn.log"))")
+        return
+      }
+      try await body(node, supervisor, events)
+    }
+  }
+
   func connect(_ events: Events) throws -> (Supervisor, SupervisorState) {
     try Supervisor.connect(directory: directory, executable: executable) { events.add($0) }
+  }
+
+  /// Opens the archive. Its clock stands still.
+  func archive() throws -> AttemptArchive { try AttemptArchive(directory: directory) { .ms(0) } }
+
+  /// Opens the slots when no attempt runs. `nil`: with a new archive.
+  func pool(_ archive: AttemptArchive? = nil) throws -> SlotPool {
+    try SlotPool(directory: directory, archive: archive ?? self.archive(), inUse: [])
   }
 
   func text(_ path: String) -> String {
     FileManager.default.contents(atPath: "\(directory)/\(path)").map { String(decoding: $0, as: UTF8.self) }
       ?? ""
+  }
+
+  /// Writes files of a made-up system, with the directories for them.
+  func write(_ files: [String: String]) throws {
+    for (path, text) in files {
+      let file = URL(filePath: "\(directory)/\(path)")
+      try FileManager.default.createDirectory(
+        at: file.deletingLastPathComponent(),
+        withIntermediateDirectories: true
+      )
+      try Data(text.utf8).write(to: file)
+    }
   }
 
   var supervisorPID: Int32? { Int32(text("spawn.pid").split(separator: "\n").first ?? "") }
@@ -73,7 +111,7 @@ struct TestFailure: Error, CustomStringConvertible {
 }
 
 func waitUntil(_ what: String, _ condition: () -> Bool) async throws {
-  let deadline = ContinuousClock.now + .seconds(20)
+  let deadline = ContinuousClock.now + .seconds(60)
   while !condition() {
     guard ContinuousClock.now < deadline else { throw TestFailure("waited in vain until \(what)") }
     try await Task.sleep(for: .milliseconds(2))

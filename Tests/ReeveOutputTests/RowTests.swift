@@ -35,6 +35,19 @@ import Testing
     )
   }
 
+  @Test func `a list of files shows directories, links and unreadable names`() {
+    let files = [
+      TaskFile(path: "out", kind: .directory), TaskFile(path: "out/a b", kind: .file, size: 2_048),
+      TaskFile(path: "latest", kind: .link, target: "out"),
+      TaskFile(path: "a\u{1b}", kind: .other, problem: "its name isn't UTF-8"),
+    ]
+    let cells = files.map { TaskFileRow($0).cells(at: .none) }
+    #expect(cells.map { $0[0] } == ["-", "2KiB", "-", "-"])
+    #expect(
+      cells.map { $0[2] } == ["out/", "out/a b", "latest -> out", "\"a\\u{1B}\" (its name isn't UTF-8)"]
+    )
+  }
+
   @Test(arguments: TaskState.allCases)
   func `the phase is the one of the model`(state: TaskState) {
     let row = TaskRow(TaskView(number: TaskNumber(1), name: "t", job: JobID("j"), state: state))
@@ -86,7 +99,7 @@ import Testing
   @Test func `a job has the documented fields in their order`() {
     let names =
       "id name user labels state submitted ended tasks pending running completed failed cancelled "
-      + "blocked queued assigned open reason exitCode signal"
+      + "blocked queued assigned open reason exitCode signal skipped keptUntil"
     #expect(JobRow(JobProgress(id: JobID("j"))).fields.map(\.name).joined(separator: " ") == names)
   }
 
@@ -195,6 +208,18 @@ import Testing
     )
     #expect(progress.line(at: now, width: 60).hasPrefix("[######----] 300/500"))
     #expect(progress.line(at: now, width: 30).count <= 29)
+  }
+
+  @Test func `tasks that never ran because of others count as skipped, not as failed`() {
+    var job = job(completed: 2, running: 0, queued: 0)
+    job.counts[.failed] = 5
+    job.dependencyFailures = 4
+    job.counts[.skipped] = 1
+    job.counts[.cancelled] = 3
+    var progress = Progress(at: Instant(microseconds: 0))
+    progress.note(job)
+    let line = progress.plainLine(at: Instant(microseconds: 0))
+    #expect(line == "11/11  2 completed, 1 failed, 5 skipped, 3 cancelled")
   }
 
   private func job(completed: Int, running: Int, queued: Int) -> JobProgress {

@@ -1,3 +1,4 @@
+import ReeveModel
 import ReeveReplication
 import Testing
 
@@ -5,7 +6,7 @@ import Testing
 /// journal before it is closed by then.
 func checkJournal(seed: UInt64, opening open: () throws -> any Journal) throws {
   try checkEmptyJournal(open)
-  var dice = SplitMix(state: seed)
+  var dice = SeededRandom(seed)
   var kept: [[UInt8]] = []
   for _ in 0..<8 {
     try appendSome(to: open(), kept: &kept, dice: &dice)
@@ -22,7 +23,7 @@ private func checkEmptyJournal(_ open: () throws -> any Journal) throws {
   }
 }
 
-private func appendSome(to journal: any Journal, kept: inout [[UInt8]], dice: inout SplitMix) throws {
+private func appendSome(to journal: any Journal, kept: inout [[UInt8]], dice: inout SeededRandom) throws {
   for _ in 0..<Int.random(in: 0...30, using: &dice) {
     let payload = randomPayload(&dice)
     #expect(journal.nextPosition == UInt64(kept.count) + 1)
@@ -35,7 +36,7 @@ private func appendSome(to journal: any Journal, kept: inout [[UInt8]], dice: in
 }
 
 /// Returns an empty, random or compressible payload. Many sizes are close to a limit of the format.
-private func randomPayload(_ dice: inout SplitMix) -> [UInt8] {
+private func randomPayload(_ dice: inout SeededRandom) -> [UInt8] {
   let sizes = [0, 1, 7, 8, 200, 4095, 4096, 4097, Int.random(in: 0...20_000, using: &dice)]
   let size = sizes[Int.random(in: sizes.indices, using: &dice)]
   guard Bool.random(using: &dice) else { return [UInt8](repeating: UInt8(size & 0xFF), count: size) }
@@ -66,17 +67,4 @@ private func checkThatErrorsPass(_ open: () throws -> any Journal, count: Int) t
     }
   }
   #expect(seen == count / 2)
-}
-
-/// A small generator whose sequence is the same everywhere (Steele, Lea and Flood, 2014).
-struct SplitMix: RandomNumberGenerator {
-  var state: UInt64
-
-  mutating func next() -> UInt64 {
-    state &+= 0x9E37_79B9_7F4A_7C15
-    var word = state
-    word = (word ^ word >> 30) &* 0xBF58_476D_1CE4_E5B9
-    word = (word ^ word >> 27) &* 0x94D0_49BB_1331_11EB
-    return word ^ word >> 31
-  }
 }

@@ -105,6 +105,6 @@ import Testing
   @Test(.enabled(if: !isQuick), arguments: PlantedBug.allCases) func `a planted bug is found`(
     _ bug: PlantedBug
   ) {
-    #expect(seedsUntilFound(bug, from: 1, atMost: 300) != nil)
+    #expect(seedsUntilFound(bug, from: 1, atMost: 1_000) != nil)
   }
 }

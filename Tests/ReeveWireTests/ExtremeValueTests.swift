@@ -118,6 +118,7 @@ struct ExtremeValueTests {
       .jobs(.init(all: true, limit: 100)),
       .tasks(.init(what: TaskSelector(job: ""), limit: 20, details: true)), .nodes, .racks,
       .queue(limit: 20), .policy, .frameworks, .offers, .roles, .users, .overview,
+      .fileNeeds([JobID("job-0")], withInputs: true),
       .explain(TaskSelector(job: "job-0")),
     ]
     for query in queries {

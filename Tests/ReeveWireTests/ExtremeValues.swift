@@ -46,6 +46,7 @@ struct ExtremeValues {
     template.memoryLimit = one(nil, template.resources.memory > 0 ? template.resources.memory : nil)
     if template.memoryLimit != nil { template.memoryMax = one(nil, template.resources.memory, Limits.bytes) }
     template.environment = variables(8, value: Limits.argumentBytes)
+    template.inheritedEnvironment = variables(8, value: Limits.argumentBytes)
     template.labels = variables(Limits.labels, value: Limits.nameBytes)
     let least = TimeSpan.microseconds(1)
     template.timeLimit = one(nil, span(from: least))

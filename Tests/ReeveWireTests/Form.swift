@@ -131,6 +131,8 @@ extension Form {
       ),
       Form("NodeView", { $0.nodeView() }, Reeve_V1_NodeView.init(_:), NodeView.init(wire:)),
       Form("RackView", { $0.rackView() }, Reeve_V1_RackView.init(_:), RackView.init(wire:)),
+      Form("Upload", { $0.upload() }, Reeve_V1_Upload.init(_:), UploadedArchive.init(wire:)),
+      Form("TaskFile", { $0.taskFile() }, Reeve_V1_TaskFile.init(_:), TaskFile.init(wire:)),
     ]
     + RandomValues.queryKinds.map { kind in
       Form("Query \(kind)", { $0.query(kind) }, Reeve_V1_Query.init(_:), Query.init(wire:))

@@ -14,6 +14,22 @@ extension RandomValues {
 
   mutating func location() -> DataLocation { DataLocation(dataItem(), at: list { $0.word() }) }
 
+  mutating func upload() -> UploadedArchive {
+    UploadedArchive(checksum: dataItem().checksum, size: Int64(bits(20)))
+  }
+
+  mutating func taskFile() -> TaskFile {
+    TaskFile(
+      path: word(),
+      kind: one(of: TaskFile.Kind.allCases),
+      size: amount(),
+      modified: wall(),
+      isExecutable: isFull || bool(),
+      target: word(),
+      problem: word()
+    )
+  }
+
   mutating func nodeUse() -> NodeUse {
     NodeUse(
       cpuMillis: amount(),

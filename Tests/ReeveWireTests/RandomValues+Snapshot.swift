@@ -139,6 +139,7 @@ extension RandomValues {
       jobCount: Int(u32()),
       taskCount: Int(u32()),
       activeCount: Int(u32()),
+      lastJobID: bits(64),
       wall: wall()
     )
   }

@@ -2,7 +2,7 @@ import ReeveModel
 
 /// Queries, answers and journal entries. `kind` chooses the case of the enum.
 extension RandomValues {
-  static let queryKinds = 0..<8
+  static let queryKinds = 0..<9
   mutating func query(_ kind: Int) -> Query {
     switch kind {
     case 0:
@@ -32,11 +32,12 @@ extension RandomValues {
     case 4: .queue(limit: Int(max(1, u32())))
     case 5: .policy
     case 6: .overview
+    case 8: .fileNeeds(list { $0.job() }, withInputs: bool())
     default: .explain(selector())
     }
   }
 
-  static let answerKinds = 0..<9
+  static let answerKinds = 0..<10
   mutating func answer(_ kind: Int) -> Answer {
     switch kind {
     case 0: .jobs(list { $0.jobProgress() }, next: bits(62))
@@ -47,6 +48,16 @@ extension RandomValues {
     case 5: .policy(policySetting())
     case 6: .overview(overview())
     case 7: .explained(explanation())
+    case 8:
+      .fileNeeds(
+        FileNeeds(
+          keptFor: TimeSpan(microseconds: amount()),
+          unfinished: list { $0.job() },
+          recent: list { $0.job() },
+          inputs: list { $0.job() },
+          unknown: list { $0.job() }
+        )
+      )
     default: .refused(refusal())
     }
   }
@@ -121,7 +132,7 @@ extension RandomValues {
     TaskView.PrioritySource(priority: i32(), task: word())
   }
 
-  static let orderKinds = 0..<12
+  static let orderKinds = 0..<13
   mutating func order(_ kind: Int) -> OperatorCommand {
     switch kind {
     case 0: .cancel
@@ -135,6 +146,7 @@ extension RandomValues {
     case 8: .moveRack(name(), to: word())
     case 9: .moveNodes(list { $0.name() }, to: some { $0.name() })
     case 10: .placement(rule())
+    case 11: .deleteFiles
     default: .policy(policySetting())
     }
   }
@@ -171,8 +183,10 @@ extension RandomValues {
       reason: reason(),
       status: i32()
     )
+    progress.keptUntil = wall()
     progress.isOpen = bool()
     progress.isStopped = bool()
+    progress.dependencyFailures = Int(bits(40))
     return progress
   }
 
@@ -191,6 +205,7 @@ extension RandomValues {
     view.constraints = list { $0.constraint() }
     view.placement = placement()
     view.timeLimit = some { TimeSpan(microseconds: max(1, $0.amount())) }
+    view.beginTime = some { WallTime(microseconds: max(1, $0.amount())) }
     view.awaitsNode = bool()
     view.isHeld = bool()
     view.isInBackOff = bool()
@@ -198,6 +213,7 @@ extension RandomValues {
     view.labels = list { $0.variable() }
     view.inputs = list { $0.word() }
     view.outputs = list { $0.word() }
+    view.outputFiles = outputFiles()
     view.submitted = wall()
     view.started = wall()
     view.ended = wall()
@@ -218,6 +234,7 @@ extension RandomValues {
     details.durable = WallTime(microseconds: amount())
     details.queued = WallTime(microseconds: amount())
     details.prioritySource = some { $0.prioritySource() }
+    details.value = some { $0.word() }
     return details
   }
 

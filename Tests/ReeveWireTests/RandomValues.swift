@@ -4,22 +4,15 @@ import ReeveModel
 ///
 /// If it `isFull`, no field is empty, zero or absent, so that tests find a forgotten field.
 struct RandomValues: RandomNumberGenerator {
-  private var state: UInt64
+  private var random: SeededRandom
   let isFull: Bool
 
   init(seed: UInt64, isFull: Bool = false) {
-    state = seed
+    random = SeededRandom(seed)
     self.isFull = isFull
   }
 
-  /// Returns the next number of SplitMix64.
-  mutating func next() -> UInt64 {
-    state &+= 0x9E37_79B9_7F4A_7C15
-    var z = state
-    z = (z ^ (z >> 30)) &* 0xBF58_476D_1CE4_E5B9
-    z = (z ^ (z >> 27)) &* 0x94D0_49BB_1331_11EB
-    return z ^ (z >> 31)
-  }
+  mutating func next() -> UInt64 { random.next() }
 
   /// A number with up to `count` bits. Zero and the maximum are frequent.
   mutating func bits(_ count: Int) -> UInt64 {
@@ -93,6 +86,8 @@ extension RandomValues {
     TaskTemplate(
       command: list { $0.word() },
       environment: list { $0.variable() },
+      inheritedEnvironment: list { $0.variable() },
+      standardInput: standardInput(),
       resources: resources(),
       memoryLimit: some { max(1, $0.amount()) },
       memoryMax: some { max(1, $0.amount()) },
@@ -100,10 +95,12 @@ extension RandomValues {
       placement: placement(),
       timeLimit: some { TimeSpan(microseconds: max(1, $0.amount())) },
       deadline: some { TimeSpan(microseconds: max(1, $0.amount())) },
+      beginTime: some { WallTime(microseconds: max(1, $0.amount())) },
       grace: span(),
       priority: i32(),
       onNodeLoss: NodeLossChoice.allCases[Int(bits(8)) % 3],
       directory: some { $0.name() },
+      outputFiles: outputFiles(),
       retry: some { $0.retryRule() } ?? RetryRule(),
       warning: some { TimeWarning(signal: $0.i32(), before: $0.span()) },
       labels: list { $0.variable() },
@@ -111,6 +108,15 @@ extension RandomValues {
       outputs: list { $0.word() },
       checkpoint: some { $0.checkpointRule() }
     )
+  }
+
+  private mutating func standardInput() -> TaskInput {
+    let bytes = bytes()
+    return bytes.isEmpty ? one(of: [.empty, .stream]) : .bytes(bytes)
+  }
+
+  mutating func outputFiles() -> OutputFiles {
+    OutputFiles(stdout: some { $0.name() }, stderr: some { $0.name() }, appends: bool())
   }
 
   private mutating func checkpointRule() -> CheckpointRule {
@@ -133,6 +139,9 @@ extension RandomValues {
   mutating func jobSpec(tasks: ClosedRange<Int> = 0...20) -> JobSpec {
     var spec = JobSpec(id: job(), name: word(), user: word(), labels: list { $0.variable() })
     spec.templates = list(1...4) { $0.template() }
+    for i in spec.templates.indices.dropFirst() where bool() {
+      spec.templates[i].inheritedEnvironment = spec.templates[i - 1].inheritedEnvironment
+    }
     let count = isFull ? 5 : count(tasks)
     for i in 0..<count {
       let after = isFull ? [UInt32(count - 1 - i)] : list(0...3) { UInt32($0.count(0...count - 1)) }
@@ -154,6 +163,7 @@ extension RandomValues {
     spec.mayWaitForNodes = bool()
     spec.isOpen = bool()
     spec.addition = word()
+    spec.key = word()
     guard spec.entryCount > 0 else { return }
     if bool(), !spec.dependencies.isEmpty {
       spec.dependencyKinds = spec.dependencies.map { _ in UInt8(max(isFull ? 1 : 0, bits(3))) }

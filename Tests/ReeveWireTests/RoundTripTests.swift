@@ -10,7 +10,8 @@ struct RoundTripTests {
   func `every field of a full value survives`(_ form: Form) throws {
     for seed in 1...20 as ClosedRange<UInt64> {
       var random = RandomValues(seed: seed, isFull: true)
-      let unset = try form.roundTrip(&random)
+      // The master replaces failed dependencies by a message before it sends a view.
+      let unset = try form.roundTrip(&random).filter { !$0.hasSuffix(".failedDependency") }
       #expect(unset.isEmpty, "the sample leaves fields at their defaults")
     }
   }
@@ -57,6 +58,19 @@ struct RoundTripTests {
     }
     let bytes = try length(large)
     #expect(bytes <= large.wireBytesMax && large.wireBytesMax < bytes * 5 / 4)
+  }
+
+  @Test func `variables that all templates inherit are sent once`() throws {
+    let value = String(repeating: "x", count: 10_000)
+    var spec = JobSpec(id: JobID("j"))
+    spec.templates = (0..<100).map { TaskTemplate(command: ["\($0)"]) }
+    for i in spec.templates.indices {
+      spec.templates[i].inheritedEnvironment = [.init(name: "PATH", value: value)]
+    }
+    let wire = Reeve_V1_JobSpec(spec)
+    let bytes: [UInt8] = try wire.serializedBytes()
+    #expect(bytes.count <= spec.wireBytesMax && spec.wireBytesMax < 50_000)
+    #expect(try JobSpec(wire: wire) == spec)
   }
 
   @Test func `columns without any value are omitted`() throws {

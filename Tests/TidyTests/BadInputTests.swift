@@ -46,13 +46,15 @@ import Testing
   @Test func `each option of a task is refused with a job file`() throws {
     let others: Set = [
       "--name", "--id", "--label", "--hold", "--allow-pending", "--connect-timeout", "--version",
+      // These also apply to job files, or are for `run` only.
+      "--env-all", "--sandbox", "--keep", "--upload",
     ]
     let options = try Program.run(["run", "--help"]).output.split(separator: "\n").compactMap {
       $0.firstMatch(of: /^  (--[a-z-]+)( <)?/)?.output
     }
     #expect(options.count > 25)
     for (_, option, value) in options where !others.contains(String(option)) {
-      let samples = value == nil ? [[]] : ["1", "1s", "1MiB", "node", "pack", "wait"].map { [$0] }
+      let samples = value == nil ? [[]] : ["1", "1s", "1MiB", "node", "pack", "wait", "now"].map { [$0] }
       let isRefused = try samples.contains {
         try Program.run(["submit", "-f", "job", String(option)] + $0).errors.contains("is for a command")
       }

@@ -28,9 +28,14 @@ extension BadInput {
     .script("#!/bin/sh\n#REEVE --help\n", 3, "line 2: #REEVE"),
     .script("#!/bin/sh\n#REEVE --name 'x\n", 2, "line 2", "not closed"),
     .script("#!/bin/sh\n#REEVE --time 0s\n", 3, "time", "no time to run in"),
-    .script("#!/bin/sh\n\n#SBATCH --gres=gpu:1\n", 3, "line 3: #SBATCH --gres", "not among the options"),
+    .script(
+      "#!/bin/sh\n\n#SBATCH --container=x\n",
+      3,
+      "line 3: #SBATCH --container",
+      "not among the options"
+    ),
     .script("#!/bin/sh\n#SBATCH --mem=lots\n", 3, "line 2: #SBATCH --mem", "\"lots\"", "4G"),
-    .script("#!/bin/sh\n#SBATCH -N 4\n", 3, "line 2: #SBATCH -N", "\"4\"", "--array"),
+    .script("#!/bin/sh\n#SBATCH -N 4\n", 3, "line 2: #SBATCH -N", "needs 4 nodes", "--array"),
     .script("#!/bin/sh\n#SBATCH -t 1h\n", 3, "line 2: #SBATCH -t", "\"1h\"", "1:30:00"),
     .script("#!/bin/sh\n#SBATCH --array=9-0\n", 3, "line 2: #SBATCH --array", "runs backwards"),
     .script("#!/bin/sh\n#SBATCH -d expand:7\n", 3, "line 2: #SBATCH -d", "no dependency that Reeve knows"),

@@ -5,12 +5,13 @@ import Testing
 @Suite("Recorded help") struct HelpTests {
   static let verbs = [
     "", "submit", "close", "run", "wait", "cancel", "hold", "release", "priority", "retry", "resize",
+    "delete",
     "workflow", "workflow run", "task", "task progress", "task output", "task publish", "task checkpoint",
     "task warning", "task resize",
-    "ps", "show", "logs", "explain", "top", "nodes", "nodes drain", "nodes resume", "nodes forget", "racks",
-    "masters", "masters promote", "ui", "store", "store check", "store reset", "policy", "frameworks",
-    "offers", "roles",
-    "up", "master", "rack", "agent", "schema", "completions", "bench", "simulate",
+    "ps", "show", "logs", "ls", "get", "explain", "top", "nodes", "nodes drain", "nodes resume",
+    "nodes forget", "racks", "masters", "masters promote", "ui", "store", "store check", "store reset",
+    "policy", "frameworks", "offers", "roles",
+    "up", "server", "master", "rack", "agent", "schema", "completions", "bench", "simulate",
   ]
 
   @Test(arguments: verbs)

@@ -45,7 +45,8 @@ import Testing
   }
 
   @Test(arguments: [
-    ["cancel"], ["wait", "-q"], ["hold"], ["close"], ["priority", "5"], ["nodes", "drain"], ["retry", "--"],
+    ["cancel"], ["wait", "-q"], ["hold"], ["close"], ["delete"],
+    ["priority", "5"], ["nodes", "drain"], ["retry", "--"],
   ])
   func `long lists of jobs and nodes are parsed within 2 s, and each name is checked`(verb: [String]) throws {
     let start = ContinuousClock.now

@@ -4,4 +4,5 @@
 //   goes there.
 // - `CommandLine` of Swift gets the arguments of `main`. Otherwise Swift searches for them next to `environ`, and finds
 //   none if a preloaded library has changed the environment.
+// - The program runs with glibc 2.34, also if it was linked with a newer one.
 #pragma once

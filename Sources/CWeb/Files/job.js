@@ -91,6 +91,7 @@ function drawHead(holder, job, left) {
     ),
     h(
       'p.quiet',
+      'Job ',
       h('code', job.id),
       job.user && [' of ', named(job.user)],
       `, submitted ${clock(job.submitted)}, ${job.ended ? `took ${time}` : `${time} ago`}`,

@@ -50,7 +50,9 @@ export function orderButtons(verbs, target, done = () => {}) {
 
 function orderButton(verb, target, done) {
   const { label, consequence, did } = orders[verb];
-  const name = target.filter((_, i) => i % 2).join('/');
+  const words = target.filter((_, i) => i % 2).join('/');
+  // The ID of a job is often only a number.
+  const name = target[0] === 'jobs' && target.length === 2 ? `job ${words}` : words;
   const onclick = async () => {
     if (!(await confirmed([`${label} `, named(name), '?'], consequence, label))) return;
     try {

@@ -1,7 +1,7 @@
 // The cluster at a glance. Each number leads to the list behind it.
 
 import { between, count, decimal, size } from './amounts.js';
-import { draw, h, link } from './dom.js';
+import { draw, h, link, named } from './dom.js';
 import { figure, taken } from './figure.js';
 import { Plot, usage } from './plot.js';
 import { badge, bar, endedOf, reasonText, states } from './states.js';
@@ -104,7 +104,7 @@ function drawJobs(holder, jobs) {
     const progress = `${count(endedOf(job))} of ${count(job.tasks)}`;
     return h(
       'li',
-      link(job.name || job.id, 'jobs', job.id),
+      h('span', link(job.id, 'jobs', job.id), job.name !== job.id && [' ', h('small', named(job.name))]),
       h('span.quiet', `${progress} · ${between(job.submitted, job.ended)}`),
       bar(job),
     );

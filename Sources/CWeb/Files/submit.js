@@ -33,7 +33,7 @@ const fields = [
   {
     name: 'after',
     label: 'After',
-    hint: 'job-1, job-2',
+    hint: '12, nightly',
     help: 'Jobs that have to complete first.',
     key: 'tasks[0].after',
   },
@@ -57,8 +57,8 @@ tasks:
 export default function show(page) {
   page.title('Submit');
   page.watch([]);
-  // The same id for every try of the same job: it is submitted once, however often the answer is lost.
-  let id = null;
+  // All tries of the same job have the same key. If an answer is lost, the job is still submitted only once.
+  let key = null;
   const general = h('p.problem', { role: 'alert' });
   const isFile = () => new URLSearchParams(location.search).has('file');
   const file = field(fileField);
@@ -68,7 +68,7 @@ export default function show(page) {
   const same = () => {
     if (isFile()) {
       const options = '--data-binary @job.yaml -H "Content-Type: application/yaml" ';
-      return page.same('reeve submit -f job.yaml', '/jobs', options);
+      return page.same('reeve submit --sandbox -f job.yaml', '/jobs', options);
     }
     const body = quoted(JSON.stringify(jobOf(form)));
     page.same(commandOf(form), '/jobs', `-H "Content-Type: application/json" -d ${body} `);
@@ -79,6 +79,7 @@ export default function show(page) {
     for (const link of tabs.children) {
       link.setAttribute('aria-current', link.search === location.search && 'page');
     }
+    key = null;
     same();
   };
   const tabs = h(
@@ -88,14 +89,17 @@ export default function show(page) {
     h('a', { href: '/submit?file' }, 'Job file'),
   );
   form.oninput = () => {
-    id = null;
+    key = null;
     same();
   };
   form.onsubmit = async (event) => {
     event.preventDefault();
     clear(form, general);
     try {
-      const job = isFile() ? await postFile(form) : await postOne(form, (id ??= newId(form)));
+      const where = path('jobs', { key: (key ??= newKey()) });
+      const job = await (isFile()
+        ? post(where, form.elements.file.value, 'application/yaml')
+        : post(where, JSON.stringify(jobOf(form))));
       visit(path('jobs', job.id));
     } catch (error) {
       complain(form, general, error, isFile());
@@ -106,19 +110,8 @@ export default function show(page) {
   turn();
 }
 
-function postFile(form) {
-  return post('/jobs', form.elements.file.value, 'application/yaml');
-}
-
-function postOne(form, id) {
-  return post(path('jobs', { id }), JSON.stringify(jobOf(form)));
-}
-
-// Its name, as far as an id can have it, and a number that no other job has.
-function newId(form) {
-  const name = form.elements.name.value.match(/[\w-]+/)?.[0] ?? 'job';
-  const [number] = crypto.getRandomValues(new Uint32Array(1));
-  return `${name.slice(0, 40)}-${number.toString(16).padStart(8, '0')}`;
+function newKey() {
+  return [...crypto.getRandomValues(new Uint32Array(2))].map((number) => number.toString(36)).join('-');
 }
 
 function field({ name, label, hint, help, large, rows = 3 }) {
@@ -169,7 +162,7 @@ function commandOf(form) {
     return words.map((word) => `--${name} ${quoted(word)}`);
   });
   const command = form.elements.command.value.trim() || 'COMMAND';
-  return ['reeve submit', ...options, '-- sh -c', quoted(command)].join(' ');
+  return ['reeve submit --sandbox', ...options, '-- sh -c', quoted(command)].join(' ');
 }
 
 function clear(form, general) {

@@ -92,6 +92,12 @@ final class TaskData: Sendable {
     }
   }
 
+  /// Removes the archives that have been unpacked in a sandbox.
+  func unlinkUploads(of attempt: AttemptID, from sandbox: String) {
+    let links = manifests.read(attempt)?.inputs ?? []
+    store.unlink(links.filter(\.name.isUpload), from: sandbox)
+  }
+
   /// Publishes files of a running task.
   /// - Throws: The reason why that failed. No file is published then.
   func publish(

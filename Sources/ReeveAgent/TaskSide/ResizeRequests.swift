@@ -6,7 +6,7 @@ import ReeveRuntime
 struct ResizeRequests: Sendable {
   let uses: UsageSampler
   let post: @Sendable (AgentEvent) -> Void
-  private let tickets = Counter()
+  private let tickets = SequenceGenerator()
   private let waiting = LockedDictionary<UInt64, Promise<Result<Resources, Refusal>>>()
 
   /// - Returns: The new resources of the attempt.

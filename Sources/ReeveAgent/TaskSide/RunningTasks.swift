@@ -15,6 +15,11 @@ struct RunningTasks: Sendable {
   let desk: TaskRequestHandler
   let resizing: ResizeRequests
   let supervision: SupervisorWatch
+  let inputs: TaskInputs
+  /// `nil`: the kernel limits memory, or nothing does.
+  let limiter: MemoryLimiter?
+  /// `nil`: tasks aren't pinned to processors.
+  let pins: ProcessorPins?
 
   /// - Parameters:
   ///   - running: Attempts that an earlier agent started.
@@ -23,6 +28,7 @@ struct RunningTasks: Sendable {
   ///   - supervision: The watch over this supervisor.
   ///   - data: Publishes files of running tasks.
   ///   - sandboxes: The sandboxes of the tasks.
+  ///   - inputs: The standard input of the tasks.
   ///   - account: The user that runs the tasks. `nil`: the agent's user.
   ///   - fence: Contains the ID of the cluster.
   ///   - log: The agent's log.
@@ -35,13 +41,21 @@ struct RunningTasks: Sendable {
     _ supervision: SupervisorWatch,
     _ data: TaskData,
     _ sandboxes: Sandboxes,
+    _ inputs: TaskInputs,
     account: Account?,
     fence: FencingRecord,
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) throws {
-    self.running = LockedDictionary(running)
+    let pins = ProcessorPins(options)
+    self.pins = pins
+    self.running = LockedDictionary(running.mapValues { $0.recovering(pins) })
     self.supervision = supervision
+    options.limitMemory(supervision, log: log)
+    limiter =
+      options.limits == .none || supervision.limitsMemory
+      ? nil : MemoryLimiter(offered: options.membership.resources.memory, supervisor, self.running)
+    self.inputs = inputs
     uses = UsageSampler(supervisor, directory: options.data, post: post)
     let store = try options.checkpointDirectory()
     copies =
@@ -80,7 +94,8 @@ struct RunningTasks: Sendable {
   func keep(in directory: String, owner: UInt32?, log: Logger) async {
     await withDiscardingTaskGroup { group in
       group.addTask { await uses.keep { !running.isEmpty } }
-      group.addTask { await supervision.keep() }
+      group.addTask { await supervision.keep(running) }
+      group.addTask(executorPreference: FileThreads.shared) { await limiter?.keep() }
       group.addTask { await TaskSocket(directory: directory, owner: owner, desk: desk, log: log).serve() }
       group.addTask(executorPreference: FileThreads.shared) { await copies?.sweep() }
     }

@@ -84,7 +84,9 @@ private struct NoFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
     request: Reeve_V1_ReadLogRequest,
     response: RPCWriter<Reeve_V1_LogChunk>,
     context: ServerContext
-  ) async throws {}
+  ) async throws {
+    if request.hasFiles { try await response.write(Reeve_V1_LogChunk(Reeve_V1_FilesReply())) }
+  }
 
   @concurrent func readData(
     request: Reeve_V1_ReadDataRequest,
@@ -98,6 +100,24 @@ private struct NoFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
     request: Reeve_V1_ReadUseRequest,
     context: ServerContext
   ) async throws -> Reeve_V1_ReadUseReply { Reeve_V1_ReadUseReply() }
+
+  @concurrent func writeInput(
+    request: Reeve_V1_WriteInputRequest,
+    context: ServerContext
+  ) async throws -> Reeve_V1_WriteInputReply {
+    let attempt = AttemptID(request.attempt)
+    var reply = Reeve_V1_WriteInputReply(
+      InputBuffer.Progress(attempt: attempt, taken: request.offset, isClosed: true)
+    )
+    // Simulated tasks don't miss uploaded files.
+    reply.stored = request.hasUpload
+    return reply
+  }
+
+  @concurrent func deleteFiles(
+    request: Reeve_V1_DeleteFilesRequest,
+    context: ServerContext
+  ) async throws -> Reeve_V1_DeleteFilesReply { Reeve_V1_DeleteFilesReply() }
 
   @concurrent func resize(
     request: Reeve_V1_ResizeRequest,

@@ -24,7 +24,7 @@ enum ProcessEnvironment {
       all[name] = try text(
         of: equals + 1,
         name: name,
-        advice: "Run `unset \(name)`, or name the variables to pass on."
+        advice: "Run `unset \(name)`, or set it with --env \(name)=VALUE."
       )
     }
     return all

@@ -6,7 +6,10 @@ import ReeveModel
 struct ArrayOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
-      "One task for each index, which is %{index} in the command: 0-999, 1-100:7 or 1,3,10-20; with %50 behind it at most 50 at a time.",
+      """
+      One task for each index, which is %{index} in the command: 0-999, 1-100:7 or 1,3,10-20. With \
+      0-999%50, at most 50 run at the same time
+      """,
       valueName: "indices"
     )
   )
@@ -14,7 +17,7 @@ struct ArrayOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "One task for each line of a file, which is %{value} in the command; - is standard input.",
+      "One task for each line of a file, which is %{value} in the command; - reads standard input",
       valueName: "file"
     )
   )
@@ -22,7 +25,9 @@ struct ArrayOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "One task for each element of a JSON list in a file, %{value} in the command; - is standard input.",
+      """
+      One task for each element of a JSON list, which is %{value} in the command; - reads standard input
+      """,
       valueName: "file"
     )
   )
@@ -30,7 +35,7 @@ struct ArrayOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "Stops the job when so many tasks have failed: what runs is ended, what waits never starts (default: never).",
+      "Stop the job when this number of tasks have failed (default: never)",
       valueName: "n"
     )
   )

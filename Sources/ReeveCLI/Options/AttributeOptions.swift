@@ -8,8 +8,7 @@ struct AttributeOptions: ParsableArguments {
     name: .customLong("attribute"),
     help: ArgumentHelp(
       """
-      An attribute that tasks can ask for with --constraint; may be repeated. Where there are several nodes, they take \
-      values with commas between them in turn.
+      Attribute for --constraint, such as gpu=a100 (repeatable). With zone=a,b, several nodes take turns
       """,
       valueName: "name=value"
     )

@@ -6,7 +6,9 @@ import ReeveModel
 struct ConnectionOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
-      "Retry for so long while the cluster doesn't answer; 0 fails at once (default: REEVE_CONNECT_TIMEOUT, or 10s).",
+      """
+      Time to retry if the cluster doesn't answer; 0 fails at once (default: REEVE_CONNECT_TIMEOUT, or 10s)
+      """,
       valueName: "time"
     ),
     transform: { try Self.timeout($0, field: "") }

@@ -6,7 +6,7 @@ import ReeveModel
 struct DataOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
-      "A directory whose files are data for tasks, as NAME:PATH; may be repeated.",
+      "Offer the files of a directory to tasks, as NAME:PATH (repeatable)",
       valueName: "name=dir"
     )
   )
@@ -14,7 +14,7 @@ struct DataOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "How much of what is fetched from other nodes may stay (default: 10GiB).",
+      "Space for copies of files from other nodes (default: 10GiB)",
       valueName: "size"
     ),
     transform: { try Quantity.bytes($0, field: "") }
@@ -23,10 +23,7 @@ struct DataOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      """
-      Keeps what tasks save to go on from: one that all nodes see (default: agents keep it for each other, on two \
-      nodes).
-      """,
+      "Keep checkpoints in this directory, which all nodes share (default: on two nodes)",
       valueName: "dir"
     )
   )
@@ -40,7 +37,11 @@ struct DataOptions: ParsableArguments {
         throw ValidationError("--share \(text.quoted) is not NAME=DIR, such as genomes=/data/genomes.")
       }
       let set = String(text[..<equals])
-      do throws(Refusal) { try DataName.validate(set: set, field: "--share") } catch {
+      do throws(Refusal) {
+        try DataName.validate(set: set, field: "--share")
+        // The files of a job have its ID as their set.
+        try JobID(set).validateChoice()
+      } catch {
         throw ValidationError("--share: \(error.message)")
       }
       return AgentOptions.Share(set: set, directory: String(text[text.index(after: equals)...]))

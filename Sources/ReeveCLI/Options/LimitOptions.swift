@@ -9,8 +9,8 @@ struct LimitOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
       """
-      How tasks are kept to what they ask for: \"soft\" shares the cores by it where several want them, \"hard\" never gives \
-      a task more, \"none\" starts tasks without control groups, which is faster, and limits nothing (default: soft).
+      Limits of tasks: soft shares busy CPUs by request, hard never gives a task more, none limits nothing \
+      (default: soft)
       """,
       valueName: "kind"
     )
@@ -20,8 +20,7 @@ struct LimitOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
       """
-      The most that is kept of what a task writes to its standard output, and as much of its standard error: the first half \
-      and the last; 0B keeps everything (default: 1GiB).
+      Output to keep of each stream, from its beginning and its end; 0B keeps everything (default: 1GiB)
       """,
       valueName: "size"
     ),
@@ -31,13 +30,13 @@ struct LimitOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "Tasks run as this user of the machine, and can get no more rights than his (default: as the agent).",
+      "Run tasks as this user, without more rights (default: the user of the agent)",
       valueName: "user"
     )
   )
   var runAs: String?
 
-  @Flag(help: "Each task finds an empty /tmp, in memory, which is gone with it.") var privateTmp = false
+  @Flag(help: "Give each task its own empty /tmp in memory") var privateTmp = false
 
   static let usualOutput: Int64 = 1 << 30
   private static let leastOutput: Int64 = 64 << 10

@@ -5,17 +5,14 @@ import ReeveModel
 struct LocalityOptions: ParsableArguments {
   @Option(
     help: """
-      Where launches with inputs go: prefer nodes that have most of their bytes, blind to that, or random, which is there to \
-      be compared with (default: prefer).
+      Nodes for tasks with inputs: prefer those that have them; blind and random are for comparisons \
+      (default: prefer)
       """
   )
   var locality: LocalityPolicy?
 
   @Option(
-    help: """
-      The longest that a launch lets others go first, for room near its data; less where such nodes free room faster, none \
-      where too seldom (default: 3s).
-      """,
+    help: "The longest that a task waits for a node with its inputs (default: 3s)",
     transform: { try Quantity.duration($0, field: "") }
   )
   var localityWait: TimeSpan?

@@ -7,10 +7,7 @@ struct NodeHealthOptions: ParsableArguments {
   @Option(
     name: .customLong("health-check"),
     help: ArgumentHelp(
-      """
-      A shell line that tells whether the node is fit to take tasks: exit 0 is yes, else its last line of output says why \
-      not.
-      """,
+      "Shell command that checks the node. If it fails, its last line of output is the reason",
       valueName: "command"
     )
   )
@@ -18,7 +15,7 @@ struct NodeHealthOptions: ParsableArguments {
 
   @Option(
     name: .customLong("health-interval"),
-    help: ArgumentHelp("The time between two checks of the node (default: 10s).", valueName: "time"),
+    help: ArgumentHelp("Time between two checks of the node (default: 10s)", valueName: "time"),
     transform: { try Quantity.duration($0, field: "") }
   )
   var interval: TimeSpan?
@@ -26,7 +23,7 @@ struct NodeHealthOptions: ParsableArguments {
   @Option(
     name: .customLong("health-timeout"),
     help: ArgumentHelp(
-      "A --health-check that takes longer is ended, and the node unhealthy (default: 10s).",
+      "Time limit for --health-check (default: 10s)",
       valueName: "time"
     ),
     transform: { try Quantity.duration($0, field: "") }
@@ -37,8 +34,8 @@ struct NodeHealthOptions: ParsableArguments {
     name: .customLong("min-free-disk"),
     help: ArgumentHelp(
       """
-      With less free on the disk of its data directory a node takes no task; 0B is never (default: 1GiB, or a twentieth of \
-      the disk where that is less).
+      Free disk space without which a node gets no tasks; 0B disables this (default: 1GiB, or 5 % of a \
+      small disk)
       """,
       valueName: "size"
     ),

@@ -5,7 +5,7 @@ import ReeveModel
 struct NodeLossOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
-      "A node that is silent for this long is lost, and its tasks are requeued.",
+      "Requeue the tasks of a node after this silence (default: 30s)",
       valueName: "time"
     ),
     transform: { try Quantity.duration($0, field: "") }
@@ -14,7 +14,7 @@ struct NodeLossOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "A task fails when it loses its node for the n-th time. Before that it runs alone on a node.",
+      "Fail a task when it loses its node for the n-th time; before that, it runs alone",
       valueName: "n"
     )
   )

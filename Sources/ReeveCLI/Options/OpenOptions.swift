@@ -7,13 +7,13 @@ import ReeveRuntime
 struct OpenOptions: ParsableArguments {
   @Flag(
     help:
-      "Leaves the job open: more can be added, with --job, until `reeve close`. It may begin without a command."
+      "Keep the job open for more tasks until `reeve close`. It can start without a command"
   )
   var open = false
 
   @Option(
     help: ArgumentHelp(
-      "Adds to an open job instead of making one of its own; `last` is your newest. With --wait, all of it is waited for.",
+      "Add the tasks to this open job; `last` is your newest job. --wait waits for the whole job",
       valueName: "job"
     )
   )
@@ -32,8 +32,17 @@ struct OpenOptions: ParsableArguments {
       throw UsageError("either --open or --job, not both: the job that is added to is open already.")
     }
     try job.checkWholeJob("--job")
+    if let id { try JobID(id).validate() }
     let head = try await connection.with { try await job.jobID($0) }
     return Addition(job: head, name: id ?? JobID.random().text)
+  }
+}
+
+extension TaskOptions {
+  /// The ID of a new job. Empty: the master gives it a number.
+  func jobID() throws(Refusal) -> JobID {
+    if let id { try JobID(id).validate() }
+    return JobID(id ?? "")
   }
 }
 

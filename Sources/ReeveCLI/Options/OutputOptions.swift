@@ -8,13 +8,13 @@ struct ListOptions: ParsableArguments {
   @Option(
     name: [.customShort("o"), .customLong("output")],
     help: ArgumentHelp(
-      "One of: \(Format.allCases.map(\.rawValue).joined(separator: ", ")).",
+      "Output format",
       valueName: "format"
     )
   )
   var output: Format?
 
-  @Flag(help: "The same as -o json.")
+  @Flag(help: "The same as -o json")
   var json = false
 
   var format: Format { json ? .json : output ?? .table }
@@ -22,7 +22,7 @@ struct ListOptions: ParsableArguments {
 
 /// The option `--json`.
 package struct JSONOption: ParsableArguments, Sendable {
-  @Flag(help: "Prints one JSON object; errors too are objects, on standard error.")
+  @Flag(help: "Print a JSON object, and errors as objects on standard error")
   var json = false
 
   package init() {}

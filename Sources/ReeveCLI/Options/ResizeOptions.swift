@@ -5,14 +5,14 @@ import ReeveModel
 struct ResizeOptions: ParsableArguments {
   @Option(
     parsing: .unconditional,
-    help: ArgumentHelp("Memory that it has then, such as 4GiB, or more by +2GiB.", valueName: "size"),
+    help: ArgumentHelp("New memory, such as 4GiB, or a change, such as +2GiB", valueName: "size"),
     transform: { try ResourceChange.Amount(parsing: $0, bytes) }
   )
   var memory: ResourceChange.Amount?
 
   @Option(
     parsing: .unconditional,
-    help: ArgumentHelp("Cores, such as 2 or +0.5.", valueName: "cores"),
+    help: ArgumentHelp("New CPUs, such as 2, or a change, such as +0.5", valueName: "cores"),
     transform: {
       try ResourceChange.Amount(parsing: $0) { text throws(Refusal) in try Quantity.cpuMillis(text, field: "")
       }
@@ -22,7 +22,7 @@ struct ResizeOptions: ParsableArguments {
 
   @Option(
     parsing: .unconditional,
-    help: ArgumentHelp("Disk, such as 10GiB or -1GiB.", valueName: "size"),
+    help: ArgumentHelp("New disk space, such as 10GiB, or a change, such as -1GiB", valueName: "size"),
     transform: { try ResourceChange.Amount(parsing: $0, bytes) }
   )
   var disk: ResourceChange.Amount?

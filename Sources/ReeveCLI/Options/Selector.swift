@@ -12,7 +12,7 @@ struct Selector: ExpressibleByArgument, Sendable {
   private let label: TaskTemplate.Variable?
   let text: String
 
-  static let help = "JOB, JOB.1-100 of its array, JOB/TASK, or @label=value; `last` is your newest job."
+  static let help = "JOB, JOB/TASK, JOB.1-100 of its array, or @label=value; `last` is your newest job"
 
   /// Accepts any text. `check` finds the errors.
   init(argument: String) {
@@ -43,6 +43,8 @@ struct Selector: ExpressibleByArgument, Sendable {
       if let task { try TaskName.validate(task, of: "task", field: "") }
     } catch { throw ValidationError(error.message) }
   }
+
+  var isWholeJob: Bool { label == nil && task == nil && TaskSelector.indexed(job) == nil }
 
   /// Throws unless this selector names one whole job.
   func checkWholeJob(_ taker: String) throws {
@@ -80,13 +82,30 @@ struct Selector: ExpressibleByArgument, Sendable {
     )
   }
 
+  /// Whether the text stands for the caller's newest job, as `last` and `last.17` do. `last.week` is a job ID.
+  static func isLast(_ job: String) -> Bool { job == "last" || TaskSelector.indexed(job)?.name == "last" }
+
   private func jobText(_ client: ReeveClient) async throws -> String {
-    let isLast = job == "last" || job.hasPrefix("last.") && TaskSelector.indexed(job)?.name == "last"
-    guard isLast else { return job }
+    guard Self.isLast(job) else { return job }
     let filter = Query.JobFilter(user: TaskOptions.user, all: true, limit: 1)
     guard let newest = try await client.jobs(filter).first else {
       throw Refusal(.notFound, "You have no job yet, so none is \"last\".")
     }
     return newest.id.text + job.dropFirst("last".count)
+  }
+}
+
+extension [Selector] {
+  /// Resolves all selectors, with packed ones unpacked.
+  func resolve(
+    _ client: ReeveClient,
+    state: ShownState? = nil,
+    user: String? = nil
+  ) async throws -> [TaskSelector] {
+    var resolved: [TaskSelector] = []
+    for selector in unpacked {
+      resolved.append(try await selector.resolve(client, state: state, user: user))
+    }
+    return resolved
   }
 }

@@ -1,24 +1,29 @@
 /// An option of `TaskOptions` that describes a single task.
 struct TaskOption {
   let name: String
+  /// Whether the option also applies to the tasks of a job file.
+  let isForFiles: Bool
   let isGiven: (TaskOptions) -> Bool
   /// Takes the value from the second argument, unless the first one has its own. Lists are joined.
   let fill: (inout TaskOptions, TaskOptions) -> Void
 
   init<Value>(_ name: String, _ value: WritableKeyPath<TaskOptions, Value?>) {
     self.name = name
+    isForFiles = false
     isGiven = { $0[keyPath: value] != nil }
     fill = { $0[keyPath: value] = $0[keyPath: value] ?? $1[keyPath: value] }
   }
 
-  init(_ name: String, _ flag: WritableKeyPath<TaskOptions, Bool>) {
+  init(_ name: String, _ flag: WritableKeyPath<TaskOptions, Bool>, isForFiles: Bool = false) {
     self.name = name
+    self.isForFiles = isForFiles
     isGiven = { $0[keyPath: flag] }
     fill = { $0[keyPath: flag] = $0[keyPath: flag] || $1[keyPath: flag] }
   }
 
   init(_ name: String, _ list: WritableKeyPath<TaskOptions, [String]>, joins: Bool = true) {
     self.name = name
+    isForFiles = false
     isGiven = { !$0[keyPath: list].isEmpty }
     fill = {
       let own = $0[keyPath: list]
@@ -32,8 +37,17 @@ extension TaskOptions {
   /// The given options that describe a single task.
   var taskOptionsGiven: [String] { Self.ofTask.filter { $0.isGiven(self) }.map(\.name) }
 
+  /// The given options that a job file replaces by keys.
+  var optionsReplacedByKeys: [String] {
+    Self.ofTask.filter { $0.isGiven(self) && !$0.isForFiles }.map(\.name)
+  }
+
   /// Takes options that weren't given here from `other`.
   mutating func fill(from other: TaskOptions) {
+    var other = other
+    // Both choose where the command starts.
+    if directory != nil { other.sandbox = false }
+    if sandbox { other.directory = nil }
     for option in Self.ofTask { option.fill(&self, other) }
     name = name ?? other.name
     id = id ?? other.id

@@ -12,7 +12,7 @@ extension TaskOptions {
   }
 
   private static func isOnLast(_ text: String) -> Bool {
-    text.hasPrefix("last") && (text.count == 4 || [":", "/", "."].contains(text.dropFirst(4).first))
+    Selector.isLast(String(text.prefix { $0 != ":" && $0 != "/" }))
   }
 
   /// Parses a dependency, such as `nightly`, `nightly/join`, `nightly.17` or `nightly:failed`.

@@ -16,40 +16,58 @@ extension SubmitOptions {
     fromScript path: String,
     arguments: [String]
   ) throws -> (job: JobSpec, notices: [String]) {
-    let bytes = try readFile(path)
+    let command = ForeignWords.line("submit", path == "-" ? ["COMMAND"] : [path] + arguments)
+    let bytes: [UInt8]
+    do { bytes = try readFile(path) } catch let error as UsageError {
+      throw UsageError("\(error.message). If it is a command, use: \(command)")
+    }
     guard Script.isScript(bytes) else {
       throw UsageError(
         """
-        \(path.quoted) is no script, for it does not begin with #!. A command stands after `--`; a job file is \
-        submitted with -f.
+        \(path.quoted) is no script, for it does not begin with #!. Submit a job file with -f. If it is a \
+        command, use: \(command)
         """
       )
     }
     let script = try Script.read(bytes)
     let directives = script.directives
+    let name = path == "-" ? "script" : TaskOptions.lastPart(of: path)
     var (task, many) = (task, many)
     for line in directives.own.reversed() {
       let said = try Self.parse(line)
       task.fill(from: said.task)
       many.fill(from: said.many)
     }
+    let ownCPUs = task.cpus
     if directives.isForSlurm {
-      task.fill(from: try TaskOptions.slurm(directives, cpuMillis: task.cpus))
+      task.fill(from: try TaskOptions.slurm(directives, besides: task))
       if many.given.isEmpty { many.array = directives.array?.value }
+      task.fillOutputFiles(from: directives, jobName: task.name ?? name, isArray: !many.given.isEmpty)
     }
-    let name = path == "-" ? "script" : TaskOptions.lastPart(of: path)
-    var job = try task.job(command: script.command(name: name, arguments: arguments), called: name)
+    var notices = directives.notices.map { "line \($0.line): \($0.value)" }
+    if let warning = directives.warning, task.warn == warning.value, task.time == nil {
+      task.warn = nil
+      notices.append("line \(warning.line): --signal is ignored: there is no --time")
+    }
+    // The signal would end the shell, and with it the steps that save their state.
+    let stepSignal = task.warn != nil && task.warn == directives.warning?.value ? directives.stepSignal : nil
+    var job = try task.job(
+      command: script.command(name: name, arguments: arguments, ignoring: stepSignal),
+      called: name,
+      inheriting: directives.variableChoice
+    )
     try many.apply(to: &job)
     if directives.isForSlurm {
       let told = slurmVariables(
         of: job,
-        resources: job.templates[0].resources,
+        directives.allocation,
+        cpuMillis: ownCPUs,
         directory: try TaskOptions.currentDirectory()
       )
       job.templates[0].environment = told.overridden(by: job.templates[0].environment)
     }
     try job.validate()
-    return (job, directives.notices.map { "line \($0.line): \($0.value)" })
+    return (job, notices)
   }
 
   /// Parses the options of a `#REEVE` line.
@@ -66,47 +84,64 @@ extension SubmitOptions {
 }
 
 extension TaskOptions {
-  /// Converts `#SBATCH` directives to options.
-  ///
-  /// `cpuMillis` replaces the script's cores if memory is requested per core. `nil`: the script's cores
-  /// count.
-  fileprivate static func slurm(_ directives: ScriptDirectives, cpuMillis: Int64?) throws -> TaskOptions {
+  /// Converts `#SBATCH` directives to options. `own` has the options that take precedence.
+  fileprivate static func slurm(
+    _ directives: ScriptDirectives,
+    besides own: TaskOptions
+  ) throws -> TaskOptions {
     var options = try parse([])
     options.name = directives.name?.value
-    options.cpus = directives.cpuMillis?.value
-    options.memory = directives.memory?.value
-    if let each = directives.memoryPerCPU?.value {
-      let cpus = cpuMillis ?? options.cpus ?? TaskTemplate.defaultResources.cpuMillis
-      let (memory, overflow) = each.multipliedReportingOverflow(by: (cpus + 999) / 1_000)
-      options.memory = overflow ? .max : memory
-    }
+    options.fill(from: directives.allocation, besides: own)
     options.disk = directives.disk?.value
     options.time = directives.time?.value
-    options.grace = directives.grace?.value
+    options.begin = directives.begin?.value
+    options.warn = directives.warning?.value
     options.priority = directives.priority?.value
     options.onNodeLoss = directives.onNodeLoss?.value
     options.after = directives.dependencies.map { "\($0.value.job):\($0.value.kind.words)" }
-    let here = try currentDirectory()
-    let directory = directives.directory?.value ?? here
-    options.directory = directory.first == "/" ? directory : "\(here)/\(directory)"
-    if let exports = directives.exports?.value {
-      options.environment = (exports.all ? try allVariables() : []) + exports.names
-    }
+    options.directory = directives.directory?.value
+    options.environment = directives.exports?.value.names ?? []
+    options.hold = directives.isHeld
     return options
   }
 
-  fileprivate static func currentDirectory() throws -> String {
-    guard let path = getcwd(nil, 0) else {
-      throw UsageError("there is no working directory here: \(String(cString: strerror(errno)))")
-    }
-    defer { free(path) }
-    return try pathText(path)
+  private mutating func fill(from allocation: SlurmAllocation, besides own: TaskOptions) {
+    cpus = allocation.cpuMillis
+    memory = allocation.memoryBytes(
+      cpuMillis: own.cpus ?? cpus ?? TaskTemplate.defaultResources.cpuMillis
+    )
+    exclusive = allocation.needsWholeNode
+    constraints = allocation.constraints.map(\.text)
+    // A task can name a resource only once.
+    let named = Set(own.units.map { String($0.prefix { $0 != "=" }) })
+    units = allocation.units.filter { !named.contains($0.key) }.map { "\($0.key)=\($0.value)" }.sorted()
   }
 
-  /// The variables of this process as `NAME=VALUE`, without those of Reeve and Slurm.
-  private static func allVariables() throws -> [String] {
-    try ProcessEnvironment.all { !$0.hasPrefix("REEVE_") && !$0.hasPrefix("SLURM_") }
-      .map { "\($0.key)=\($0.value)" }
+  /// Takes the files of `#SBATCH` lines, unless the command line has others.
+  fileprivate mutating func fillOutputFiles(
+    from directives: ScriptDirectives,
+    jobName: String,
+    isArray: Bool
+  ) {
+    func path(_ name: ScriptDirectives.Given<SlurmFileName>?) -> String? {
+      name?.value.path(jobName: jobName, user: Self.user, isArray: isArray)
+    }
+    stderr = stderr ?? path(directives.error) ?? (stdout == nil ? path(directives.output) : nil)
+    stdout = stdout ?? path(directives.output)
+    let names = [directives.output, directives.error].compactMap { $0?.value }
+    guard !names.isEmpty else { return }
+    // Under Slurm, tasks that share a file overwrite each other's output.
+    let isShared = isArray && names.contains(where: \.isSharedByArray)
+    appendOutput = appendOutput || isShared || directives.appendsOutput?.value ?? false
+  }
+}
+
+extension ScriptDirectives {
+  /// The variables that the script gets. As with `sbatch`, a script for Slurm gets all if it has no
+  /// `--export`.
+  fileprivate var variableChoice: VariableChoice {
+    guard isForSlurm else { return .usual }
+    return exports?.value.all ?? true ? .allButSlurm : .none
   }
 }
 

@@ -1,40 +1,47 @@
 import ArgumentParser
 import Glibc
 import ReeveClient
+import ReeveJobFile
 import ReeveModel
 import ReeveOutput
 import ReeveRuntime
 
 /// Options of a task on the command line.
 struct TaskOptions: ParsableArguments {
-  @Option(help: "Name of the job, or with --job of the task that is added; the command's own if left out.")
+  @Option(help: "Name of the job, or with --job of the new task (default: the name of the command)")
   var name: String?
 
   @Option(
     help:
-      "Id of the job, or with --job of what is added to it: submitted once however often it is tried; random if left out."
+      """
+      Job ID, under which a job is submitted only once (default: a number). With --job, the ID of the \
+      addition
+      """
   )
   var id: String?
 
-  @Option(help: "Cores, such as 2 or 0.5 (default: 1).", transform: Self.cpuMillis)
+  @Option(help: "CPUs, such as 2 or 0.5 (default: 1)", transform: Self.cpuMillis)
   var cpus: Int64?
 
-  @Option(help: "Memory, such as 512MiB (default: 64MiB).", transform: Self.bytes)
+  @Option(
+    help: "Memory, which is also the limit, such as 512MiB (default: 64MiB, and no limit)",
+    transform: Self.bytes
+  )
   var memory: Int64?
 
   @Option(
-    help: "Memory that it may come to have as it needs more, such as 8GiB (default: what --memory says).",
+    help: "The most memory that the task can get if it needs more (default: --memory)",
     transform: Self.bytes
   )
   var memoryMax: Int64?
 
-  @Option(help: "Disk, such as 10GiB (default: none).", transform: Self.bytes)
+  @Option(help: "Disk space, which is also the limit, such as 10GiB (default: none)", transform: Self.bytes)
   var disk: Int64?
 
   @Option(
     name: .customLong("constraint"),
     help: ArgumentHelp(
-      "Runs it only on nodes with this attribute, such as gpu=a100, zone=a,b for one of them or zone!=c for none; may be repeated.",
+      "Use only nodes with this attribute, such as gpu=a100, zone=a,b or zone!=c (repeatable)",
       valueName: "attribute=values"
     )
   )
@@ -43,50 +50,56 @@ struct TaskOptions: ParsableArguments {
   @Option(
     name: .customLong("resource"),
     help: ArgumentHelp(
-      "A custom resource that it needs, such as gpu=2 or licence=1; may be repeated.",
+      "GPUs and other custom resources, such as gpu=2 or licence=1 (repeatable)",
       valueName: "name=count"
     )
   )
   var units: [String] = []
 
-  @Flag(help: "Its node runs nothing else meanwhile.")
+  @Flag(help: "Use a whole node")
   var exclusive = false
 
   @Option(
     help: ArgumentHelp(
-      "No two tasks that give the same name here run on one node at a time.",
+      "Run no two tasks with the same name here on one node",
       valueName: "name"
     )
   )
   var apart: String?
 
-  @Option(help: "Over what those with that name keep apart: node or rack (default: node).")
+  @Option(help: "Keep these tasks on different nodes or racks (default: node)")
   var apartBy: FailureDomain?
 
-  @Option(help: "How its node is chosen: pack or spread (default: as `reeve policy` says).")
+  @Option(help: "Choice of the node (default: as `reeve policy` says)")
   var placement: PlacementRule?
 
-  @Option(help: "A whole number; larger is more urgent (default: 0).")
+  @Option(help: "A whole number; larger is more urgent (default: 0)")
   var priority: Int32?
 
   @Option(
-    help: "The longest it may run, such as 90s, 10m or 1:00:00 (default: for ever).",
+    help: "Time limit, such as 90s, 10m or 1:00:00 (default: unlimited)",
     transform: Self.span
   )
   var time: TimeSpan?
 
   @Option(
-    help: "How long after its submission it should have ended; the policy priority can look at it.",
+    help: "Time from the submission to the desired end, for the policy priority",
     transform: Self.span
   )
   var deadline: TimeSpan?
 
-  @Option(help: "From SIGTERM to SIGKILL when it is ended by order (default: 5s).", transform: Self.span)
+  @Option(
+    help: ArgumentHelp("Earliest start, such as 18:30, 2026-12-24T18:30 or now+2h", valueName: "time"),
+    transform: Self.begin
+  )
+  var begin: WallTime?
+
+  @Option(help: "Grace period between SIGTERM and SIGKILL (default: 5s)", transform: Self.span)
   var grace: TimeSpan?
 
   @Option(
     help: ArgumentHelp(
-      "If its node is lost: requeue, wait for the node, or fail (default: requeue).",
+      "If the node is lost, requeue the task, wait for the node, or fail (default: requeue)",
       valueName: "choice"
     )
   )
@@ -95,41 +108,76 @@ struct TaskOptions: ParsableArguments {
   @Option(
     name: .customLong("env"),
     help: ArgumentHelp(
-      "Sets a variable, or passes on this shell's; may be repeated.",
+      "Set a variable, or pass on the one of this shell (repeatable)",
       valueName: "name[=value]"
     )
   )
   var environment: [String] = []
 
+  @Flag(
+    help:
+      """
+      Pass on all variables and exported functions (default: PATH, the locale, and those of Python and \
+      Conda)
+      """
+  )
+  var envAll = false
+
   @Option(
     name: .customLong("label"),
-    help: ArgumentHelp("Labels the job; may be repeated.", valueName: "name=value")
+    help: ArgumentHelp("Label of the job (repeatable)", valueName: "name=value")
   )
   var labels: [String] = []
 
-  @Option(help: "Where the command runs (default: a directory of its own).")
+  @Option(
+    help:
+      """
+      Start in this directory (default: the current one; with --input, --output or --checkpoint an empty \
+      one)
+      """
+  )
   var directory: String?
+
+  @Flag(help: "Start in an empty directory")
+  var sandbox = false
 
   @Option(
     help: ArgumentHelp(
-      "Starts when a job, or JOB/TASK, has completed; with :failed or :ended behind it, when it has failed or ended; with :each, each task of an array when that of the same place in the other has; may be repeated.",
+      "Write standard output to this file on the node, such as logs/%{index}.txt",
+      valueName: "file"
+    )
+  )
+  var stdout: String?
+
+  @Option(help: ArgumentHelp("Write standard error to this file on the node", valueName: "file"))
+  var stderr: String?
+
+  @Flag(help: "Append to these files instead of emptying them first")
+  var appendOutput = false
+
+  @Option(
+    help: ArgumentHelp(
+      """
+      Start when JOB or JOB/TASK has completed. Add :failed or :ended for another condition, and :each to \
+      connect two arrays task by task (repeatable)
+      """,
       valueName: "job[:condition][:each]"
     )
   )
   var after: [String] = []
 
-  @Option(help: "How many times a task that fails is tried again (default: 0).")
+  @Option(help: "Number of retries if the task fails (default: 0)")
   var retries: UInt16?
 
   @Option(
-    help: "The wait before the first retry; doubled before each further one, up to 5m (default: 1s).",
+    help: "Time before the first retry. It doubles before each further one, up to 5m (default: 1s)",
     transform: Self.span
   )
   var retryDelay: TimeSpan?
 
   @Option(
     help: ArgumentHelp(
-      "Retries only after these exit codes or reasons, such as 75,out-of-memory (default: any).",
+      "Retry only after these exit codes or reasons, such as 75,out-of-memory (default: any)",
       valueName: "codes"
     )
   )
@@ -137,7 +185,7 @@ struct TaskOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "Sends a signal so long before the time limit, such as USR1@60s.",
+      "Signal before the time limit, such as USR1@60s",
       valueName: "signal@time"
     )
   )
@@ -145,35 +193,35 @@ struct TaskOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "Saves this directory of its sandbox while it runs: its next attempt goes on from there.",
+      "Save this directory of the sandbox, so that the next attempt continues from there",
       valueName: "path"
     )
   )
   var checkpoint: String?
 
-  @Option(help: "The time from one such save to the next (default: 10m).", transform: Self.span)
+  @Option(help: "Time between two checkpoints (default: 10m)", transform: Self.span)
   var checkpointEvery: TimeSpan?
 
   @Option(
     help: ArgumentHelp(
-      "Sends a signal so long before each such save, such as USR1@10s.",
+      "Signal before each checkpoint, such as USR1@10s",
       valueName: "signal@time"
     )
   )
   var checkpointWarn: String?
 
-  @Flag(help: "Keeps it from starting until `reeve release`.")
+  @Flag(help: "Don't start before `reeve release`")
   var hold = false
 
   @Flag(
-    help: "Takes it even where no node is large enough, or is what its constraints ask for: one will come."
+    help: "Queue the job even if no current node can run it"
   )
   var allowPending = false
 
   @Option(
     name: .customLong("input"),
     help: ArgumentHelp(
-      "A file that it finds in its sandbox, as SET:PATH; may be repeated.",
+      "File that the task reads in its sandbox, as JOB:PATH (repeatable)",
       valueName: "name"
     )
   )
@@ -182,7 +230,7 @@ struct TaskOptions: ParsableArguments {
   @Option(
     name: .customLong("output"),
     help: ArgumentHelp(
-      "A file that it leaves in its sandbox, for others to read; * stands for several; may be repeated.",
+      "File that the task leaves in its sandbox for other tasks, such as '*.png' (repeatable)",
       valueName: "path"
     )
   )
@@ -196,8 +244,11 @@ struct TaskOptions: ParsableArguments {
       .init("--placement", \.placement), .init("--resource", \.units),
       .init("--exclusive", \.exclusive), .init("--apart", \.apart), .init("--apart-by", \.apartBy),
       .init("--priority", \.priority), .init("--time", \.time), .init("--deadline", \.deadline),
+      .init("--begin", \.begin),
       .init("--grace", \.grace), .init("--on-node-loss", \.onNodeLoss),
-      .init("--env", \.environment), .init("--directory", \.directory),
+      .init("--env", \.environment), .init("--env-all", \.envAll, isForFiles: true),
+      .init("--directory", \.directory), .init("--sandbox", \.sandbox, isForFiles: true),
+      .init("--stdout", \.stdout), .init("--stderr", \.stderr), .init("--append-output", \.appendOutput),
       .init("--after", \.after, joins: false), .init("--retries", \.retries),
       .init("--retry-delay", \.retryDelay), .init("--retry-on", \.retryOn),
       .init("--warn", \.warn), .init("--checkpoint", \.checkpoint),
@@ -209,6 +260,7 @@ struct TaskOptions: ParsableArguments {
   private static func cpuMillis(_ text: String) throws -> Int64 { try Quantity.cpuMillis(text, field: "") }
   private static func bytes(_ text: String) throws -> Int64 { try Quantity.bytes(text, field: "") }
   static func span(_ text: String) throws -> TimeSpan { try Quantity.duration(text, field: "") }
+  private static func begin(_ text: String) throws -> WallTime { try BeginTime.parse(text, field: "") }
 }
 
 extension NodeLossChoice: ExpressibleByArgument {
@@ -226,9 +278,17 @@ extension TaskOptions {
   }
 
   /// Creates a job with one entry. `base` names its task, and also the job if there is no `--name`.
-  func job(command: [String], called base: String) throws -> JobSpec {
-    var job = JobSpec(id: jobID, name: name ?? base, user: Self.user, labels: try jobLabels())
-    job.templates = [try template(command)]
+  func job(
+    command: [String],
+    called base: String,
+    inheriting variables: VariableChoice = .usual
+  ) throws -> JobSpec {
+    // A whole script in one word is too long for a name, or has several lines.
+    let isLine =
+      base.utf8.count <= Limits.nameBytes && base.unicodeScalars.allSatisfy { $0.isPrintable || $0 == " " }
+    let ownName = name ?? (isLine ? base : "task")
+    var job = JobSpec(id: try jobID(), name: ownName, user: Self.user, labels: try jobLabels())
+    job.templates = [try template(command, in: try submitterContext(variables))]
     job.append(
       name: TaskName.isValid(base) ? base : "task",
       template: 0,
@@ -243,28 +303,6 @@ extension TaskOptions {
 
   static func lastPart(of path: String) -> String { path.split(separator: "/").last.map(String.init) ?? path }
 
-  private func retryRule() throws -> RetryRule {
-    var rule = RetryRule(limit: retries ?? 0, delay: retryDelay ?? RetryRule.defaultDelay)
-    for word in (retryOn ?? "").split(separator: ",") {
-      if let code = UInt8(word), code > 0 {
-        rule.exitCodes.append(code)
-      } else if let reason = FailureReason(code: String(word)), reason.mayBeRetried {
-        rule.reasons.append(reason)
-      } else {
-        let known = FailureReason.allCases.filter(\.mayBeRetried).map(\.code).joined(separator: ", ")
-        throw UsageError(
-          "--retry-on \(String(word).quoted) is neither an exit code from 1 to 255 nor a reason. Reasons: \(known)."
-        )
-      }
-    }
-    if retries == nil, retryDelay != nil || retryOn != nil {
-      throw UsageError("--retry-delay and --retry-on need --retries: how many times?")
-    }
-    return rule
-  }
-
-  var jobID: JobID { id.map { JobID($0) } ?? .random() }
-
   func jobLabels() throws -> [TaskTemplate.Variable] {
     Self.sorted(
       try labels.map { text in
@@ -276,7 +314,7 @@ extension TaskOptions {
     )
   }
 
-  private func template(_ command: [String]) throws -> TaskTemplate {
+  private func template(_ command: [String], in context: SubmitterContext) throws -> TaskTemplate {
     var resources = TaskTemplate.defaultResources
     if let cpus { resources.cpuMillis = cpus }
     if let memory { resources.memory = memory }
@@ -284,9 +322,11 @@ extension TaskOptions {
     if memory == nil, memoryMax != nil {
       throw UsageError("--memory-max needs --memory: how much does it start with?")
     }
-    return TaskTemplate(
+    var template = TaskTemplate(
       command: command,
       environment: try variables(),
+      inheritedEnvironment: context.environment,
+      standardInput: .empty,
       resources: resources,
       // The default memory is no limit, because the user hasn't chosen it.
       memoryLimit: memory.flatMap { $0 > 0 ? $0 : nil },
@@ -303,10 +343,12 @@ extension TaskOptions {
       ),
       timeLimit: time,
       deadline: deadline,
+      beginTime: begin,
       grace: grace ?? TaskTemplate.defaultGrace,
       priority: priority ?? 0,
       onNodeLoss: onNodeLoss ?? .requeue,
       directory: directory,
+      outputFiles: OutputFiles(stdout: stdout, stderr: stderr, appends: appendOutput),
       retry: try retryRule(),
       warning: try warn.map { text throws(Refusal) in try TimeWarning.parse(text, field: "--warn") },
       // The labels of the command line are the job's.
@@ -315,6 +357,8 @@ extension TaskOptions {
       outputs: outputs,
       checkpoint: try checkpointRule()
     )
+    template.directory = context.directory(of: template)
+    return template
   }
 
   private func variables() throws -> [TaskTemplate.Variable] {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ReeveAgent
 import ReeveModel
 
 /// Options for custom resources of this process's nodes.
@@ -7,30 +8,54 @@ struct UnitOptions: ParsableArguments {
     name: .customLong("resource"),
     help: ArgumentHelp(
       """
-      A custom resource of each node, such as gpu=4, or gpu=[0,1,2,3] or port=[20000-20099] where they are told apart; tasks ask for it with \
-      --resource; may be repeated.
+      Custom resource of each node, such as licence=2, or port=[20000-20099] with IDs (repeatable). Agents \
+      find GPUs themselves, and gpu=0 offers none
       """,
       valueName: "name=count"
     )
   )
   var texts: [String] = []
 
+  /// The value for a node without GPUs on a machine that has some.
+  private static let noGPUs = "gpu=0"
+
+  /// The values about GPUs. Empty: a node offers those of its machine.
+  private var aboutGPUs: [String] { texts.filter { $0.hasPrefix("gpu=") } }
+
   /// The options for another process of this program.
   var arguments: [String] { texts.flatMap { ["--resource", $0] } }
 
   /// The options for the agent of one of several nodes on this machine.
   ///
-  /// The nodes share the machine's ports, so each gets its own part of them.
+  /// The nodes share the machine's ports and GPUs, so each gets its own part of them.
   func arguments(ofNode node: Int, of nodes: Int) throws -> [String] {
-    try units().flatMap { unit -> [String] in
-      guard unit.name == "port", !unit.ids.isEmpty else { return ["--resource", unit.text] }
+    func part(of unit: CustomResourceAmount) -> String? {
       let own = unit.ids.indices.filter { $0 % nodes == node }.map { unit.ids[$0] }
-      return own.isEmpty ? [] : ["--resource", CustomResourceAmount(unit.name, ids: own).text]
+      return own.isEmpty ? nil : CustomResourceAmount(unit.name, ids: own).text
     }
+    var values = try units().compactMap { unit in
+      unit.name == "port" && !unit.ids.isEmpty ? part(of: unit) : unit.text
+    }
+    if aboutGPUs == [Self.noGPUs] {
+      values.append(Self.noGPUs)
+    } else if aboutGPUs.isEmpty, nodes > 1, let found = discoverGPUs() {
+      values.append(part(of: found) ?? Self.noGPUs)
+    }
+    return values.flatMap { ["--resource", $0] }
   }
 
-  /// The custom resources of each node, sorted by name.
-  func units() throws -> [CustomResourceAmount] { try Self.units(texts) }
+  /// The given custom resources, sorted by name.
+  func units() throws -> [CustomResourceAmount] {
+    try Self.units(aboutGPUs == [Self.noGPUs] ? texts.filter { $0 != Self.noGPUs } : texts)
+  }
+
+  /// The custom resources of a node on this machine, sorted by name. It has the GPUs that are found, unless
+  /// the options say otherwise.
+  func unitsOfMachine() throws -> [CustomResourceAmount] {
+    let units = try units()
+    guard aboutGPUs.isEmpty, let found = discoverGPUs() else { return units }
+    return (units + [found]).inOrder
+  }
 
   /// Parses values of `--resource`, and sorts them by name.
   static func units(_ texts: [String]) throws -> [CustomResourceAmount] {

@@ -8,7 +8,7 @@ struct VirtualOptions: ParsableArguments {
   @Option(
     name: .customLong("virtual"),
     help: ArgumentHelp(
-      "Plays so many nodes in one process, which take tasks and run nothing: for tests and figures.",
+      "Simulate this number of nodes, which accept tasks but run nothing",
       valueName: "nodes"
     )
   )
@@ -17,9 +17,8 @@ struct VirtualOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
       """
-      How long each task of a virtual node seems to run: a time such as 100ms, uniform:1s-5s, exponential:2s, or \
-      trace:FILE, which has run times of others: a job log in the Standard Workload Format, or a list with a time a \
-      line (default: 0s).
+      Run time of simulated tasks: 100ms, uniform:1s-5s, exponential:2s, or trace:FILE with a job log \
+      (SWF) or one time per line (default: 0s)
       """,
       valueName: "time"
     ),
@@ -29,7 +28,7 @@ struct VirtualOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "The part of its tasks that exits with 1, from 0 to 1 (default: 0).",
+      "Part of the simulated tasks that fail, from 0 to 1 (default: 0)",
       valueName: "part"
     )
   )
@@ -37,10 +36,7 @@ struct VirtualOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      """
-      Mean time between failures: each virtual node goes down after a time of its own, so long on average, and what it \
-      ran is lost (default: never).
-      """,
+      "Mean time between failures of a virtual node, which loses its tasks (default: no failures)",
       valueName: "time"
     ),
     transform: { try Quantity.duration($0, field: "") }
@@ -49,14 +45,14 @@ struct VirtualOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "How long a virtual node is down before it comes back, as after a reboot (default: 5s).",
+      "Time until a failed virtual node returns (default: 5s)",
       valueName: "time"
     ),
     transform: { try Quantity.duration($0, field: "") }
   )
   var repair: TimeSpan?
 
-  @Option(help: "Decides which tasks fail, how long each takes, and how long nodes stay up (default: 1).")
+  @Option(help: "Seed for random run times and failures (default: 1)")
   var seed: UInt64?
 
   static let most = 10_000

@@ -34,7 +34,7 @@ struct LogOption: ParsableArguments {
     case text, json
   }
 
-  @Option(help: "How it logs, one event a line: text or json.")
+  @Option(help: "Format of the log, with one event per line")
   var logFormat = Format.text
 
   /// Installs the log handler. Call this before anything is logged.

@@ -9,8 +9,9 @@ import Synchronization
 final class ProgressDisplay: Sendable {
   private struct State {
     var progress: Progress
-    var lastShown = Instant(microseconds: 0)
+    var pace: UpdatePace
     var isLineOpen = false
+    var hasEnded = false
   }
 
   private let state: Mutex<State>
@@ -21,20 +22,32 @@ final class ProgressDisplay: Sendable {
   init(jobs: Int, quiet: Bool) {
     self.jobs = jobs
     isQuiet = quiet
-    state = Mutex(State(progress: Progress(at: BootClock.boot())))
+    let now = BootClock.boot()
+    // The first plain line comes after a full pause, so that short jobs print only their last line.
+    let pace =
+      isTerminal ? UpdatePace(pause: .milliseconds(100)) : UpdatePace(pause: .seconds(10), from: now)
+    state = Mutex(State(progress: Progress(at: now), pace: pace))
   }
 
   func note(_ job: JobProgress) {
     let now = BootClock.boot()
-    state.withLock { state in
+    let delay = state.withLock { state -> TimeSpan? in
       state.progress.note(job)
       if state.progress.known.count == jobs { state.progress.start() }
-      guard !isQuiet else { return }
-      // The first plain line comes after a full pause, so that short jobs print only their last line.
-      if state.lastShown.microseconds == 0, !isTerminal { state.lastShown = now }
-      let pause = isTerminal ? TimeSpan.milliseconds(100) : .seconds(10)
-      if now - state.lastShown >= pause { show(&state, now) }
+      guard !isQuiet, let delay = state.pace.delay(ofChangeAt: now) else { return nil }
+      if delay > .zero { return delay }
+      show(&state, now)
+      return nil
     }
+    guard let delay else { return }
+    Task {
+      try? await Task.sleep(for: .microseconds(delay.microseconds))
+      showLatest()
+    }
+  }
+
+  private func showLatest() {
+    state.withLock { state in if !state.hasEnded { show(&state, BootClock.boot()) } }
   }
 
   /// Prints a message between progress lines, for example that the master is away.
@@ -49,13 +62,14 @@ final class ProgressDisplay: Sendable {
   func end() {
     guard !isQuiet else { return }
     state.withLock { state in
+      state.hasEnded = true
       clear(&state)
       StandardError.write(state.progress.plainLine(at: BootClock.boot()) + "\n")
     }
   }
 
   private func show(_ state: inout State, _ now: Instant) {
-    state.lastShown = now
+    state.pace.update(at: now)
     if isTerminal {
       let line = state.progress.line(at: now, width: StandardError.width)
       StandardError.write("\r\(line)\u{1b}[K")

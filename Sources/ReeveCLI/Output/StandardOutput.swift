@@ -53,6 +53,20 @@ struct LostOutput: Error, CustomStringConvertible {
   let reason: Int32
 
   var description: String { "\(stream) can't be written: \(String(cString: strerror(reason)))" }
+
+  /// The exit status of this process. A pipe without a reader ends programs by a signal.
+  var status: Int32 { reason == EPIPE ? 128 + SIGPIPE : ExitStatus.reeveFailed }
+
+  /// Prints the message, unless a pipe has no reader. Programs then end silently.
+  func report() { if reason != EPIPE { StandardError.write("reeve: \(self)\n") } }
+}
+
+/// Output of a task that is passed on at once.
+enum TaskOutput {
+  static func write(_ bytes: [UInt8], isStderr: Bool) throws(LostOutput) {
+    guard !writeAll(bytes, to: isStderr ? STDERR_FILENO : STDOUT_FILENO) else { return }
+    throw LostOutput(stream: isStderr ? "standard error" : "standard output", reason: errno)
+  }
 }
 
 enum StandardError {
@@ -75,13 +89,10 @@ enum StandardError {
 }
 
 /// Ends the process after a failed write, with `errno` as the reason.
-///
-/// A pipe without a reader ends it silently, as SIGPIPE would.
 private func abandon(_ stream: String) -> Never {
-  let reason = errno
-  guard reason != EPIPE else { _exit(128 + SIGPIPE) }
-  StandardError.write("reeve: \(LostOutput(stream: stream, reason: reason))\n")
-  _exit(ExitStatus.reeveFailed)
+  let loss = LostOutput(stream: stream, reason: errno)
+  loss.report()
+  _exit(loss.status)
 }
 
 /// Writes all bytes. `false`: the write has failed, and `errno` has the reason.

@@ -7,14 +7,15 @@ import ReeveRuntime
 enum ChildProcess {
   /// - Parameters:
   ///   - arguments: the arguments without the program's name.
-  ///   - log: the file to which standard output and standard error are appended.
+  ///   - log: the file to which standard output and standard error are appended. `nil`: the child writes to the
+  ///     standard error of this process.
   ///   - parentDeathPipe: tells the child that this process is gone.
   ///   - yields: whether other processes get the CPU first, as with `chrt --batch`.
   /// - Returns: the process ID.
   /// - Throws: `unavailable` if the system can't start the process.
   static func spawn(
     _ arguments: [String],
-    log: String,
+    log: String?,
     parentDeathPipe: ParentDeathPipe,
     yields: Bool = false
   ) throws(Refusal) -> pid_t {
@@ -26,7 +27,8 @@ enum ChildProcess {
           program: "/proc/self/exe",
           files: [
             STDIN_FILENO: .path("/dev/null", O_RDONLY),
-            STDOUT_FILENO: .path(log, O_WRONLY | O_CREAT | O_APPEND, mode: 0o640),
+            STDOUT_FILENO: log.map { .path($0, O_WRONLY | O_CREAT | O_APPEND, mode: 0o640) }
+              ?? .descriptor(STDERR_FILENO),
             STDERR_FILENO: .descriptor(STDOUT_FILENO),
             ParentDeathPipe.descriptor: .descriptor(parentDeathPipe.childEnd),
           ],

@@ -24,12 +24,14 @@ struct LocalCluster: Sendable {
   let addresses: [Address]
   /// Bytes by which the master's journal grows between two snapshots.
   let snapshotBytes: Int
-  /// The masters' options about lost nodes.
-  let losses: [String]
+  /// Further options for the masters.
+  let masterOptions: [String]
   /// The locality options for rack schedulers.
   let locality: [String]
   /// The log options for all roles.
   let log: [String]
+  /// Whether running tasks stop with the cluster.
+  let stopsTasks: Bool
 
   /// The smallest limit for rack scheduler processes.
   ///
@@ -37,7 +39,7 @@ struct LocalCluster: Sendable {
   private static let schedulers = 4
 
   /// The start of the cluster fails if a master dies this often before it listens.
-  private static let startsMax = 3
+  static let startsMax = 3
 
   /// Runs the cluster until a signal ends it.
   func run() async throws -> Int32 {
@@ -51,11 +53,15 @@ struct LocalCluster: Sendable {
       startRest(roles, masters)
       try await announce(ClusterAddress(addresses: masters, token: token), roles)
     } catch {
+      // If the start fails, running tasks wait for the next one.
+      let isInterrupted = roles.isEnding
       roles.end()
       await roles.waitForEnd()
+      try? await leaveTasks(stopping: stopsTasks && isInterrupted)
       throw error
     }
     await roles.waitForEnd()
+    try await leaveTasks(stopping: stopsTasks)
     return ExitStatus.done
   }
 
@@ -77,6 +83,7 @@ struct LocalCluster: Sendable {
   private func address(of name: String, besides known: [Address], _ roles: RoleSupervisor) async throws
     -> Address
   {
+    var notice = WaitNotice()
     while !roles.isEnding {
       let all =
         readSmallFile(directory.address).flatMap { try? ClusterAddress.parse($0, field: "address") } ?? []
@@ -87,6 +94,7 @@ struct LocalCluster: Sendable {
           "The master does not start. Its log ends with:\n\(directory.tail(ofLog: name))"
         )
       }
+      notice.tell("the master. Its log ends with:\n\(directory.tail(ofLog: name))")
       try await Task.sleep(for: .milliseconds(10))
     }
     throw Refusal(.unavailable, "Ended before the master was up.")
@@ -132,7 +140,7 @@ struct LocalCluster: Sendable {
       "master", "--data", directory.path, "--address", "\(address)", "--snapshot-every", "\(snapshotBytes)B",
       "--exit-with-parent",
     ]
-      + losses + log + (address.isLoopback ? [] : ["--insecure"])
+      + masterOptions + log + (address.isLoopback ? [] : ["--insecure"])
   }
 
   private func role(_ verb: String, _ name: String, _ masters: [Address]) -> [String] {
@@ -140,60 +148,6 @@ struct LocalCluster: Sendable {
       verb, "--name", name, "--master", masters.list, "--token-file", directory.token, "--address",
       "127.0.0.1:0", "--exit-with-parent",
     ] + log
-  }
-
-  /// Prints the cluster's address once each node has been up. Virtual nodes may go down before the last one
-  /// is up.
-  private func announce(_ cluster: ClusterAddress, _ roles: RoleSupervisor) async throws {
-    try await ReeveClient.with(cluster, outagePolicy: OutagePolicy(limit: .zero)) { client in
-      var looks = 0
-      var seen: Set<String> = []
-      while !roles.isEnding {
-        let up = (try? await client.nodes())?.filter { $0.status.state == .up } ?? []
-        seen.formUnion(up.lazy.map(\.status.name).filter { $0.hasPrefix("node-") })
-        if seen.count >= nodes { return try tell(cluster) }
-        looks += 1
-        if looks % 500 == 0 {
-          StandardError.write("reeve: \(seen.count) of \(nodes) nodes are up\(reason(besides: seen))\n")
-        }
-        try await Task.sleep(for: .milliseconds(20))
-      }
-    }
-  }
-
-  /// The last line in the log of the first missing node.
-  private func reason(besides seen: Set<String>) -> String {
-    guard virtual == nil,
-      let missing = (0..<nodes).lazy.map({ "node-\($0)" }).first(where: { !seen.contains($0) }),
-      let line = directory.tail(ofLog: missing).split(separator: "\n").last
-    else { return "" }
-    return ". The log of \(missing) ends with:\n\(line)"
-  }
-
-  /// Prints the variables of the cluster.
-  /// - Throws: `LostOutput` if that fails, because a script would wait for the text forever.
-  private func tell(_ cluster: ClusterAddress) throws {
-    let all = share * nodes
-    // The first line is a comment, so that a shell can read the whole text.
-    let text = """
-      # cluster of \(Amounts.count(nodes, "node")) in \(Amounts.count(racks, "rack")): \
-      \(Amounts.cpus(all.cpuMillis)) cpus, \(Amounts.size(all.memory)) memory, \(Amounts.size(all.disk)) disk
-      export REEVE_ADDRESS=\(cluster.addresses.list)
-      export REEVE_TOKEN_FILE=\(shellWord(directory.token))
-
-      """
-    try StandardOutput.announce(text)
-  }
-
-  private func shellWord(_ text: String) -> String {
-    let isPlain = text.utf8.allSatisfy {
-      $0 >= 0x30 && $0 <= 0x39 || $0 | 0x20 >= 0x61 && $0 | 0x20 <= 0x7a || "/._-+".utf8.contains($0)
-    }
-    return isPlain
-      ? text
-      : "'"
-        + text.split(separator: "'", omittingEmptySubsequences: false)
-        .joined(separator: "'\\''") + "'"
   }
 }
 

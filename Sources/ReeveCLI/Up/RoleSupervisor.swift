@@ -23,25 +23,26 @@ final class RoleSupervisor: Sendable {
   private struct State {
     var roles: [Role] = []
     var isEnding = false
-    /// When the remaining processes are killed.
+    /// When the user hears which processes remain, or when they are killed.
     var deadline: Instant?
+    var killsAtDeadline = false
   }
 
   private let state = Mutex(State())
   private let ended = Promise<Void>()
-  private let logs: String
+  private let logs: String?
   private let parentDeathPipe: ParentDeathPipe
   private let events: Int32
 
-  /// How long roles may take to end after SIGTERM.
-  private static let endMax = TimeSpan.seconds(10)
+  /// Half of the time that roles may take to end after SIGTERM.
+  private static let patience = TimeSpan.seconds(5)
   /// A role that ran this long had started properly, so its back-off is reset.
   private static let settled = TimeSpan.seconds(10)
 
   /// - Parameters:
-  ///   - logs: the directory of the roles' logs.
+  ///   - logs: the directory of the roles' logs. `nil`: roles write to this process's standard error.
   ///   - parentDeathPipe: tells roles that this process is gone.
-  init(logs: String, parentDeathPipe: ParentDeathPipe) {
+  init(logs: String?, parentDeathPipe: ParentDeathPipe) {
     self.logs = logs
     self.parentDeathPipe = parentDeathPipe
     events = SignalPipe.open([SIGINT, SIGTERM, SIGHUP, SIGCHLD])
@@ -100,14 +101,15 @@ final class RoleSupervisor: Sendable {
   /// Stops the roles with SIGTERM after the first signal, and kills them after the second.
   private func interrupted() {
     state.withLock { state in
-      if state.isEnding { state.deadline = BootClock.boot() } else { beginEnd(&state) }
+      guard state.isEnding else { return beginEnd(&state) }
+      (state.deadline, state.killsAtDeadline) = (BootClock.boot(), true)
     }
   }
 
   private func beginEnd(_ state: inout State) {
     guard !state.isEnding else { return }
     state.isEnding = true
-    state.deadline = BootClock.boot() + Self.endMax
+    state.deadline = BootClock.boot() + Self.patience
     for i in state.roles.indices {
       state.roles[i].due = nil
       if state.roles[i].pid > 0 { kill(state.roles[i].pid, SIGTERM) }
@@ -116,6 +118,13 @@ final class RoleSupervisor: Sendable {
 
   private func killOverdue(_ state: inout State) {
     guard let deadline = state.deadline, BootClock.boot() >= deadline else { return }
+    let left = state.roles.filter { $0.pid > 0 }.map(\.name)
+    guard state.killsAtDeadline || left.isEmpty else {
+      let names = left.joined(separator: ", ")
+      StandardError.write("reeve: waiting for the end of \(names). To kill them, press Ctrl-C again\n")
+      (state.deadline, state.killsAtDeadline) = (deadline + Self.patience, true)
+      return
+    }
     state.deadline = nil
     for role in state.roles where role.pid > 0 {
       StandardError.write("reeve: \(role.name) does not end; killing it\n")
@@ -140,7 +149,8 @@ final class RoleSupervisor: Sendable {
             + pause.components.seconds * 1_000_000
         )
       let name = state.roles[i].name
-      StandardError.write("reeve: \(name) \(Self.describe(status)); starting it again (log: \(log(name)))\n")
+      let log = log(name).map { " (log: \($0))" } ?? ""
+      StandardError.write("reeve: \(name) \(Self.describe(status)); starting it again\(log)\n")
     }
   }
 
@@ -166,7 +176,7 @@ final class RoleSupervisor: Sendable {
     }
   }
 
-  func log(_ name: String) -> String { "\(logs)/\(name).log" }
+  private func log(_ name: String) -> String? { logs.map { "\($0)/\(name).log" } }
 
   /// Describes a status that `waitpid` returned.
   private static func describe(_ status: Int32) -> String {

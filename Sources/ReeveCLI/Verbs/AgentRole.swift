@@ -8,20 +8,17 @@ import ReeveRuntime
 struct AgentRole: Verb {
   static let configuration = CommandConfiguration(
     commandName: "agent",
-    abstract: "Runs the agent of a node, as its own process.",
+    abstract: "Run the agent of a node",
     discussion: """
-      With --virtual N one process plays the agents of N nodes, NAME-0001 and on. Masters and rack schedulers cannot \
-      tell them from others, but what they are given only seems to run. They keep nothing: when the process is gone, \
-      so is what they ran.
+      With --virtual N, one process simulates N nodes, called NAME-0001 and so on. They accept tasks but \
+      run nothing. When the process ends, their tasks are lost.
       """
   )
 
-  @Option(help: "The node's name.") var name: String
+  @Option(help: "Name of the node") var name: String
 
   @Option(
-    help: """
-      The rack that it stands in (default: the master chooses); repeat it, and virtual nodes are spread over several.
-      """
+    help: "Rack of the node (default: the master chooses). Repeat it to spread virtual nodes over several"
   )
   var rack: [String] = []
 
@@ -43,25 +40,34 @@ struct AgentRole: Verb {
   }
 
   @Option(
-    help: "Cores to offer (default: the machine's).",
+    help: "CPUs to offer (default: all)",
     transform: { try Quantity.cpuMillis($0, field: "") }
   )
   var cpus: Int64?
 
-  @Option(help: "Memory to offer (default: the machine's).", transform: { try Quantity.bytes($0, field: "") })
+  @Option(
+    help: "Memory to offer. All tasks together can't use more (default: all)",
+    transform: { try Quantity.bytes($0, field: "") }
+  )
   var memory: Int64?
 
-  @Option(help: "Disk to offer (default: what is free).", transform: { try Quantity.bytes($0, field: "") })
+  @Option(
+    help: "Disk space to offer (default: all that is free)",
+    transform: { try Quantity.bytes($0, field: "") }
+  )
   var disk: Int64?
 
   @OptionGroup var attributes: AttributeOptions
   @OptionGroup var units: UnitOptions
 
-  @Option(help: "Data directory (default: REEVE_DATA, or reeve where programs keep their state).")
+  @Option(help: "Data directory (default: REEVE_DATA, or ~/.local/state/reeve)")
   var data: String?
 
   @Option(
-    help: ArgumentHelp("reeve-spawn (default: REEVE_SPAWN, or beside this program).", valueName: "file")
+    help: ArgumentHelp(
+      "Path of reeve-spawn (default: REEVE_SPAWN, or next to this program)",
+      valueName: "file"
+    )
   )
   var supervisor: String?
 
@@ -100,7 +106,7 @@ struct AgentRole: Verb {
         token: token,
         resources: resources,
         attributes: attributes,
-        units: try units.units()
+        units: try units.unitsOfMachine()
       ),
       reach: agentReach,
       data: directory,

@@ -3,7 +3,7 @@ package import ArgumentParser
 /// The options of `reeve bench`. `reeve-lab` runs the command and adds the scenarios to its help.
 package struct Bench: ParsableCommand, Sendable {
   package static let configuration = CommandConfiguration(
-    abstract: "Measures clusters that it starts and ends itself.",
+    abstract: "Measure Reeve on clusters that the command starts itself",
     discussion: """
       Prints a line `name value unit` a figure. Ratios are to what this machine does without any scheduler, measured \
       right before and after. Where `audited` is among the figures, all that the masters have written down was held \

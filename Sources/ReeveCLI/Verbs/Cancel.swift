@@ -6,8 +6,11 @@ import ReeveOutput
 struct Cancel: Verb {
   static let configuration = CommandConfiguration(
     commandName: "cancel",
-    abstract: "Ends jobs or tasks, politely at first.",
-    discussion: "What runs gets SIGTERM, its grace, and then SIGKILL. What has ended already stays as it is."
+    abstract: "Cancel jobs or tasks",
+    discussion: """
+      Running tasks get SIGTERM, and SIGKILL after their grace period. Tasks that have ended stay as they \
+      are.
+      """
   )
 
   @OptionGroup var selection: SelectionOptions
@@ -23,8 +26,8 @@ struct Cancel: Verb {
 struct Hold: Verb {
   static let configuration = CommandConfiguration(
     commandName: "hold",
-    abstract: "Keeps tasks from being started until they are released.",
-    discussion: "What runs, or was given to a rack already, goes on."
+    abstract: "Keep tasks from starting until you release them",
+    discussion: "Running tasks continue, and also tasks that a rack is already starting."
   )
 
   @OptionGroup var selection: SelectionOptions
@@ -40,7 +43,7 @@ struct Hold: Verb {
 struct Release: Verb {
   static let configuration = CommandConfiguration(
     commandName: "release",
-    abstract: "Lets tasks start that were held."
+    abstract: "Let held tasks start"
   )
 
   @OptionGroup var selection: SelectionOptions
@@ -56,23 +59,26 @@ struct Release: Verb {
 struct Priority: Verb {
   static let configuration = CommandConfiguration(
     commandName: "priority",
-    abstract: "Sets the priority of what has not ended.",
+    abstract: "Change the priority of tasks",
     usage: "reeve priority <priority> <tasks> ...",
     discussion: """
-      Larger is more urgent. A task counts as urgent as the most urgent task that waits for it. Priorities count under the \
-      policy `priority`, which new clusters have; see `reeve policy`.
+      A larger value is more urgent. A task is as urgent as the most urgent task that waits for it. \
+      Priorities have an effect only under the policy `priority`, which new clusters have.
       """
   )
 
-  @Argument(help: "From -1000000 to 1000000; a negative one after `--`.")
+  @Argument(help: "From -1000000 to 1000000. Write `--` before a negative one")
   var priority: Int32
 
   @OptionGroup var selection: SelectionOptions
   @OptionGroup var output: JSONOption
 
   @concurrent func perform() async throws -> Int32 {
-    try await selection.order(.priority(priority), output, nothing: "nothing to change: all had ended") {
-      "\($0) now of priority \(priority)"
+    // Both arguments can be numbers. The names show whether they were swapped.
+    let names = selection.names
+    let nothing = "nothing to change: all tasks of \(names) had ended"
+    return try await selection.order(.priority(priority), output, nothing: nothing) {
+      "priority \(priority) now applies to \(names) (\($0))"
     }
   }
 }
@@ -80,15 +86,14 @@ struct Priority: Verb {
 struct Retry: Verb {
   static let configuration = CommandConfiguration(
     commandName: "retry",
-    abstract: "Runs again what has failed, and what could not run because of it.",
-    discussion:
-      "What has completed stays as it is; of what runs again, each task waits once more for those that it depends on."
+    abstract: "Run failed tasks again, and tasks that never ran because of them",
+    discussion: "Completed tasks stay as they are. Retried tasks wait for their dependencies again."
   )
 
-  @Flag(help: "What has failed; the default.")
+  @Flag(help: "Failed tasks (the default)")
   var failed = false
 
-  @Flag(help: "Also what was cancelled, by order or because its job was stopped.")
+  @Flag(help: "Also cancelled tasks, and those of a stopped job")
   var cancelled = false
 
   @OptionGroup var selection: SelectionOptions
@@ -106,12 +111,11 @@ struct Retry: Verb {
 struct Close: Verb {
   static let configuration = CommandConfiguration(
     commandName: "close",
-    abstract: "Closes open jobs: nothing more is added.",
-    discussion:
-      "What a job has goes on, and with its last task the job ends. To cancel an open job closes it too."
+    abstract: "Close open jobs, so that no more tasks can be added",
+    discussion: "The job ends with its last task. If you cancel an open job, it is closed, too."
   )
 
-  @Argument(help: "Jobs that were submitted with --open; `last` is your newest.")
+  @Argument(help: "Jobs that were submitted with --open; `last` is your newest job")
   var jobs: [Selector]
 
   @OptionGroup var output: JSONOption
@@ -122,9 +126,7 @@ struct Close: Verb {
   @concurrent func perform() async throws -> Int32 {
     for job in jobs.unpacked { try job.checkWholeJob("close") }
     let count = try await connection.with { client in
-      var selectors: [TaskSelector] = []
-      for job in jobs.unpacked { selectors.append(try await job.resolve(client)) }
-      return try await client.order(.close, selectors)
+      try await client.order(.close, try await jobs.resolve(client))
     }
     output.report(
       [Field("ordered", .integer(count))],
@@ -139,15 +141,22 @@ struct SelectionOptions: ParsableArguments {
   @Argument(help: ArgumentHelp(Selector.help, valueName: "tasks"))
   var what: [Selector]
 
-  @Option(help: "Only those in this state.")
+  @Option(help: "Only tasks in this state")
   var state: ShownState?
 
-  @Option(help: "Only those of this user.")
+  @Option(help: "Only tasks of this user")
   var user: String?
 
   @OptionGroup var connection: ConnectionOptions
 
   func validate() throws { for one in what.unpacked { try one.check() } }
+
+  /// The selection in a message, such as `job 12` or `job 12 and 3 others`.
+  var names: String {
+    let all = what.unpacked
+    let first = all.first.map { $0.isWholeJob ? "job \($0.text)" : $0.text } ?? ""
+    return all.count > 1 ? "\(first) and \(Amounts.count(all.count - 1, "other"))" : first
+  }
 
   /// Sends the command, and prints how many tasks it applies to.
   func order(
@@ -157,10 +166,7 @@ struct SelectionOptions: ParsableArguments {
     _ line: (_ tasks: String) -> String
   ) async throws -> Int32 {
     let count = try await connection.with { client in
-      var selectors: [TaskSelector] = []
-      for selector in what.unpacked {
-        selectors.append(try await selector.resolve(client, state: state, user: user))
-      }
+      let selectors = try await what.resolve(client, state: state, user: user)
       let count = try await client.order(order, selectors)
       if case .priority = order, count > 0, !output.json { await client.noticeIgnoredPriorities() }
       return count

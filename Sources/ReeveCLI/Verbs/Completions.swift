@@ -3,19 +3,19 @@ import ArgumentParser
 struct Completions: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "completions",
-    abstract: "Prints what makes a shell complete the words of reeve.",
+    abstract: "Print a completion script for your shell",
     discussion: """
       bash: source <(reeve completions bash)
       zsh:  reeve completions zsh > "${fpath[1]}/_reeve"
       fish: reeve completions fish > ~/.config/fish/completions/reeve.fish
 
-      Jobs are completed from the cluster that this shell finds.
+      Names of jobs and nodes come from the cluster that this shell finds.
       """
   )
 
   enum Shell: String, ExpressibleByArgument, CaseIterable { case bash, zsh, fish }
 
-  @Argument(help: "The shell.") var shell: Shell
+  @Argument(help: "Your shell") var shell: Shell
 
   func run() throws {
     guard let shell = CompletionShell(rawValue: shell.rawValue) else {

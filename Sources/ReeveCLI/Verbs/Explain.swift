@@ -6,15 +6,15 @@ import ReeveOutput
 struct Explain: Verb {
   static let configuration = CommandConfiguration(
     commandName: "explain",
-    abstract: "Tells why a task is where it is.",
+    abstract: "Say why a task is waiting, or why it failed",
     discussion: """
-      The first line has a stable code and a sentence; for what waits in the queue the rest says what is ahead of it, and \
-      rack by rack how many nodes there are, how many meet its constraints, how many of those are large enough, and how many \
-      such tasks could start now.
+      The first line has a code for scripts. For a task in the queue, you also see how many tasks are \
+      ahead of it. For each rack, you see how many nodes match its constraints, how many of these are \
+      large enough, and how many such tasks could start now.
       """
   )
 
-  @Argument(help: ArgumentHelp("JOB/TASK, JOB.17 of its array, or a job with one task.", valueName: "task"))
+  @Argument(help: ArgumentHelp("JOB/TASK, JOB.17 of its array, or a job with one task", valueName: "task"))
   var what: Selector
 
   @OptionGroup var output: JSONOption

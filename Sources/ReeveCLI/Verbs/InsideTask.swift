@@ -7,7 +7,7 @@ import ReeveOutput
 struct InsideTask: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "task",
-    abstract: "Tells a task's node of it, from inside the task.",
+    abstract: "Report progress, publish files or request memory, from inside a task",
     subcommands: [
       ReportProgress.self, SetOutputs.self, PublishFiles.self, SaveCheckpoint.self, AwaitWarning.self,
       ResizeItself.self,
@@ -25,11 +25,11 @@ extension ConnectionOptions {
 struct ReportProgress: Verb {
   static let configuration = CommandConfiguration(
     commandName: "progress",
-    abstract: "Says how far this task is; `reeve show` has it while it runs."
+    abstract: "Report the progress of this task to `reeve show`"
   )
 
-  @Argument(help: "From 0 to 1, or as 40%.") var fraction: String
-  @Argument(help: "A line.") var message: String = ""
+  @Argument(help: "Progress from 0 to 1, or as 40%") var fraction: String
+  @Argument(help: "A message of one line") var message: String = ""
 
   func validate() throws {
     do throws(Refusal) { _ = try progress() } catch { throw ValidationError("\(error)") }
@@ -52,11 +52,13 @@ struct ReportProgress: Verb {
 struct SetOutputs: Verb {
   static let configuration = CommandConfiguration(
     commandName: "output",
-    abstract: "Sets values that other tasks get when this one has ended well.",
-    discussion: "Such as `rows=1042`, which `%{fetch.rows}` stands for where this task is called `fetch`."
+    abstract: "Set values that other tasks get when this one has completed",
+    discussion: """
+      With `reeve task output rows=1042` in the task `fetch`, `%{fetch.rows}` is 1042 in later tasks.
+      """
   )
 
-  @Argument(help: ArgumentHelp("The last value of a key counts.", valueName: "key=value"))
+  @Argument(help: ArgumentHelp("If you repeat a key, the last value counts", valueName: "key=value"))
   var values: [String]
 
   func validate() throws {
@@ -85,10 +87,10 @@ struct SetOutputs: Verb {
 struct PublishFiles: Verb {
   static let configuration = CommandConfiguration(
     commandName: "publish",
-    abstract: "Makes files of this task data of its job now, before it has ended."
+    abstract: "Let other tasks read files of this one before it has ended"
   )
 
-  @Argument(help: "Paths within its sandbox.") var paths: [String]
+  @Argument(help: "Paths in the sandbox") var paths: [String]
 
   @OptionGroup var connection: ConnectionOptions
 
@@ -101,7 +103,7 @@ struct PublishFiles: Verb {
 struct SaveCheckpoint: Verb {
   static let configuration = CommandConfiguration(
     commandName: "checkpoint",
-    abstract: "Saves this task's directory now, and ends when that is done."
+    abstract: "Save the checkpoint of this task now"
   )
 
   @OptionGroup var connection: ConnectionOptions
@@ -115,7 +117,7 @@ struct SaveCheckpoint: Verb {
 struct ResizeItself: Verb {
   static let configuration = CommandConfiguration(
     commandName: "resize",
-    abstract: "Gives this task more or less of its node, and prints what it has then."
+    abstract: "Change the resources of this task, and print them"
   )
 
   @OptionGroup var size: ResizeOptions
@@ -131,8 +133,8 @@ struct ResizeItself: Verb {
 struct AwaitWarning: Verb {
   static let configuration = CommandConfiguration(
     commandName: "warning",
-    abstract: "Waits until this task is told to end, and prints why and how long it has for it.",
-    discussion: "Such as `preempted 5s`."
+    abstract: "Wait until this task is asked to end, and print the reason and the remaining time",
+    discussion: "For example, it prints `preempted 5s`."
   )
 
   @OptionGroup var connection: ConnectionOptions

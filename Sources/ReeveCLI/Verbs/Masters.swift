@@ -6,7 +6,7 @@ import ReeveOutput
 struct Masters: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "masters",
-    abstract: "Lists masters; has another one lead.",
+    abstract: "List masters, or promote one to leader",
     subcommands: [ListMasters.self, PromoteMaster.self],
     defaultSubcommand: ListMasters.self
   )
@@ -15,7 +15,7 @@ struct Masters: ParsableCommand {
 struct ListMasters: Verb {
   static let configuration = CommandConfiguration(
     commandName: "list",
-    abstract: "Lists masters: the one that leads, and those that stand by for it."
+    abstract: "List the leader and the standbys"
   )
 
   @OptionGroup var list: ListOptions
@@ -33,16 +33,16 @@ struct ListMasters: Verb {
 struct PromoteMaster: Verb {
   static let configuration = CommandConfiguration(
     commandName: "promote",
-    abstract: "Has another master lead.",
+    abstract: "Make another master the leader",
     discussion: """
-      The one that leads keeps what it has decided, answers who has asked, and ends: whatever runs it starts it again, and \
-      it stands by then. What runs on nodes goes on.
+      The leader finishes open requests and exits. When it restarts, it is a standby. Running tasks \
+      continue.
       """
   )
 
   @Argument(
     help: ArgumentHelp(
-      "Of a master that stands by, as `reeve masters` lists it (default: the one that is the least behind).",
+      "Address of a standby, as `reeve masters` lists it (default: the one that is least behind)",
       valueName: "host:port"
     )
   )

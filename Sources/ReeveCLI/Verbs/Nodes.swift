@@ -7,7 +7,7 @@ struct Nodes: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "nodes",
     abstract:
-      "Lists nodes, what they have and what is free; takes them out of service; moves them; strikes lost ones off.",
+      "List, drain, resume, move or remove nodes",
     subcommands: [ListNodes.self, DrainNodes.self, ResumeNodes.self, MoveNodes.self, ForgetNode.self],
     defaultSubcommand: ListNodes.self
   )
@@ -16,7 +16,7 @@ struct Nodes: ParsableCommand {
 struct ListNodes: Verb {
   static let configuration = CommandConfiguration(
     commandName: "list",
-    abstract: "Lists nodes, what they have and what is free."
+    abstract: "List nodes and their free resources"
   )
 
   @OptionGroup var list: ListOptions
@@ -34,23 +34,25 @@ struct ListNodes: Verb {
 struct DrainNodes: Verb {
   static let configuration = CommandConfiguration(
     commandName: "drain",
-    abstract: "Takes nodes out of service: nothing more is placed on them.",
+    abstract: "Take nodes out of service, so that they get no new tasks",
     discussion: """
-      What has a checkpoint is saved and ended at once, and goes on from there on another node; all else runs to its \
-      end. With --deadline, what still runs when that time is over is ended as preempted, and queued again. No retry \
-      is used up by either. `reeve nodes` shows a node as draining while something runs there, and then \
-      as drained. It stays so, also over restarts of anything, until `reeve nodes resume`.
+      Tasks with a checkpoint are saved, and continue on another node at once. Other tasks can finish. \
+      With --deadline, they are stopped and requeued after this time. This doesn't use up a retry. `reeve \
+      nodes` shows the node as draining, and then as drained, until `reeve nodes resume`.
       """
   )
 
   @Argument(
-    help: ArgumentHelp("The nodes' names; `reeve nodes` lists them.", valueName: "node"),
+    help: ArgumentHelp("Names of nodes, as `reeve nodes` lists them", valueName: "node"),
     completion: .nodes
   )
   var nodes: [String]
 
   @Option(
-    help: ArgumentHelp("End what still runs there after so long, such as 90s, 10m or 0s.", valueName: "time"),
+    help: ArgumentHelp(
+      "Stop and requeue tasks that still run after this time, such as 10m",
+      valueName: "time"
+    ),
     transform: TaskOptions.span
   )
   var deadline: TimeSpan?
@@ -83,11 +85,11 @@ extension DrainNodes {
 struct ResumeNodes: Verb {
   static let configuration = CommandConfiguration(
     commandName: "resume",
-    abstract: "Takes nodes into service again."
+    abstract: "Put nodes back into service"
   )
 
   @Argument(
-    help: ArgumentHelp("The nodes' names; `reeve nodes` lists them.", valueName: "node"),
+    help: ArgumentHelp("Names of nodes, as `reeve nodes` lists them", valueName: "node"),
     completion: .nodes
   )
   var nodes: [String]
@@ -110,21 +112,21 @@ struct ResumeNodes: Verb {
 struct MoveNodes: Verb {
   static let configuration = CommandConfiguration(
     commandName: "move",
-    abstract: "Has nodes be of another rack.",
+    abstract: "Move nodes to another rack",
     discussion: """
-      What runs there goes on. The nodes stay in that rack, whatever their agents say of it with --rack, until \
-      --as-labelled lets them go where those say: at once when an agent starts anew, or asks again.
+      Running tasks continue. The nodes stay in that rack, even if their agents name another one with \
+      --rack. With --as-labelled, they return to the racks that their agents name.
       """
   )
 
   @Argument(
-    help: ArgumentHelp("The nodes' names; `reeve nodes` lists them.", valueName: "node"),
+    help: ArgumentHelp("Names of nodes, as `reeve nodes` lists them", valueName: "node"),
     completion: .nodes
   )
   var nodes: [String]
 
-  @Option(help: "The rack: one that is there, or a new one.") var rack: String?
-  @Flag(help: "They are where their agents say again.") var asLabelled = false
+  @Option(help: "Name of a rack, which can be new") var rack: String?
+  @Flag(help: "Use the racks that the agents name") var asLabelled = false
 
   @OptionGroup var output: JSONOption
   @OptionGroup var connection: ConnectionOptions
@@ -154,15 +156,15 @@ struct MoveNodes: Verb {
 struct ForgetNode: Verb {
   static let configuration = CommandConfiguration(
     commandName: "forget",
-    abstract: "Strikes a lost node off.",
+    abstract: "Remove a lost node",
     discussion: """
-      Tasks that wait for the node are queued again, without what it did for them. An agent of that name that comes \
-      later is a new node, and what it still runs is ended.
+      Tasks that wait for the node are requeued, and start again. If an agent with this name returns, it \
+      is a new node, and the tasks that it still runs are stopped.
       """
   )
 
   @Argument(
-    help: ArgumentHelp("The node's name; `reeve nodes` lists them.", valueName: "node"),
+    help: ArgumentHelp("Name of the node, as `reeve nodes` lists it", valueName: "node"),
     completion: .nodes
   )
   var node: String
@@ -184,7 +186,7 @@ struct ForgetNode: Verb {
 struct Racks: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "racks",
-    abstract: "Lists racks, what they have and what is free; moves them.",
+    abstract: "List racks, or move them to another rack scheduler",
     subcommands: [ListRacks.self, MoveRack.self],
     defaultSubcommand: ListRacks.self
   )
@@ -193,17 +195,16 @@ struct Racks: ParsableCommand {
 struct MoveRack: Verb {
   static let configuration = CommandConfiguration(
     commandName: "move",
-    abstract: "Has another process schedule a rack.",
+    abstract: "Move a rack to another rack scheduler",
     discussion: """
-      What runs there goes on; for the moment in which its nodes turn to the other process nothing is started on them. \
-      Racks are spread evenly over processes by themselves: one that was moved stays where it is as long as that \
-      process lives.
+      Running tasks continue. No tasks start on the rack while its nodes connect to the other rack \
+      scheduler. The rack stays there for as long as that process runs.
       """
   )
 
-  @Argument(help: "The rack's name; `reeve racks` lists them.") var rack: String
+  @Argument(help: "Name of the rack, as `reeve racks` lists it") var rack: String
   @Argument(
-    help: "The address of the process, as `reeve racks -o wide` shows it, or as it prints it at its start."
+    help: "Address of the rack scheduler, as `reeve racks -o wide` lists it"
   )
   var address: String
 
@@ -225,7 +226,7 @@ struct MoveRack: Verb {
 struct ListRacks: Verb {
   static let configuration = CommandConfiguration(
     commandName: "list",
-    abstract: "Lists racks, what they have and what is free."
+    abstract: "List racks and their free resources"
   )
 
   @OptionGroup var list: ListOptions

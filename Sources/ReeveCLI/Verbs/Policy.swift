@@ -7,50 +7,50 @@ import ReeveOutput
 struct Policy: Verb {
   static let configuration = CommandConfiguration(
     commandName: "policy",
-    abstract: "Shows or sets the order in which tasks are considered.",
+    abstract: "Show or set the order in which tasks start",
     usage: """
       reeve policy
       reeve policy set [<policy>] [--criteria <file>] [--backfill] [--preempt] [--placement <rule>]
       """,
     discussion: """
-      priority: the higher priority first, as criteria add it up; among equals first come, first served.
-      fcfs: first come, first served: by submission, and within a job as its tasks were given.
-      sjf: the shortest first, by their time limits or what their like took; the others last.
-      fair: the user first who has the least of the cluster; of one user first come, first served.
+      priority  the highest priority first, and among equals as under fcfs
+      fcfs      first come, first served
+      sjf       the shortest first, by time limits or by the run times of similar tasks
+      fair      first the user who has the smallest share of the cluster
 
-      A new cluster has `reeve policy set priority --backfill`. Without --backfill, later tasks that fit may pass the first \
-      task for as long as they arrive. A new policy holds at once, also for tasks that wait already. Running tasks continue, \
-      unless they are preempted. What you leave out is off: criteria, backfilling, preemption.
+      A new cluster has `reeve policy set priority --backfill`. Without --backfill, later tasks can \
+      overtake the first one whenever they fit. A new policy applies at once, also to pending tasks. \
+      Running tasks continue, unless they are preempted. Options that you leave out are off.
 
-      With --placement pack (so it is at first) a task goes to the node on which it leaves the least, with spread to the \
-      least loaded one. It stays so until it is set anew; tasks may say it for themselves.
+      With --placement pack, a task goes to the node on which it leaves the least room. With spread, it \
+      goes to the least loaded one. A new cluster has pack, and a new policy doesn't change it.
       """
   )
 
-  @Argument(help: "`set`, to change it; without it the policy is shown.") var verb: String?
+  @Argument(help: "`set` changes the policy (default: show it)") var verb: String?
 
-  @Argument(help: "One of: \(QueueOrder.words).")
+  @Argument(help: "One of: \(QueueOrder.words)")
   var policy: String?
 
   @Option(
-    help: "YAML or JSON: what a priority is made of, and what users are due; - reads standard input.",
+    help: "YAML or JSON file with the terms of priorities and the shares of users; - reads standard input",
     completion: .file(extensions: ["yaml", "yml", "json"])
   )
   var criteria: String?
 
   @Flag(
     help:
-      "Keeps room for the first task that does not fit: others pass it only if that does not delay it (EASY)."
+      "Let tasks overtake the first one only if they don't delay it (EASY)"
   )
   var backfill = false
 
   @Flag(
     help:
-      "Ends tasks of a lower priority where the first finds no room (policy priority); they get their grace and wait again."
+      "Stop and requeue tasks of a lower priority if the first one has no room (only for priority)"
   )
   var preempt = false
 
-  @Option(help: "How nodes are chosen for tasks that do not say it themselves: pack or spread.")
+  @Option(help: "Choice of nodes for tasks without their own --placement")
   var placement: PlacementRule?
 
   @OptionGroup var output: JSONOption

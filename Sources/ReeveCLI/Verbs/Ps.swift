@@ -7,34 +7,34 @@ import Synchronization
 struct Ps: Verb {
   static let configuration = CommandConfiguration(
     commandName: "ps",
-    abstract: "Lists jobs, or the tasks of one.",
-    discussion: "Without --all: what has not ended, and what ended within the last hour."
+    abstract: "List jobs, or the tasks of a job",
+    discussion: "Without --all, you see jobs that haven't ended, and jobs that ended within the last hour."
   )
 
   @Argument(
-    help: ArgumentHelp("Lists these tasks: \(Selector.help)", valueName: "tasks")
+    help: ArgumentHelp("Only these tasks: \(Selector.help)", valueName: "tasks")
   )
   var what: Selector?
 
-  @Option(help: "Only what is in this state.")
+  @Option(help: "Only this state")
   var state: ShownState?
 
-  @Option(help: "Only what is of this user.")
+  @Option(help: "Only this user")
   var user: String?
 
-  @Option(help: "Only tasks that have an attempt on this node.")
+  @Option(help: "Only tasks with an attempt on this node")
   var node: String?
 
-  @Flag(help: "Also what ended more than an hour ago.")
+  @Flag(help: "Also jobs that ended more than an hour ago")
   var all = false
 
-  @Flag(help: "Lists what waits for its turn, in the order in which it is considered.")
+  @Flag(help: "List ready tasks in the order in which they start")
   var queue = false
 
-  @Option(help: "At most so many jobs, the newest first, or tasks of the queue.")
+  @Option(help: "Number of jobs, the newest first, or of ready tasks")
   var limit = 1_000
 
-  @Flag(name: .shortAndLong, help: "Shows it again when something changes, until it is interrupted.")
+  @Flag(name: .shortAndLong, help: "Update the list until you press Ctrl-C")
   var watch = false
 
   @OptionGroup var list: ListOptions

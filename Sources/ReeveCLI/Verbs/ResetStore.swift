@@ -11,25 +11,28 @@ import ReeveReplication
 struct ResetStore: Verb {
   static let configuration = CommandConfiguration(
     commandName: "reset",
-    abstract: "Makes a new cluster where the journal of the old one is lost.",
+    abstract: "Make a new cluster if the journal of the old one is lost",
     discussion: """
-      A master does not start when its journal has lost something. If you can, put the latest files back. If you can't, end \
-      the cluster and run this command on its data directory. It ends the tasks that still run on this machine's nodes. All \
-      files are kept in DIR/replaced. The next start makes a new cluster, and the nodes in this directory join it.
+      A master doesn't start if a part of its journal is missing. If you can, put the latest files back. \
+      If you can't, stop the cluster and run this command on its data directory. It stops the tasks that \
+      still run on this machine's nodes, and keeps all files in DIR/replaced. The next start makes a new \
+      cluster, and the nodes in this directory join it.
 
-      Nodes on other machines belong to the old cluster. Run the command there, too, with the data directory of the agent.
+      Nodes on other machines belong to the old cluster. Run the command there, too, with the data \
+      directory of the agent.
 
-      With --keep the cluster continues with the jobs that are left. What happened later is lost.
+      With --keep, the cluster continues with the jobs that are left. Everything that happened later is \
+      lost.
       """
   )
 
-  @Option(help: "Data directory (default: REEVE_DATA, or reeve where programs keep their state).")
+  @Option(help: "Data directory (default: REEVE_DATA, or ~/.local/state/reeve)")
   var data: String?
 
   @OptionGroup var store: StoreOption
 
-  @Flag(help: "Continue with what is left of the journal.") var keep = false
-  @Flag(name: .shortAndLong, help: "Don't ask.") var yes = false
+  @Flag(help: "Continue with the part of the journal that is left") var keep = false
+  @Flag(name: .shortAndLong, help: "Don't ask") var yes = false
 
   @OptionGroup var output: JSONOption
 

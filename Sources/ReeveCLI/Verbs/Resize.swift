@@ -6,14 +6,14 @@ import ReeveOutput
 struct Resize: Verb {
   static let configuration = CommandConfiguration(
     commandName: "resize",
-    abstract: "Gives a running task more or less of its node.",
+    abstract: "Change the resources of a running task",
     discussion: """
-      It stays where it is: what its node does not have free is refused, with what there is. It counts for this \
-      attempt; the next begins with what was asked for at first.
+      The task stays on its node, which can only give free resources. The change applies to this attempt. \
+      The next one starts with the original request.
       """
   )
 
-  @Argument(help: ArgumentHelp("JOB/TASK, or JOB.17 of its array.", valueName: "task")) var what: Selector
+  @Argument(help: ArgumentHelp("JOB/TASK, or JOB.17 of its array", valueName: "task")) var what: Selector
   @OptionGroup var size: ResizeOptions
 
   @OptionGroup var connection: ConnectionOptions
@@ -31,7 +31,7 @@ struct Resize: Verb {
         task = try await client.task(selector, details: false)
       }
       guard task.state == .running else {
-        throw Refusal(.conflict, "\(task.job)/\(task.name) does not run: only what runs can be resized.")
+        throw Refusal(.conflict, "\(task.fullName) does not run: only what runs can be resized.")
       }
       StandardOutput.write(try await client.resize(task, size.change).line)
       return ExitStatus.done

@@ -15,12 +15,12 @@ import ReeveRack
 /// Options of all roles.
 struct RoleOptions: ParsableArguments {
   @Option(
-    help: ArgumentHelp("Where it listens; port 0 takes a free one.", valueName: "host:port"),
+    help: ArgumentHelp("Own address; port 0 takes a free one", valueName: "host:port"),
     transform: { try Address(parsing: $0) }
   )
   var address = Address(host: "127.0.0.1", port: 0)
 
-  @Flag(help: "Listens where other machines reach it, without TLS: for networks that you trust.")
+  @Flag(help: "Allow connections from other machines, without TLS. Use it only on networks that you trust")
   var insecure = false
 
   @OptionGroup var log: LogOption
@@ -48,7 +48,7 @@ struct ParentDeathPipeOption: ParsableArguments {
 struct AdvertiseOption: ParsableArguments {
   @Option(
     help: ArgumentHelp(
-      "Where others reach it, behind NAT or a proxy (default: where it listens).",
+      "Address for other machines, if a proxy or NAT changes it (default: --address)",
       valueName: "host:port"
     ),
     transform: { try Address(parsing: $0) }
@@ -60,7 +60,7 @@ struct AdvertiseOption: ParsableArguments {
 struct MetricsOption: ParsableArguments {
   @Option(
     help: ArgumentHelp(
-      "Where Prometheus gets what it counts, at /metrics and with the cluster's token (default: nowhere).",
+      "Address for Prometheus, which needs the cluster's token and reads /metrics (default: none)",
       valueName: "host:port"
     ),
     transform: { try Address(parsing: $0) }
@@ -88,7 +88,7 @@ struct MetricsOption: ParsableArguments {
 struct SnapshotOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
-      "How much the master's journal grows between two snapshots; half of a snapshot where that is more.",
+      "Growth of the journal between two snapshots, but at least half of a snapshot",
       valueName: "size"
     ),
     transform: { try Quantity.bytes($0, field: "") }
@@ -103,13 +103,20 @@ struct SnapshotOptions: ParsableArguments {
 struct MasterLocator: ParsableArguments {
   @Option(
     help: ArgumentHelp(
-      "The masters, parted by commas (default: found as by any verb).",
+      """
+      Addresses of the masters, comma-separated (default: REEVE_ADDRESS, or as in the data directory)
+      """,
       valueName: "host:port"
     )
   )
   var master: String?
 
-  @Option(help: ArgumentHelp("The cluster's token (default: found as by any verb).", valueName: "file"))
+  @Option(
+    help: ArgumentHelp(
+      "Token of the cluster (default: REEVE_TOKEN_FILE, or as in the data directory)",
+      valueName: "file"
+    )
+  )
   var tokenFile: String?
 
   func find() throws -> (MasterEndpoints, Token) {
@@ -131,7 +138,7 @@ struct MasterLocator: ParsableArguments {
 struct StoreOption: ParsableArguments {
   @Option(
     help: ArgumentHelp(
-      "An etcd cluster in which masters of several machines meet (default: REEVE_STORE, or the data directory).",
+      "The etcd cluster that masters on several machines share (default: REEVE_STORE, or none)",
       valueName: "etcd://host:port,…"
     ),
     transform: { text in
@@ -163,25 +170,25 @@ extension Refusal {
 struct MasterRole: Verb {
   static let configuration = CommandConfiguration(
     commandName: "master",
-    abstract: "Runs a master, as its own process.",
+    abstract: "Run a master",
     discussion: """
-      Of several masters with one data directory one leads. The others stand by: they follow its journal, pass on to it \
-      who comes to them, and one of them takes its place as soon as it is gone, or has done nothing for three seconds. \
-      With --store they may run on several machines: each has files of its own there, and what counts is in etcd.
+      If several masters have the same data directory, one of them leads, and the others are standbys. \
+      They follow its journal and pass requests on to it. If the leader dies or hangs for three seconds, a \
+      standby takes over. With --store, masters can run on several machines and share an etcd cluster.
       """
   )
 
-  @Option(help: "Data directory (default: REEVE_DATA, or reeve where programs keep their state).")
+  @Option(help: "Data directory (default: REEVE_DATA, or ~/.local/state/reeve)")
   var data: String?
 
   @Option(
-    help: ArgumentHelp("Spreads nodes that name no rack over racks of so many at most.", valueName: "nodes")
+    help: ArgumentHelp("Size of racks for nodes that don't name one", valueName: "nodes")
   )
   var rackSize = Limits.defaultRackSize
 
   @Option(
     help: ArgumentHelp(
-      "Where it speaks HTTP, also to browsers (default: ten ports above --address, or a free one).",
+      "Address of the web page and the HTTP API (default: ten ports above --address, or a free one)",
       valueName: "host:port"
     ),
     transform: { try Address(parsing: $0) }
@@ -197,6 +204,7 @@ struct MasterRole: Verb {
   @OptionGroup var store: StoreOption
   @OptionGroup var snapshots: SnapshotOptions
   @OptionGroup var losses: NodeLossOptions
+  @OptionGroup var retention: RetentionOptions
   @OptionGroup var role: RoleOptions
 
   @concurrent func perform() async throws -> Int32 {
@@ -220,7 +228,8 @@ struct MasterRole: Verb {
         snapshotBytes: snapshots.every,
         rackSize: rackSize,
         nodeTimeout: losses.nodeTimeout,
-        nodeLosses: losses.nodeLosses
+        nodeLosses: losses.nodeLosses,
+        keepFinished: retention.time
       )
     }
   }
@@ -236,17 +245,17 @@ func check(_ name: String, of what: String, as option: String) throws {
 struct RackRole: Verb {
   static let configuration = CommandConfiguration(
     commandName: "rack",
-    abstract: "Runs the scheduler of one or several racks, as its own process.",
+    abstract: "Run a rack scheduler",
     discussion: """
-      A rack whose scheduler stays away for three seconds is given to another process, and what runs there goes \
-      on; so is a rack that an agent is the first to name. The process that has it by --name gets it back when it \
-      returns.
+      New racks are assigned to one of the running rack schedulers. If a rack scheduler is away for three \
+      seconds, another one takes over its racks. Running tasks continue. A rack that is reserved with \
+      --name returns to its own process.
       """
   )
 
   @Option(
     help: ArgumentHelp(
-      "A rack of its own, and of no other process; repeat it for several. It serves more when the master gives it some."
+      "Reserve this rack for this process (repeatable). The master can assign more racks to it"
     )
   )
   var name: [String] = []

@@ -6,7 +6,7 @@ import ReeveOutput
 struct Frameworks: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "frameworks",
-    abstract: "Lists frameworks: what they have, want and are due, and why they get no more; removes one.",
+    abstract: "List frameworks and their shares, or remove one",
     subcommands: [ListFrameworks.self, RemoveFramework.self],
     defaultSubcommand: ListFrameworks.self
   )
@@ -15,10 +15,11 @@ struct Frameworks: ParsableCommand {
 struct ListFrameworks: Verb {
   static let configuration = CommandConfiguration(
     commandName: "list",
-    abstract: "Lists frameworks: what they have, want and are due, and why they get no more.",
+    abstract: "List frameworks, their shares, and why they get no more",
     discussion: """
-      `batch` is the built-in framework, which owns the queue. A share is the largest part of the cluster's cpus, memory \
-      or disk that somebody has or is offered; the fair one is what is due by roles' weights and all that is wanted.
+      `batch` is the built-in framework, which owns the queue. A share is the largest part of the \
+      cluster's CPUs, memory or disk that a framework has or is offered. Its fair share follows from the \
+      weights of roles and from all requests.
       """
   )
 
@@ -37,10 +38,10 @@ struct ListFrameworks: Verb {
 struct RemoveFramework: Verb {
   static let configuration = CommandConfiguration(
     commandName: "remove",
-    abstract: "Ends a framework: its tasks are cancelled, its id is not taken again."
+    abstract: "Remove a framework for good, and cancel its tasks"
   )
 
-  @Argument(help: ArgumentHelp("The framework's id; `reeve frameworks` lists them.", valueName: "framework"))
+  @Argument(help: ArgumentHelp("ID of the framework, as `reeve frameworks` lists it", valueName: "framework"))
   var framework: String
 
   @OptionGroup var output: JSONOption
@@ -62,7 +63,7 @@ struct RemoveFramework: Verb {
 struct Offers: Verb {
   static let configuration = CommandConfiguration(
     commandName: "offers",
-    abstract: "Lists what is offered to frameworks and not answered yet."
+    abstract: "List offers that frameworks haven't answered yet"
   )
 
   @OptionGroup var list: ListOptions
@@ -80,7 +81,7 @@ struct Offers: Verb {
 struct Roles: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "roles",
-    abstract: "Lists roles, what they have and are due; sets their weights and quotas.",
+    abstract: "List roles and their shares, or set weights and quotas",
     subcommands: [ListRoles.self, SetRole.self, ForgetRole.self],
     defaultSubcommand: ListRoles.self
   )
@@ -89,16 +90,16 @@ struct Roles: ParsableCommand {
 struct ListRoles: Verb {
   static let configuration = CommandConfiguration(
     commandName: "list",
-    abstract: "Lists roles, what they have and are due.",
+    abstract: "List roles and their shares",
     discussion: """
-      Frameworks belong to a role each: the queue to `batch`, others to the one that they name. Roles share the cluster by \
-      their weights (Dominant Resource Fairness): the one that has least of what it is due goes first. Shares of the last \
-      hour are means, as long as the leading master has led.
+      Each framework belongs to a role, and the queue belongs to `batch`. Roles share the cluster by their \
+      weights (Dominant Resource Fairness). The role that has the least of its fair share comes first. \
+      Shares of the last hour are averages, for as long as the current master leads.
       """
   )
 
   @Flag(
-    help: "Lists users instead: what each has of what they have together, and is due by the policy's shares."
+    help: "List users instead, with their shares and fair shares"
   )
   var users = false
 
@@ -126,10 +127,10 @@ struct ListRoles: Verb {
 struct SetRole: Verb {
   static let configuration = CommandConfiguration(
     commandName: "set",
-    abstract: "Sets a role's weight, guarantee or limit; the rest stays as it is.",
+    abstract: "Set the weight, guarantee or limit of a role",
     discussion: """
-      A role below its guarantee goes before those that are not; no role gets beyond its limit. What is not named of a \
-      quota is not bounded by it. Holds at once.
+      A role below its guarantee takes precedence over others, and no role gets more than its limit. \
+      Resources that you don't name aren't limited. The change applies at once.
 
       Examples:
         reeve roles set research --weight 2
@@ -138,20 +139,20 @@ struct SetRole: Verb {
       """
   )
 
-  @Argument(help: ArgumentHelp("The role's name; one that nobody has named yet is made.", valueName: "role"))
+  @Argument(help: ArgumentHelp("Name of the role, which can be new", valueName: "role"))
   var role: String
 
   @Option(
-    help: ArgumentHelp("What it is due beside others: above 0; 1 where nothing is set.", valueName: "number")
+    help: ArgumentHelp("Weight above 0, compared with other roles (default: 1)", valueName: "number")
   )
   var weight: String?
 
   @Option(
-    help: ArgumentHelp("What it gets before others get more than theirs, or `none`.", valueName: "amounts")
+    help: ArgumentHelp("Resources that the role gets first, or `none`", valueName: "amounts")
   )
   var guarantee: String?
 
-  @Option(help: ArgumentHelp("What it never gets more of, or `none`.", valueName: "amounts"))
+  @Option(help: ArgumentHelp("The most resources that the role can get, or `none`", valueName: "amounts"))
   var limit: String?
 
   @OptionGroup var output: JSONOption
@@ -184,10 +185,10 @@ struct SetRole: Verb {
 struct ForgetRole: Verb {
   static let configuration = CommandConfiguration(
     commandName: "forget",
-    abstract: "Takes back all that was set of a role: weight 1, no guarantee, no limit."
+    abstract: "Reset a role to weight 1, without guarantee and limit"
   )
 
-  @Argument(help: ArgumentHelp("The role's name; `reeve roles` lists them.", valueName: "role")) var role:
+  @Argument(help: ArgumentHelp("Name of the role, as `reeve roles` lists it", valueName: "role")) var role:
     String
 
   @OptionGroup var output: JSONOption

@@ -6,18 +6,18 @@ import ReeveOutput
 struct Show: Verb {
   static let configuration = CommandConfiguration(
     commandName: "show",
-    abstract: "Tells all about a job or a task."
+    abstract: "Print all details of a job or a task"
   )
 
   @Argument(
     help: ArgumentHelp(
-      "A job, or JOB/TASK, or JOB.17 of its array; `last` is your newest job.",
+      "JOB, JOB/TASK, or JOB.17 of its array; `last` is your newest job",
       valueName: "job[/task]"
     )
   )
   var what: Selector
 
-  @Flag(help: "Of a task: when it took each step of its way, as long as that is known.")
+  @Flag(help: "The time of each step of a task, as long as it is known")
   var timeline = false
 
   @OptionGroup var output: JSONOption
@@ -40,7 +40,8 @@ struct Show: Verb {
         show(JobRow(job).fields)
       } else {
         let task = try await client.task(selector, details: true)
-        show(TaskRow(task, labels: try await client.job(task.job).labels).fields)
+        let job = try await client.job(task.job)
+        show(TaskRow(task, labels: job.labels).fields + [Field("keptUntil", .time(job.keptUntil))])
       }
       return ExitStatus.done
     }

@@ -3,7 +3,7 @@ package import ArgumentParser
 /// The options of `reeve simulate`. `reeve-lab` runs the command.
 package struct Simulate: ParsableCommand, Sendable {
   package static let configuration = CommandConfiguration(
-    abstract: "Runs whole clusters in virtual time, with faults, and checks what is promised; or job logs.",
+    abstract: "Test simulated clusters with faults, or replay job logs",
     usage: """
       reeve simulate [--seed <seed>] [--seeds <seeds>] [--nodes <nodes>] [--racks <racks>] [--jobs <jobs>] [--trace]
       reeve simulate <log> ... [--cores <cores>] [--policy <policy>] [--backfill] [--max-jobs <max-jobs>] [--starts <file>]

@@ -9,7 +9,7 @@ import ReeveReplication
 struct Store: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "store",
-    abstract: "Checks what masters keep, or gives it up.",
+    abstract: "Check the journal of a cluster, or replace a lost one",
     subcommands: [CheckStore.self, ResetStore.self]
   )
 }
@@ -17,15 +17,16 @@ struct Store: ParsableCommand {
 struct CheckStore: Verb {
   static let configuration = CommandConfiguration(
     commandName: "check",
-    abstract: "Verifies every checksum of a cluster's journal and snapshots, and replays the journal.",
+    abstract: "Check the journal and the snapshots of a cluster",
     discussion: """
-      Nothing is changed, and a master may be at work there. With --store it is what masters of several machines have in \
-      etcd; --data names the files of those of one. Exit status 1 says that something is not as it was written and \
-      a master passes it over, such as a snapshot for which there is another; 3 that none would start, and what to do.
+      Nothing is changed, and the cluster can be running. With --store, the journal in etcd is checked, \
+      and --data names the files of one master. The exit code is 1 if something is damaged that a master \
+      can do without, such as one of two snapshots. It is 3 if no master would start, and you see the next \
+      step.
       """
   )
 
-  @Option(help: "Data directory (default: REEVE_DATA, or reeve where programs keep their state).")
+  @Option(help: "Data directory (default: REEVE_DATA, or ~/.local/state/reeve)")
   var data: String?
 
   @OptionGroup var store: StoreOption

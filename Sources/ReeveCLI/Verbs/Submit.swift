@@ -9,7 +9,7 @@ import ReeveRuntime
 struct Submit: Verb {
   static let configuration = CommandConfiguration(
     commandName: "submit",
-    abstract: "Submits a command, a script, or a job from a file.",
+    abstract: "Submit a command, a script or a job file",
     usage: """
       reeve submit [<options>] -- <command> [<argument> ...]
       reeve submit [<options>] <script> [<argument> ...]
@@ -17,11 +17,14 @@ struct Submit: Verb {
       reeve submit --open [<options>]
       """,
     discussion: """
-      A script is a file that begins with #!; its text travels with the job. Lines at its head that begin with #REEVE \
-      hold options of this command for the task, such as `#REEVE --cpus 4 --time 1h`; what the command line says goes \
-      before. The common options of #SBATCH lines are read too: such a script runs in the directory where it is \
-      submitted, as under Slurm, and finds what it looks for under Slurm's names, such as SLURM_JOB_ID; of this \
-      shell's variables it gets those that --export names.
+      reeve submit -- gzip -k data.csv                 a command
+      reeve submit --array 0-99 -- ./part.sh %{index}  an array of 100 tasks
+      reeve submit job.sh data.csv                     a script with its argument
+      reeve submit -f workflow.yaml --wait             a job file
+
+      A script begins with #!. Its first lines can contain options, such as `#REEVE --cpus 4 --time 1h`. \
+      Options on the command line take precedence. Scripts with #SBATCH lines work, too. They get all \
+      variables of this shell, unless their --export says otherwise.
       """
   )
 
@@ -30,7 +33,7 @@ struct Submit: Verb {
   // All words after the script's name are its own arguments, even if they look like options.
   @Argument(
     parsing: .captureForPassthrough,
-    help: ArgumentHelp("A script, or a command after `--`; and its arguments.", valueName: "word"),
+    help: ArgumentHelp("A script, or a command after `--`, with its arguments", valueName: "word"),
     completion: .file()
   )
   var words: [String] = []
@@ -40,7 +43,14 @@ struct Submit: Verb {
   private var output: JSONOption { options.output }
 
   @concurrent func perform() async throws -> Int32 {
-    let job = try await makeJob()
+    var verb = self
+    if options.opening.open, words.isEmpty, let option = options.files.given.first {
+      throw Self.noCommand(for: option)
+    }
+    let upload = try options.files.read(for: &verb.options.task)
+    var job = try await verb.makeJob()
+    try upload?.add(to: &job)
+    let inputs = try Upload(ofInputsIn: &job)
     if options.dryRun {
       output.report(
         [Field("valid", .flag(true)), Field("tasks", .integer(job.count))],
@@ -48,9 +58,11 @@ struct Submit: Verb {
       )
       return ExitStatus.done
     }
-    return try await options.connection.with { client in
+    return try await options.connection.with { [job] client in
+      try await upload?.send(client, isQuiet: options.quiet || output.json)
+      try await inputs.send(client, isQuiet: options.quiet || output.json)
       let submitted = try await client.submit(job)
-      report(submitted, job)
+      report(submitted, job, try await client.earlierJob(submitted, job))
       if !output.json, job.givesPriorities { await client.noticeIgnoredPriorities() }
       guard options.wait else { return ExitStatus.done }
       return try await JobWait(jobs: [submitted.id], quiet: options.quiet || output.json).perform(client)
@@ -73,13 +85,17 @@ struct Submit: Verb {
     if first == "--help" || first == "-h" { throw CleanExit.helpRequest(Self.self) }
     guard first == "--" || first == "-" || first.first != "-" else { throw SubmitOptions.unknown(first) }
     if options.file != nil { throw UsageError("either a file or a command or script, not both.") }
+    try options.checkStandardInput(script: first)
     let rest = Array(words.dropFirst())
     if first == "--" {
       var job = try task.job(command: rest)
       try many.apply(to: &job)
+      try options.readStandardInput(into: &job)
       return try whole(job, addition)
     }
-    let (job, notices) = try options.job(fromScript: first, arguments: rest)
+    let (scripted, notices) = try options.job(fromScript: first, arguments: rest)
+    var job = scripted
+    try options.readStandardInput(into: &job)
     if !output.json { for notice in notices { StandardError.write("reeve: \(notice)\n") } }
     return try whole(job, addition)
   }
@@ -92,13 +108,17 @@ struct Submit: Verb {
     return job
   }
 
+  private static func noCommand(for option: String) -> UsageError {
+    UsageError("\(option) is for a command, and there is none yet: say it with what is added.")
+  }
+
   /// Creates an open job without tasks.
   private func emptyJob() throws -> JobSpec {
-    if let option = (task.taskOptionsGiven + many.given).first {
-      throw UsageError("\(option) is for a command, and there is none yet: say it with what is added.")
+    if let option = (task.taskOptionsGiven + many.given + options.inputGiven).first {
+      throw Self.noCommand(for: option)
     }
     var job = JobSpec(
-      id: task.jobID,
+      id: try task.jobID(),
       name: task.name ?? "",
       user: TaskOptions.user,
       labels: try task.jobLabels()
@@ -108,16 +128,16 @@ struct Submit: Verb {
   }
 
   private func job(fromFile file: String, _ addition: OpenOptions.Addition?) throws -> JobSpec {
-    if let option = (task.taskOptionsGiven + many.given).first {
+    if let option = (task.optionsReplacedByKeys + many.given + options.inputGiven).first {
       throw UsageError("\(option) is for a command on the command line; in a file it stands with its task.")
     }
     var job = try readJobFile(
       try readFile(file),
       id: addition?.job ?? task.id.map { JobID($0) },
       addition: addition?.name ?? "",
-      user: TaskOptions.user
+      user: TaskOptions.user,
+      submitter: try task.submitterContext()
     )
-    if job.id.text.isEmpty { job.id = .random() }
     if let name = task.name { job.name = name }
     if task.hold { job.isHeld = true }
     if options.opening.open { job.isOpen = true }
@@ -128,50 +148,76 @@ struct Submit: Verb {
     return job
   }
 
-  private func report(_ submitted: Submitted, _ job: JobSpec) {
-    // A random ID is known only if the first answer was lost. Others may come from a job file or a script, too.
-    let id = job.addition.isEmpty ? job.id : JobID(job.addition)
-    let isKnown = submitted.known && !id.isRandom
+  private func report(_ submitted: Submitted, _ job: JobSpec, _ earlier: EarlierJob?) {
     let fields = [
       Field("id", .text(submitted.id.text)), Field("tasks", .integer(submitted.tasks)),
-      Field("known", .flag(isKnown)),
+      Field("known", .flag(submitted.known)),
     ]
-    let known = isKnown ? " (known already)" : ""
+    let known = submitted.known ? " (known already)" : ""
     let done = !job.addition.isEmpty ? "added to" : job.isOpen ? "opened" : "submitted"
     let line = "\(done) job \(submitted.id): \(Amounts.count(submitted.tasks, "task"))\(known)"
-    output.report(fields, line: options.quiet ? submitted.id.text : line)
+    output.report(fields, line: options.quiet ? submitted.id.text : earlier?.line ?? line)
   }
 }
 
 /// The options of `reeve submit`, apart from its words.
 struct SubmitOptions: ParsableArguments {
   @OptionGroup var task: TaskOptions
+  @OptionGroup var files: UploadOptions
   @OptionGroup var many: ArrayOptions
   @OptionGroup var opening: OpenOptions
 
   @Option(
     name: [.customShort("f"), .customLong("file")],
-    help: "A job file (YAML or JSON); - reads standard input.",
+    help: "A job file (YAML or JSON); - reads standard input",
     completion: .file()
   )
   var file: String?
 
-  @Flag(help: "Waits for the end, showing how far it is, and exits as `reeve wait` does.")
+  @Option(
+    help: "Pass this file of at most 16 MiB to the standard input of the command; - is your own",
+    completion: .file()
+  )
+  var stdin: String?
+
+  @Flag(help: "Wait for the end and show the progress, as `reeve wait` does")
   var wait = false
 
-  @Flag(help: "Only validates.")
+  @Flag(help: "Check the job, but don't submit it")
   var dryRun = false
 
-  @Flag(name: .shortAndLong, help: "Prints the bare id of the job.")
+  @Flag(name: .shortAndLong, help: "Print only the job's ID")
   var quiet = false
 
   @OptionGroup var output: JSONOption
   @OptionGroup var connection: ConnectionOptions
 
+  /// `--stdin`, if it is given.
+  var inputGiven: [String] { stdin == nil ? [] : ["--stdin"] }
+
+  func readStandardInput(into job: inout JobSpec) throws {
+    if let stdin { job.templates[0].standardInput = TaskInput(try StandardInput.read(stdin)) }
+  }
+
+  /// Rejects options that all read standard input. The second one would find nothing.
+  func checkStandardInput(script: String) throws(UsageError) {
+    let all = [
+      ("the script", script == "-"), ("--stdin", stdin == "-"), ("--each-line", many.eachLine == "-"),
+      ("--from-json", many.fromJson == "-"),
+    ]
+    let readers = all.filter(\.1).map(\.0)
+    guard readers.count < 2 else {
+      throw UsageError(
+        "\(readers[0]) and \(readers[1]) can't both be standard input. Use a file for one of them."
+      )
+    }
+  }
+
   /// Returns the parser's error for an unknown option.
   ///
   /// With `.captureForPassthrough`, the parser accepts unknown options as words.
   static func unknown(_ option: String) -> UsageError {
+    if let error = ForeignWords.error(for: option) { return error }
     do {
       _ = try parse([option])
     } catch { return UsageError(message(for: error)) }

@@ -6,14 +6,14 @@ import ReeveOutput
 struct Top: Verb {
   static let configuration = CommandConfiguration(
     commandName: "top",
-    abstract: "Shows nodes, cores and what goes on, again when that changes.",
-    discussion: "What there is and what is in use, then the jobs that have not ended, the newest first."
+    abstract: "Watch the use of the cluster and its jobs",
+    discussion: "You see the use of the cluster, and the jobs that haven't ended, the newest first."
   )
 
-  @Flag(help: "Shows it once.")
+  @Flag(help: "Don't update it")
   var once = false
 
-  @Option(help: "At most so many jobs.")
+  @Option(help: "Number of jobs")
   var limit = 30
 
   @OptionGroup var connection: ConnectionOptions

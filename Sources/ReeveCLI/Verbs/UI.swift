@@ -8,14 +8,11 @@ import ReeveRuntime
 struct UI: Verb {
   static let configuration = CommandConfiguration(
     commandName: "ui",
-    abstract: "Prints a link to the cluster's web page, and opens it.",
-    discussion: """
-      The link lets one browser in, once and within ten minutes; it stays logged in for a week. It is opened where there \
-      is a desktop to open it on.
-      """
+    abstract: "Open the web page of the cluster, and print its link",
+    discussion: "You can use the link once, within ten minutes. Your browser then stays logged in for a week."
   )
 
-  @Flag(name: .customLong("print"), help: "Only prints it.")
+  @Flag(name: .customLong("print"), help: "Only print the link")
   var onlyPrints = false
 
   @OptionGroup var output: JSONOption

@@ -9,27 +9,29 @@ import ReeveRuntime
 struct Up: Verb {
   static let configuration = CommandConfiguration(
     commandName: "up",
-    abstract: "Runs a whole cluster on this machine, until Ctrl-C.",
+    abstract: "Run a whole cluster on this machine, until Ctrl-C",
     discussion: """
-      Each role is a process of its own and is started again if it dies; what it logs is in DIR/log. Nodes share \
-      the machine unless they are told what to offer. When all are up, the variables that lead to the cluster are \
-      printed. Its data stay: the next `up` with the same directory carries on.
+      Ctrl-C stops the cluster. Running tasks continue, and the next `reeve up` with the same data \
+      directory takes them over.
+
+      Each role is a process of its own, restarts if it dies, and logs to DIR/log. Nodes share the machine \
+      unless you set what they offer. The variables on standard output lead other commands to the cluster.
       """
   )
 
-  @Option(help: "How many nodes (default: 1).") var nodes: Int?
-  @Option(help: "How many racks; the nodes are spread over them.") var racks = 1
+  @Option(help: "Number of nodes (default: 1)") var nodes: Int?
+  @Option(help: "Number of racks, over which the nodes are spread") var racks = 1
 
-  @Option(help: "How many masters: one leads, and another takes its place when it is gone.") var masters = 1
+  @Option(help: "Number of masters. If the leader dies, a standby takes over") var masters = 1
 
   @Option(
-    help: "Cores that each node offers (default: its share of the machine, at least one).",
+    help: "CPUs of each node (default: its share of the machine, at least one)",
     transform: { try Quantity.cpuMillis($0, field: "") }
   )
   var cpus: Int64?
 
   @Option(
-    help: "Memory that each node offers (default: its share of the machine).",
+    help: "Memory of each node. Its tasks together can't use more (default: its share of the machine)",
     transform: { try Quantity.bytes($0, field: "") }
   )
   var memory: Int64?
@@ -37,25 +39,29 @@ struct Up: Verb {
   @OptionGroup var attributes: AttributeOptions
   @OptionGroup var units: UnitOptions
 
-  @Option(help: "Data directory (default: REEVE_DATA, or reeve where programs keep their state).")
+  @Option(help: "Data directory (default: REEVE_DATA, or ~/.local/state/reeve)")
   var data: String?
 
   @Option(
     help: ArgumentHelp(
-      "Where the first master listens (default: the last address, or a free port).",
+      "Address of the first master (default: the same as last time, or a free port)",
       valueName: "host:port"
     )
   )
   var address: String?
 
-  @Flag(help: "Listens where other machines reach it, without TLS: for networks that you trust.")
+  @Flag(help: "Allow connections from other machines, without TLS. Use it only on networks that you trust")
   var insecure = false
+
+  @Flag(help: "Also stop running tasks when the cluster stops. The next start runs them again")
+  var stopTasks = false
 
   @OptionGroup var log: LogOption
   @OptionGroup var parentDeathPipe: ParentDeathPipeOption
   @OptionGroup var store: StoreOption
   @OptionGroup var snapshots: SnapshotOptions
   @OptionGroup var losses: NodeLossOptions
+  @OptionGroup var retention: RetentionOptions
   @OptionGroup var locality: LocalityOptions
   @OptionGroup var limits: LimitOptions
   @OptionGroup(title: "Health of the nodes") var health: NodeHealthOptions
@@ -67,7 +73,8 @@ struct Up: Verb {
     guard nodes == nil || virtual.count == nil else {
       throw ValidationError("--nodes and --virtual both say how many nodes there are: give one of them.")
     }
-    if virtual.count != nil, let name = (health.names + limits.names).first {
+    let ofRealNodes = health.names + limits.names + (stopTasks ? ["--stop-tasks"] : [])
+    if virtual.count != nil, let name = ofRealNodes.first {
       throw ValidationError("\(name) is about real nodes: what --virtual ones are given only seems to run.")
     }
     guard (racks...VirtualOptions.most).contains(nodeCount) else {
@@ -104,9 +111,10 @@ struct Up: Verb {
       masters: masters,
       addresses: addresses,
       snapshotBytes: snapshots.every,
-      losses: losses.arguments,
+      masterOptions: losses.arguments + retention.arguments,
       locality: locality.arguments,
-      log: log.arguments
+      log: log.arguments,
+      stopsTasks: stopTasks
     )
     return try await cluster.run()
   }

@@ -7,19 +7,20 @@ import ReeveOutput
 struct Wait: Verb {
   static let configuration = CommandConfiguration(
     commandName: "wait",
-    abstract: "Waits until jobs have ended.",
+    abstract: "Wait until jobs have ended",
     discussion: """
-      Ends with a single task's own code; else with 0 where all tasks completed and 1 where some did not. \
-      A master that goes away is waited for.
+      For a job with one task, the exit code is that of the task. Otherwise it is 0 if all tasks \
+      completed, and 1 if not. You see the first failed tasks with their last line of errors. If the \
+      master is away, the command waits for it, too.
       """
   )
 
-  @Argument(help: "Jobs; `last` is your newest.")
+  @Argument(help: "Jobs; `last` is your newest job")
   var jobs: [Selector]
 
-  @Option(help: "Gives up after so long, such as 10m, with status 124.") var timeout: String?
+  @Option(help: "Stop waiting after this time, such as 10m, with exit code 124") var timeout: String?
 
-  @Flag(name: .shortAndLong, help: "Shows no progress.")
+  @Flag(name: .shortAndLong, help: "Show neither progress nor failed tasks")
   var quiet = false
 
   @OptionGroup var output: JSONOption
@@ -89,7 +90,19 @@ struct JobWait: Sendable {
       return ExitStatus.timedOut
     }
     onEnd(ended)
+    if !quiet { await nameFailures(in: ended, client) }
     return ExitStatus.of(ended)
+  }
+
+  /// Prints which tasks have failed and why.
+  private func nameFailures(in ended: [JobProgress], _ client: ReeveClient) async {
+    guard let failed = ended.first(where: { $0.counts[.failed] > 0 }) else { return }
+    do {
+      for line in try await FailureReport.of(ended, client).lines { StandardError.write(line + "\n") }
+    } catch {
+      // The exit code is already known, even if the master has gone away.
+      StandardError.write("hint: list all failed tasks with `reeve ps \(failed.id) --state failed`\n")
+    }
   }
 }
 

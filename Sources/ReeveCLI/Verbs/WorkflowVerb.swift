@@ -8,7 +8,7 @@ import ReeveRuntime
 struct WorkflowVerb: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "workflow",
-    abstract: "Runs recorded workflows again.",
+    abstract: "Run recorded workflows",
     subcommands: [WorkflowRun.self, SyntheticTask.self]
   )
 }
@@ -16,40 +16,37 @@ struct WorkflowVerb: ParsableCommand {
 struct WorkflowRun: Verb {
   static let configuration = CommandConfiguration(
     commandName: "run",
-    abstract: "Runs a WfFormat workflow's structure as real processes.",
+    abstract: "Run a recorded workflow (WfFormat) as real processes",
     discussion: """
-      Each task burns as much cpu time and writes as much as was recorded, times a scale. \
-      Exits as `reeve wait` does.
+      Each task uses as much CPU time and writes as much data as was recorded, times a factor. The exit \
+      code is that of `reeve wait`.
       """
   )
 
-  @Argument(help: "A WfFormat file, which may be gzipped; - reads standard input.", completion: .file())
+  @Argument(help: "A WfFormat file, which can be gzipped; - reads standard input", completion: .file())
   var file: String
 
-  @Option(help: "Recorded seconds to seconds of cpu time; 0 burns none.")
+  @Option(help: "Factor for the recorded CPU time; 0 uses none")
   var timeScale = 1.0
 
-  @Option(help: "Recorded bytes of output to bytes written; 0 writes none.")
+  @Option(help: "Factor for the recorded output; 0 writes none")
   var dataScale = 1.0
 
   @Flag(
-    help: """
-      Files are data of the job: each task reads all that was recorded, from wherever it was written, and what it writes \
-      follows from that. What no task writes is made first, by tasks called %in.K.
-      """
+    help: "Let tasks read the files that other tasks wrote. Tasks named %in.K create the first ones"
   )
   var files = false
 
-  @Flag(help: "Tasks sleep instead of burning cpu time: where one machine plays many nodes.")
+  @Flag(help: "Sleep instead of using CPU time, if one machine simulates many nodes")
   var sleep = false
 
-  @Option(help: "Id of the job; random if left out.")
+  @Option(help: "Job ID (default: a number)")
   var id: String?
 
-  @Flag(inversion: .prefixedNo, help: "Waits for the end, showing how far it is.")
+  @Flag(inversion: .prefixedNo, help: "Wait for the end and show the progress")
   var wait = true
 
-  @Flag(name: .shortAndLong, help: "Prints the bare id of the job, and no progress.")
+  @Flag(name: .shortAndLong, help: "Print only the job's ID, and no progress")
   var quiet = false
 
   @OptionGroup var output: JSONOption
@@ -59,10 +56,11 @@ struct WorkflowRun: Verb {
     let job = try makeJob()
     return try await connection.with { client in
       let submitted = try await client.submit(job)
+      let earlier = try await client.earlierJob(submitted, job)
+      let line = "submitted job \(submitted.id): \(Amounts.count(submitted.tasks, "task"))"
       output.report(
         [Field("id", .text(submitted.id.text)), Field("tasks", .integer(submitted.tasks))],
-        line: quiet
-          ? submitted.id.text : "submitted job \(submitted.id): \(Amounts.count(submitted.tasks, "task"))"
+        line: quiet ? submitted.id.text : earlier?.line ?? line
       )
       guard wait else { return ExitStatus.done }
       return try await JobWait(jobs: [submitted.id], quiet: quiet || output.json).perform(client)
@@ -79,7 +77,10 @@ struct WorkflowRun: Verb {
       burner: [Executable.path, "workflow", "task"]
     )
     var job = try jobSpec(from: workflow, options: options)
-    job.id = id.map { JobID($0) } ?? .random()
+    if let id {
+      job.id = JobID(id)
+      try job.id.validate()
+    }
     job.user = TaskOptions.user
     try job.validate()
     return job

@@ -213,9 +213,7 @@ extension AgentCore {
 
   private mutating func apply(_ commands: NodeCommands, at now: Now) {
     if !commands.data.isEmpty { apply(commands.data, at: now.boot) }
-    for template in commands.launches.newTemplates {
-      rack.templates[template.number] = SharedTemplate(template.template, of: template.job)
-    }
+    for template in commands.launches.newTemplates { rack.add(template) }
     for i in commands.launches.launches.indices { launch(i, of: commands.launches, at: now) }
     for order in commands.kills { kill(order, at: now) }
     for attempt in commands.recalled { _ = handBack(attempt, at: now) }

@@ -9,7 +9,8 @@ package struct RackSchedulerSession: Sendable {
   /// The highest generation that the node has obeyed. Commands under a lower one are never obeyed again.
   package private(set) var obeyed: Generation
   /// The templates that the session has carried.
-  package var templates: [TemplateNumber: SharedTemplate] = [:]
+  package private(set) var templates: [TemplateNumber: SharedTemplate] = [:]
+  private var lastEnvironment: [TaskTemplate.Variable] = []
   /// The node's use last reported in the session.
   var reportedUse: NodeUse?
 
@@ -23,6 +24,13 @@ package struct RackSchedulerSession: Sendable {
   }
 
   package mutating func close() { self = RackSchedulerSession(obeyed: obeyed) }
+
+  /// Keeps a template for later launches.
+  mutating func add(_ new: NumberedTemplate) {
+    var template = new.template
+    template.shareEnvironment(with: &lastEnvironment)
+    templates[new.number] = SharedTemplate(template, of: new.job)
+  }
 
   package mutating func synchronized() { isSynchronized = true }
 

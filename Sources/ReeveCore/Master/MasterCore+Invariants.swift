@@ -4,7 +4,7 @@ import ReeveModel
 extension MasterCore {
   /// Describes each inconsistency between the tables of this core. Empty: all tables agree.
   ///
-  /// The simulator calls this after every step.
+  /// Call this only after a whole turn, as the simulator does.
   /// - Complexity: O(*n*), where *n* is the size of the whole state.
   package func violations() -> [String] {
     var found: [String] = []
@@ -53,7 +53,23 @@ extension MasterCore {
     for (task, _) in cluster.state.outputs where cluster.state.state(of: task) != .succeeded {
       found.append("task \(task) has not ended well, and what it has set is kept")
     }
-    return found + sharingViolations() + priorityViolations()
+    return found + sharingViolations() + priorityViolations() + reservationViolations()
+  }
+
+  /// Checks that each pending reservation of the queue has a ready task. Otherwise tasks that fit would wait
+  /// for nothing.
+  private func reservationViolations() -> [String] {
+    // The allocator doesn't run in these cases.
+    guard leadership.isLeading, !leadership.isDiskLow, queue.pending.isEmpty else { return [] }
+    var found: [String] = []
+    for (id, row) in allocator.reservations.gathering where row.framework == .batch {
+      let readiness = queue.readiness(as: row.shape, in: cluster)
+      let tasks = queue.ready.first(.max, of: row.shape)
+      if !tasks.contains(where: { readiness.isReady($0.task, $0.run) }) {
+        found.append("rack \(row.rack) keeps room for reservation \(id), which no task needs")
+      }
+    }
+    return found
   }
 
   /// Compares the incrementally updated inherited priorities with those of the whole graph.

@@ -22,6 +22,8 @@ package struct MasterCore: Core {
     package var lossesMax = Limits.defaultNodeLosses
     /// A node is lost after this silence.
     package var nodeTimeout = Limits.defaultNodeTimeout
+    /// Files are kept for this time after the end of their job.
+    package var keepFinished = Limits.defaultFileRetention
     /// The maximum number of shapes that racks are asked about at a time.
     package var shapesMax = 32
     /// The shortest interval between two progress reports of an unfinished job.
@@ -154,7 +156,7 @@ package struct MasterCore: Core {
   package var nextDeadline: Instant? {
     [
       subscriptions.nextDeadline, recallDeadline, acknowledgeDeadline, queue.backoffs.nextDeadline,
-      (nextReassignment?.due).map(leadership.clock.step), frameworkDeadline,
+      queue.beginTimes.nextDeadline, (nextReassignment?.due).map(leadership.clock.step), frameworkDeadline,
       allocator.reservationsDeadline(after: leadership.decidedAt, preempts: cluster.state.policy.preempts),
       membership.nextEviction, membership.nextLookupDeadline, data.deadline(after: leadership.decidedAt),
       queue.pending.isEmpty ? nil : leadership.decidedAt + .microseconds(1),

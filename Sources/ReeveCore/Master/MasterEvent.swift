@@ -84,7 +84,7 @@ package struct NodeLocation: Equatable, Sendable {
 package struct Submission: Equatable, Sendable {
   package var id: JobID
   package var tasks: Int
-  /// The same job was submitted before.
+  /// Whether an earlier call submitted the same job. A repeated call gets the answer of the first one.
   package var known: Bool
 
   package init(id: JobID, tasks: Int, known: Bool) {

@@ -140,7 +140,7 @@ extension EventHub.Said {
   /// Fields that are long or don't change with the task's state. Clients request them separately.
   private static let lasting: Set = [
     "command", "env", "after", "history", "stdoutTail", "stderrTail", "labels", "inputs", "outputs",
-    "constraints",
+    "constraints", "value",
   ]
 }
 

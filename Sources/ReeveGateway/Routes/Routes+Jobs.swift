@@ -41,7 +41,12 @@ extension Routes {
           Endpoint.Parameter(
             name: "id",
             schema: .text,
-            summary: "Of the job; made up if neither this nor the file says one."
+            summary: "The job's ID. Without one here and in the file, the job gets a number."
+          ),
+          Endpoint.Parameter(
+            name: "key",
+            schema: .text,
+            summary: "Random text of yours. If you repeat a request with it, nothing is submitted twice."
           ),
           Endpoint.Parameter(name: "user", schema: .text, summary: "Whose it is."),
         ],
@@ -161,7 +166,10 @@ extension Routes {
     var job = try await onThread {
       Result { () throws(Refusal) in try readJobFile(body, id: id, user: user) }
     }.get()
-    if job.id.text.isEmpty { job.id = .random() }
+    if let key = asked.text("key") {
+      try JobID(key).validate(field: "key")
+      job.key = key
+    }
     let done = try await cluster.submit(job)
     return Content(Self.fields(done), status: done.known ? .ok : .created)
   }

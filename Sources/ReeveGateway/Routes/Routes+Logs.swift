@@ -99,7 +99,7 @@ extension Routes {
   /// from.
   private func follow(_ asked: RequestParameters) throws -> Response {
     var wanted = LogFollow(task: try asked.selector)
-    wanted.last = UInt64(try asked.number("tail", in: 0...1 << 40) ?? 0)
+    wanted.tail.bytes = UInt64(try asked.number("tail", in: 0...1 << 40) ?? 0)
     if let id = asked.request.headers[.lastEventID], let position = LogPosition(id: id) {
       wanted.position = position
     }

@@ -7,10 +7,12 @@ package import ReeveModel
 /// `JobSpec.validateContents`.
 /// - Parameters:
 ///   - bytes: the file.
-///   - id: the job's ID, which replaces the one in the file. Without either, the ID stays empty for the
-///     caller to choose.
+///   - id: the job's ID, which replaces the one in the file. Without either, the ID stays empty, and the
+///     master gives the job a number.
 ///   - addition: the name of an addition to the open job with this ID. Empty: a job of its own.
 ///   - user: the owner of the job.
+///   - submitter: what tasks take over from the submitting process. `nil`: nothing, so that they start in
+///     their sandboxes.
 /// - Returns: a valid job, whose ID may be empty.
 /// - Throws: a refusal whose message begins with the position, such as `line 12, column 7: `, and whose field
 ///   is a path such as `tasks[4].memory`.
@@ -19,9 +21,10 @@ package func readJobFile(
   _ bytes: [UInt8],
   id: JobID?,
   addition: String = "",
-  user: String
+  user: String,
+  submitter: SubmitterContext? = nil
 ) throws(Refusal) -> JobSpec {
-  try readJob(from: Document.read(bytes), id: id, addition: addition, user: user)
+  try readJob(from: Document.read(bytes), id: id, addition: addition, user: user, submitter: submitter)
 }
 
 /// Creates a job from a document that is already parsed.
@@ -29,13 +32,17 @@ package func readJob(
   from document: Document,
   id: JobID?,
   addition: String = "",
-  user: String
+  user: String,
+  submitter: SubmitterContext? = nil
 ) throws(Refusal) -> JobSpec {
-  var reader = JobFileReader(document: document)
+  var reader = JobFileReader(document: document, submitter: submitter)
   reader.job.user = user
   reader.job.addition = addition
   try reader.readHead()
-  if let id { reader.job.id = id }
+  if let id {
+    try id.validate()
+    reader.job.id = id
+  }
   try reader.readTasks()
   try reader.validate()
   return reader.job
@@ -44,6 +51,8 @@ package func readJob(
 /// Builds a job from a document, column by column.
 struct JobFileReader {
   let document: Document
+  /// The properties that tasks take over from the submitting process. `nil`: none.
+  let submitter: SubmitterContext?
   var job = JobSpec(id: JobID(""))
   var defaults = TaskFields()
   /// The nodes of `defaults` and `tasks`.
@@ -57,7 +66,10 @@ struct JobFileReader {
   var afterNodes: [UInt32] = []
   var templateNumbers: [TaskTemplate: UInt32] = [:]
 
-  init(document: Document) { self.document = document }
+  init(document: Document, submitter: SubmitterContext?) {
+    self.document = document
+    self.submitter = submitter
+  }
 
   /// Reads all keys of the job except `tasks`.
   mutating func readHead() throws(Refusal) {
@@ -82,6 +94,7 @@ struct JobFileReader {
           )
         }
         job.id = JobID(try text(of: value, "id"))
+        if job.id.text.isEmpty { throw wrong(value, word, "an ID such as \"nightly\", or leave it out") }
       case .name: job.name = try text(of: value, "name")
       case .labels: job.labels = try variables(of: value, "labels")
       case .maxFailures:
@@ -128,6 +141,9 @@ struct JobFileReader {
       let owner = FieldOwner.task(index)
       try append(readFields(of: child.value, owner, over: defaults), at: child.value, owner)
     }
+    if let submitter {
+      for i in job.templates.indices { job.templates[i].inheritedEnvironment = submitter.environment }
+    }
     job.taskNames = names.packed
     guard let lists = PackedLists(strings: arguments.packed, ends: argumentEnds) else {
       preconditionFailure(
@@ -141,7 +157,7 @@ struct JobFileReader {
   /// Applies the rules of the model, and adds positions in the file to their refusals.
   func validate() throws(Refusal) {
     do throws(Refusal) {
-      if !job.id.text.isEmpty { try job.id.validate() }
+      try job.validateID()
       try job.validateContents()
     } catch {
       throw document.refusal(error.code, at: node(of: error.field), field: error.field, error.message)

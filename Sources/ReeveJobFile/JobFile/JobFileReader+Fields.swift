@@ -9,6 +9,8 @@ struct TaskFields {
   var after: Int?
   var array: Int?
   var values: Int?
+  /// Whether the task starts in its sandbox. `nil`: it hasn't chosen.
+  var isSandboxed: Bool?
 }
 
 extension JobFileReader {
@@ -23,8 +25,19 @@ extension JobFileReader {
       )
     }
     var fields = base
+    var (directory, sandbox): (Int?, Int?) = (nil, nil)
     for (keyNode, value) in document.children(of: node) {
-      try read(value, try key(at: keyNode, of: owner), owner, into: &fields)
+      let key = try key(at: keyNode, of: owner)
+      if key == .directory { directory = value }
+      if key == .sandbox { sandbox = value }
+      try read(value, key, owner, into: &fields)
+    }
+    if let sandbox, directory != nil, document.string(sandbox) == "true" {
+      throw wrong(
+        sandbox,
+        JobFileField(owner: owner, key: .sandbox),
+        "either a directory or \"sandbox\": true, not both"
+      )
     }
     return fields
   }
@@ -180,6 +193,13 @@ extension JobFileReader {
       try placed(value, field) { text throws(Refusal) in try Quantity.duration(text, field: "") }
     default: throw wrong(value, field, "a time, such as \"10m\" or \"1h30m\", or a number of seconds")
     }
+  }
+
+  func beginTime(of value: Int, _ field: JobFileField) throws(Refusal) -> WallTime {
+    guard document.kind(value) == .string else {
+      throw wrong(value, field, #"a time, such as "18:30" or "2026-12-24T18:30""#)
+    }
+    return try placed(value, field) { text throws(Refusal) in try BeginTime.parse(text, field: "") }
   }
 
   func priority(of value: Int, _ field: JobFileField) throws(Refusal) -> Int32 {

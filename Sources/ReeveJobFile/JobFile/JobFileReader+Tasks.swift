@@ -21,10 +21,25 @@ extension JobFileReader {
     }
     try appendArray(fields, owner)
     var template = fields.template
+    template.directory = try directory(of: fields, owner)
     template.command = [try takeCommand(command, JobFileField(owner: owner, key: .command))]
     argumentEnds.append(UInt32(arguments.count))
     job.taskTemplates.append(number(of: template))
     afterNodes.append(UInt32(fields.after ?? 0))
+  }
+
+  /// The directory in which a task starts. `nil`: its sandbox.
+  private func directory(of fields: TaskFields, _ owner: FieldOwner) throws(Refusal) -> String? {
+    if let submitter { return submitter.directory(of: fields.template, isSandboxed: fields.isSandboxed) }
+    if fields.isSandboxed == false, fields.template.directory == nil {
+      throw document.refusal(
+        .invalid,
+        at: node(of: "\(owner.path).sandbox"),
+        field: "\(owner.path).sandbox",
+        "over HTTP there is no current directory. Name the task's \"directory\", or leave \"sandbox\" out."
+      )
+    }
+    return fields.template.directory
   }
 
   private mutating func appendArray(_ fields: TaskFields, _ owner: FieldOwner) throws(Refusal) {

@@ -6,8 +6,12 @@ import ReeveModel
 package enum TaskKey: String, CaseIterable {
   case id, command, array, values, cpus, memory, disk, time, deadline, warning, priority, retries, env, after,
     directory
-  case grace, onNodeLoss, inputs, outputs, labels, constraints, placement, resources, exclusive, apart,
+  case begin
+  case sandbox, stdin, grace, onNodeLoss, inputs, outputs, labels, constraints, placement, resources,
+    exclusive,
+    apart,
     apartBy, checkpoint
+  case stdout, stderr, appendOutput
 
   /// Whether the key is allowed under `defaults`.
   package var hasDefault: Bool {
@@ -38,9 +42,19 @@ extension JobFileReader {
     case .disk: fields.template.resources.disk = try bytes(of: value, field)
     case .time: fields.template.timeLimit = try duration(of: value, field)
     case .deadline: fields.template.deadline = try duration(of: value, field)
+    case .begin: fields.template.beginTime = try beginTime(of: value, field)
     case .grace: fields.template.grace = try duration(of: value, field)
     case .priority: fields.template.priority = try priority(of: value, field)
-    case .directory: fields.template.directory = try text(of: value, field.path)
+    case .directory:
+      fields.template.directory = try text(of: value, field.path)
+      fields.isSandboxed = nil
+    case .sandbox:
+      fields.isSandboxed = try flag(value, field.path)
+      if fields.isSandboxed == true { fields.template.directory = nil }
+    case .stdin: fields.template.standardInput = try standardInput(of: value, field)
+    case .stdout: fields.template.outputFiles.stdout = try text(of: value, field.path)
+    case .stderr: fields.template.outputFiles.stderr = try text(of: value, field.path)
+    case .appendOutput: fields.template.outputFiles.appends = try flag(value, field.path)
     case .env:
       let own = try variables(of: value, field.path)
       fields.template.environment = merged(fields.template.environment, own)
@@ -87,6 +101,11 @@ extension TaskKey {
         "description": "How long after its submission it should have ended, such as 6h.",
         "$ref": "#/$defs/duration",
       ]
+    case .begin:
+      [
+        "description": "The earliest start, such as 18:30, 2026-12-24T18:30 or now+2h; at once if left out.",
+        "type": "string", "minLength": 1,
+      ]
     case .grace:
       [
         "description": "From SIGTERM to SIGKILL when it is ended by order, up to 1h; 5s if left out.",
@@ -101,9 +120,28 @@ extension TaskKey {
     case .after: Self.afterSchema
     case .directory:
       [
-        "description": "Where the command runs, from '/' on; in a directory of its own if left out.",
-        "type": "string", "pattern": "^/",
+        "description":
+          "Where the command starts; in the directory where you submit the job if left out, or in its sandbox.",
+        "$ref": "#/$defs/text",
       ]
+    case .sandbox:
+      [
+        "description": """
+        Whether the command starts in an empty directory of its own; if left out, only with inputs, outputs or a \
+        checkpoint, and over HTTP.
+        """,
+        "type": "boolean",
+      ]
+    case .stdin: ["description": "Text for the standard input of the command.", "$ref": "#/$defs/text"]
+    case .stdout:
+      [
+        "description": "A file on the node for standard output, such as logs/%{index}.txt.",
+        "$ref": "#/$defs/text", "minLength": 1,
+      ]
+    case .stderr:
+      ["description": "A file on the node for standard error.", "$ref": "#/$defs/text", "minLength": 1]
+    case .appendOutput:
+      ["description": "Whether these files keep their contents when the task starts.", "type": "boolean"]
     case .onNodeLoss: Self.nodeLossSchema
     case .array:
       [

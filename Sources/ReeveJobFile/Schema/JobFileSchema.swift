@@ -38,8 +38,8 @@ extension JobKey {
     case .id:
       [
         "description": """
-        Names the job, so that it is submitted once however often that is tried. Letters, digits, '-', '_' and '.'; \
-        random if left out.
+        Names the job, so that it is submitted once however often that is tried. Letters, digits, '-', '_' and '.', \
+        but not digits only. Without an ID, the job gets a number.
         """,
         "anyOf": [
           ["type": "string", "pattern": "^[A-Za-z0-9._-]{1,\(Limits.jobIDBytes)}$"], ["type": "number"],

@@ -60,17 +60,31 @@ extension Script {
   /// path, or commands in the script may read its text.
   ///
   /// The interpreter is started instead of the file, because the sandbox may be mounted with `noexec`. The
-  /// file's name begins with a dot, so that `*` in the script doesn't match it.
+  /// file's name begins with a dot, so that `*` in the script doesn't match it. Agents delete `.reeve-*` when
+  /// the task has ended.
   /// - Parameters:
   ///   - name: the file's name, which also begins the script's own messages.
   ///   - arguments: the arguments of the script.
+  ///   - signal: the name of a signal that the script ignores, such as `USR1`. `nil`: none.
   /// - Returns: a program and its arguments. The variable `REEVE_SANDBOX` must be set where it runs.
-  package func command(name: String, arguments: [String]) -> [String] {
+  package func command(name: String, arguments: [String], ignoring signal: String? = nil) -> [String] {
     let start =
       interpreter.count == 1
       ? #"i=$2; shift 2; exec "$i" "$f" "$@""# : #"i=$2 a=$3; shift 3; exec "$i" "$a" "$f" "$@""#
-    let line = #"f=$REEVE_SANDBOX/.$0; printf %s "$1" >"$f" || exit 126; "# + start
-    return ["/bin/sh", "-c", line, name, text] + interpreter + arguments
+    let trap = signal.map { "trap '' \($0); " } ?? ""
+    let line = trap + #"f=$REEVE_SANDBOX/.reeve-$0; printf %s "$1" >"$f" || exit 126; "# + start
+    return writer + ["-c", line, name, text] + interpreter + arguments
+  }
+
+  /// The shell that writes the file.
+  ///
+  /// Other shells remove functions that Bash has exported, such as `module`, from the environment. With `-p`,
+  /// Bash passes them on without reading them, and doesn't run the file in `BASH_ENV`.
+  private var writer: [String] {
+    let path = interpreter[0]
+    if path.hasSuffix("/bash") { return [path, "-p"] }
+    let program = interpreter.dropFirst().first?.split(separator: " ").first { $0.first != "-" }
+    return path.hasSuffix("/env") && program == "bash" ? [path, "bash", "-p"] : ["/bin/sh"]
   }
 }
 

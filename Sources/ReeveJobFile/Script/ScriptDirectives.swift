@@ -15,21 +15,27 @@ package struct ScriptDirectives: Sendable {
 
   // The following options come from `#SBATCH` lines. If an option is repeated, the last value counts.
   package var name: Given<String>?
-  /// Thousandths of a core.
-  package var cpuMillis: Given<Int64>?
-  package var memory: Given<Int64>?
-  package var memoryPerCPU: Given<Int64>?
+  package var allocation = SlurmAllocation()
   package var disk: Given<Int64>?
   /// The time limit. A value of `nil`: no limit.
   package var time: Given<TimeSpan?>?
-  package var grace: Given<TimeSpan>?
+  package var begin: Given<WallTime>?
+  /// The signal before the time limit, such as `USR1@60s`.
+  package var warning: Given<String>?
+  /// The signal of the warning, if only the steps of the script get it. `nil`: its shell gets it, too.
+  package var stepSignal: String?
   package var priority: Given<Int32>?
   package var onNodeLoss: Given<NodeLossChoice>?
   package var directory: Given<String>?
   package var exports: Given<SlurmExports>?
+  package var output: Given<SlurmFileName>?
+  /// `nil`: standard error goes to the same file as standard output.
+  package var error: Given<SlurmFileName>?
+  package var appendsOutput: Given<Bool>?
   /// The indices as they are written.
   package var array: Given<String>?
   package var dependencies: [Given<SlurmDependency>] = []
+  package var isHeld = false
   /// Whether the script has a `#SBATCH` line.
   package var isForSlurm = false
   /// Notices for the user about options that are ignored or have another effect.
@@ -54,6 +60,7 @@ package struct ScriptDirectives: Sendable {
         try readSlurm(try split(words, number), line: number)
       }
     }
+    try allocation.checkNodes()
   }
 
   private mutating func late(_ line: Int, _ mark: String) {

@@ -1,34 +1,63 @@
 package import ReeveModel
 
-/// The variables that scripts for Slurm expect.
+/// The variables that scripts for Slurm expect. The node adds those that depend on it.
 ///
 /// - Parameters:
-///   - job: the job. Only its ID, name, user and arrays are used.
-///   - resources: the resources of the script.
+///   - job: the job of the script.
+///   - allocation: the resources that the script requests.
+///   - cpuMillis: the CPUs that replace those of the script. `nil`: the script's count.
 ///   - directory: the directory in which the script was submitted.
 /// - Returns: the variables, sorted by name.
-package func slurmVariables(of job: JobSpec, resources: Resources, directory: String) -> [TaskTemplate
-  .Variable]
-{
-  let cpus = "\((resources.cpuMillis + 999) / 1_000)"
-  let values = [
-    ("SLURM_CPUS_ON_NODE", cpus), ("SLURM_CPUS_PER_TASK", cpus), ("SLURM_JOBID", job.id.text),
-    ("SLURM_JOB_CPUS_PER_NODE", cpus), ("SLURM_JOB_ID", job.id.text), ("SLURM_JOB_NAME", job.name),
-    ("SLURM_JOB_NUM_NODES", "1"), ("SLURM_JOB_USER", job.user), ("SLURM_LOCALID", "0"),
-    ("SLURM_MEM_PER_NODE", "\(resources.memory >> 20)"), ("SLURM_NNODES", "1"), ("SLURM_NODEID", "0"),
-    ("SLURM_NPROCS", "1"), ("SLURM_NTASKS", "1"), ("SLURM_PROCID", "0"), ("SLURM_SUBMIT_DIR", directory),
+package func slurmVariables(
+  of job: JobSpec,
+  _ allocation: SlurmAllocation,
+  cpuMillis: Int64?,
+  directory: String
+) -> [TaskTemplate.Variable] {
+  let processes = allocation.processes
+  // The master may choose the ID of the job, so the task's node fills it in. In Slurm, each task of an array has
+  // a job ID, and scripts name their directories by it.
+  let id = job.arrays.isEmpty ? "%{job}" : "%{job}.%{index}"
+  var values = [
+    "SLURM_JOBID": id, "SLURM_JOB_ID": id, "SLURM_JOB_NAME": job.name,
+    "SLURM_JOB_NUM_NODES": "1", "SLURM_JOB_USER": job.user, "SLURM_LOCALID": "0", "SLURM_NNODES": "1",
+    "SLURM_NODEID": "0", "SLURM_PROCID": "0", "SLURM_SUBMIT_DIR": directory,
+    "SLURM_TASKS_PER_NODE": "\(processes)",
   ]
-  return (arrayValues(of: job) + values).map { TaskTemplate.Variable(name: $0.0, value: $0.1) }
+  let template = job.templates[0]
+  // A script with a node for itself may use all of its CPUs.
+  if !template.placement.isExclusive {
+    let cpus = "\((template.resources.cpuMillis + 999) / 1_000)"
+    values["SLURM_CPUS_ON_NODE"] = cpus
+    values["SLURM_JOB_CPUS_PER_NODE"] = cpus
+  }
+  if template.memoryLimit != nil { values["SLURM_MEM_PER_NODE"] = "\(template.resources.memory >> 20)" }
+  if allocation.gpus > 0 { values["SLURM_GPUS_ON_NODE"] = "\(allocation.gpus)" }
+  let cpusPerTask = cpuMillis.map { max(1, $0 / 1_000 / processes) } ?? allocation.cpusPerTask
+  if let cpusPerTask { values["SLURM_CPUS_PER_TASK"] = "\(cpusPerTask)" }
+  // Otherwise each process would start threads for the CPUs of all.
+  let threads = "OMP_NUM_THREADS"
+  if processes > 1, !template.inheritedEnvironment.contains(where: { $0.name == threads }) {
+    values[threads] = "\(cpusPerTask ?? 1)"
+  }
+  // Otherwise PyTorch Lightning would wait for processes that no one starts.
+  if allocation.tasks != nil || allocation.tasksPerNode != nil {
+    values["SLURM_NTASKS"] = "\(processes)"
+    values["SLURM_NPROCS"] = "\(processes)"
+  }
+  if let each = allocation.tasksPerNode { values["SLURM_NTASKS_PER_NODE"] = "\(each)" }
+  values.merge(arrayValues(of: job)) { $1 }
+  return values.map { TaskTemplate.Variable(name: $0.key, value: $0.value) }.sorted { $0.name < $1.name }
 }
 
 /// The variables of an array's tasks. `%{index}` is replaced when a task is launched.
-private func arrayValues(of job: JobSpec) -> [(String, String)] {
+private func arrayValues(of job: JobSpec) -> [String: String] {
   guard let array = job.arrays.first, let first = array.runs.first, let last = array.runs.last else {
-    return []
+    return [:]
   }
   return [
-    ("SLURM_ARRAY_JOB_ID", job.id.text), ("SLURM_ARRAY_TASK_COUNT", "\(array.count)"),
-    ("SLURM_ARRAY_TASK_ID", "%{index}"), ("SLURM_ARRAY_TASK_MAX", "\(last.last)"),
-    ("SLURM_ARRAY_TASK_MIN", "\(first.first)"), ("SLURM_ARRAY_TASK_STEP", "\(first.step)"),
+    "SLURM_ARRAY_JOB_ID": "%{job}", "SLURM_ARRAY_TASK_COUNT": "\(array.count)",
+    "SLURM_ARRAY_TASK_ID": "%{index}", "SLURM_ARRAY_TASK_MAX": "\(last.last)",
+    "SLURM_ARRAY_TASK_MIN": "\(first.first)", "SLURM_ARRAY_TASK_STEP": "\(first.step)",
   ]
 }

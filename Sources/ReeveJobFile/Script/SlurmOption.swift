@@ -1,117 +1,109 @@
-import ReeveModel
-
 /// The known options of `sbatch`, by their long names.
 enum SlurmOption: String, CaseIterable {
   case jobName = "job-name"
+  case time, array, dependency, begin, hold, export, requeue
+  case noRequeue = "no-requeue"
+  case signal, chdir, nice, output, error
+  case openMode = "open-mode"
+  // The following options describe the nodes, processes and resources of the script.
+  case nodes, ntasks
+  case ntasksPerNode = "ntasks-per-node"
   case cpusPerTask = "cpus-per-task"
+  case cpusPerGPU = "cpus-per-gpu"
   case mem
   case memPerCPU = "mem-per-cpu"
-  case tmp, time, array, dependency, ntasks, nodes
-  case ntasksPerNode = "ntasks-per-node"
-  case export, requeue
-  case noRequeue = "no-requeue"
-  case signal, chdir, nice
+  case memPerGPU = "mem-per-gpu"
+  case tmp, gres, gpus
+  case gpusPerNode = "gpus-per-node"
+  case gpusPerTask = "gpus-per-task"
+  case licenses, constraint, nodelist, exclude, exclusive
   // The following options are ignored with a notice.
-  case partition, output, error
-  case openMode = "open-mode"
+  case partition, account, qos, reservation, clusters, wckey, comment
   case mailType = "mail-type"
   case mailUser = "mail-user"
-  case account, qos, comment, wckey
+  case hint, distribution, contiguous, switches
+  case memBind = "mem-bind"
+  case gpuBind = "gpu-bind"
+  case gresFlags = "gres-flags"
+  case extraNodeInfo = "extra-node-info"
+  case socketsPerNode = "sockets-per-node"
+  case coresPerSocket = "cores-per-socket"
+  case threadsPerCore = "threads-per-core"
+  case ntasksPerSocket = "ntasks-per-socket"
+  case ntasksPerCore = "ntasks-per-core"
+  case profile
+  case acctgFreq = "acctg-freq"
+  case ignorePBS = "ignore-pbs"
+  case getUserEnv = "get-user-env"
+  case propagate, oversubscribe
+  case timeMin = "time-min"
+  case killOnInvalidDep = "kill-on-invalid-dep"
+  // The following options are refused, and the message says what to do.
+  case input, wait
+  case testOnly = "test-only"
+  case burstBuffer = "bb"
 
   enum Arity { case none, optional, one }
 
   var arity: Arity {
     switch self {
-    case .requeue, .noRequeue: .none
-    case .nice: .optional
+    case .requeue, .noRequeue, .hold, .contiguous, .ignorePBS, .wait, .testOnly: .none
+    case .nice, .exclusive, .getUserEnv, .oversubscribe: .optional
     default: .one
     }
   }
 
+  private static let shortNames: [Character: SlurmOption] = [
+    "A": .account, "a": .array, "B": .extraNodeInfo, "b": .begin, "C": .constraint, "c": .cpusPerTask,
+    "D": .chdir, "d": .dependency, "e": .error, "G": .gpus, "H": .hold, "i": .input, "J": .jobName,
+    "L": .licenses, "M": .clusters, "m": .distribution, "N": .nodes, "n": .ntasks, "o": .output,
+    "p": .partition, "q": .qos, "s": .oversubscribe, "t": .time, "W": .wait, "w": .nodelist, "x": .exclude,
+  ]
+
   init?(short: Character) {
-    switch short {
-    case "J": self = .jobName
-    case "c": self = .cpusPerTask
-    case "t": self = .time
-    case "a": self = .array
-    case "d": self = .dependency
-    case "n": self = .ntasks
-    case "N": self = .nodes
-    case "D": self = .chdir
-    case "p": self = .partition
-    case "o": self = .output
-    case "e": self = .error
-    case "A": self = .account
-    case "q": self = .qos
-    default: return nil
-    }
+    guard let option = Self.shortNames[short] else { return nil }
+    self = option
   }
 
-  /// The reason why the option is ignored. `nil`: the option is read.
+  /// Other names that `sbatch` also accepts.
+  private static let aliases: [String: SlurmOption] = ["tasks-per-node": .ntasksPerNode]
+
+  /// Finds an option by its name, or by a beginning that no other option has.
+  init?(name: String) {
+    if let option = SlurmOption(rawValue: name) ?? Self.aliases[name] {
+      self = option
+      return
+    }
+    let all = Self.allCases.map { ($0.rawValue, $0) } + Self.aliases.map { ($0.key, $0.value) }
+    let found = all.filter { $0.0.hasPrefix(name) }
+    guard !name.isEmpty, found.count == 1 else { return nil }
+    self = found[0].1
+  }
+
+  /// The reason why the option is ignored. `nil`: the option is read or refused.
   var reasonToIgnore: String? {
     switch self {
-    case .output, .error, .openMode: "`reeve logs` shows what a task writes"
     case .mailType, .mailUser: "Reeve sends no mail"
-    case .partition, .account, .qos, .wckey: "Reeve has nothing like it"
+    case .partition, .account, .qos, .reservation, .clusters, .wckey: "Reeve has nothing like it"
     case .comment: "give the job a label instead"
+    case .hint, .distribution, .contiguous, .switches, .memBind, .gpuBind, .gresFlags, .extraNodeInfo,
+      .socketsPerNode, .coresPerSocket, .threadsPerCore, .ntasksPerSocket, .ntasksPerCore:
+      "Reeve leaves the choice of cores to the system"
+    case .profile, .acctgFreq: "Reeve always measures what a task uses"
+    case .ignorePBS, .getUserEnv, .propagate, .oversubscribe, .timeMin: "it has no effect here"
+    case .killOnInvalidDep: "Reeve always ends jobs that can't start any more"
     default: nil
     }
   }
-}
 
-/// An option of a `#SBATCH` line.
-struct SlurmGiven {
-  var option: SlurmOption
-  /// The option as it was written, for messages, such as `--mem` or `-c`.
-  var shown: String
-  var value: String
-  var line: Int
-
-  func refusal(_ message: String) -> Refusal { Self.refusal(line, "\(shown): \(message)") }
-
-  static func refusal(_ line: Int, _ message: String, _ code: Refusal.Code = .invalid) -> Refusal {
-    Refusal(code, "line \(line): #SBATCH \(message)")
-  }
-
-  /// Parses the options of a line.
-  static func all(in words: [String], line: Int) throws(Refusal) -> [SlurmGiven] {
-    var found: [SlurmGiven] = []
-    var rest = words[...]
-    while let word = rest.popFirst() {
-      let (option, shown, attached) = try parse(word, line)
-      var value = attached
-      switch option.arity {
-      case .none where value != nil: throw refusal(line, "\(shown) takes no value.")
-      case .one where value == nil: value = rest.popFirst()
-      default: break
-      }
-      guard value != nil || option.arity != .one else { throw refusal(line, "\(shown) wants a value.") }
-      found.append(SlurmGiven(option: option, shown: shown, value: value ?? "", line: line))
+  /// The reason why a script with this option is refused, and the next step. `nil`: it is accepted.
+  var reasonToRefuse: String? {
+    switch self {
+    case .input: "Reeve reads the file when you submit the script. Use `reeve submit --stdin FILE` instead."
+    case .wait: "this is for the command line. Use `reeve submit --wait` instead."
+    case .testOnly: "this is for the command line. Use `reeve submit --dry-run` instead."
+    case .burstBuffer: "Reeve has no burst buffers. Copy the files in the script instead."
+    default: nil
     }
-    return found
-  }
-
-  private static func parse(
-    _ word: String,
-    _ line: Int
-  ) throws(Refusal) -> (SlurmOption, shown: String, value: String?) {
-    if word.hasPrefix("--") {
-      let parts = word.dropFirst(2).split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-      let name = parts.first.map(String.init) ?? ""
-      guard let option = SlurmOption(rawValue: name) else {
-        throw unknown("--\(name)", suggestion(for: name, among: SlurmOption.allCases.map(\.rawValue)), line)
-      }
-      return (option, "--\(name)", parts.count == 2 ? String(parts[1]) : nil)
-    }
-    guard word.first == "-", let letter = word.dropFirst().first else {
-      throw refusal(line, "\(word.quoted) is no option.", .unknownKey)
-    }
-    guard let option = SlurmOption(short: letter) else { throw unknown("-\(letter)", "", line) }
-    return (option, "-\(letter)", word.count > 2 ? String(word.dropFirst(2)) : nil)
-  }
-
-  private static func unknown(_ shown: String, _ hint: String, _ line: Int) -> Refusal {
-    let help = hint.isEmpty ? " Remove it if the script can do without." : hint
-    return refusal(line, "\(shown) is not among the options of Slurm that Reeve reads.\(help)", .unknownKey)
   }
 }

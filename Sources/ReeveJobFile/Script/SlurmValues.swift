@@ -44,10 +44,15 @@ extension SlurmGiven {
     )
   }
 
-  /// Checks the indices of an array. Reeve and Slurm write them in the same way.
+  func begin() throws(Refusal) -> WallTime {
+    try parsed { () throws(Refusal) in try BeginTime.parse(value, field: "") }
+  }
+
+  /// Checks the indices of an array. Reeve and Slurm write them in the same way, but Slurm also allows brackets.
   func array() throws(Refusal) -> String {
-    do throws(Refusal) { _ = try TaskArray.parse(value, field: "") } catch { throw refusal(error.message) }
-    return value
+    let indices = value.hasPrefix("[") ? value.filter { $0 != "[" && $0 != "]" } : value
+    _ = try parsed { () throws(Refusal) in try TaskArray.parse(indices, field: "") }
+    return indices
   }
 
   private static let kinds: [String: DependencyKind] = [

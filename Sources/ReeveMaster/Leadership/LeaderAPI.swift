@@ -40,7 +40,9 @@ struct LeaderAPI: ClusterAPI {
   func order(_ command: OperatorCommand, _ what: [TaskSelector]) async throws(Refusal) -> Int {
     try command.validate(of: what)
     try command.checkRecord()
-    return try await runtime.ask(runtime.commands) { .ordered($0, command, what) }.value.get()
+    let count = try await runtime.ask(runtime.commands) { .ordered($0, command, what) }.value.get()
+    if command == .deleteFiles { try await runtime.deleteFiles(of: what.map { JobID($0.job) }) }
+    return count
   }
 
   func watch(_ job: JobID, told: @Sendable (JobProgress) async -> Void) async throws(Refusal) {
@@ -80,10 +82,12 @@ struct LeaderAPI: ClusterAPI {
     guard task.started != .none else { return LogPiece(of: .none, offset: 0, bytes: [], size: 0) }
     var read = Reeve_V1_ReadLogRequest(
       task,
+      task.attempt,
+      on: task.node,
       isStderr: wanted.isStderr,
-      from: wanted.from,
-      last: wanted.last ?? 0
+      from: wanted.from
     )
+    read.last = wanted.last ?? 0
     read.limit = UInt32(clamping: max(1, wanted.count))
     do {
       return try await runtime.nodes.call(await runtime.address(ofNode: task.node)) { [read] node in
@@ -93,6 +97,8 @@ struct LeaderAPI: ClusterAPI {
           return piece
         }
       }
+    } catch let error as RPCError where error.code == .notFound {
+      throw Refusal(.notFound, "The output of \(task.job)/\(task.name) can't be read: \(error.message).")
     } catch {
       throw Refusal(
         .unavailable,

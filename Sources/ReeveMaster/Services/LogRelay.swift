@@ -22,7 +22,14 @@ struct LogRelay: Sendable {
   /// lines that were stored with the result.
   private static let triesMax = 25
 
-  private var isWanted: [Bool] { [wanted.stdout, wanted.stderr] }
+  /// Whether to read each stream. If both go to one file, it is read once.
+  private func isWanted(of source: Source) -> [Bool] {
+    let files = [false, true].map {
+      source.task.outputFile(isStderr: $0, of: source.attempt, on: source.node)
+    }
+    let areOne = files[0] != nil && files[0] == files[1]
+    return [wanted.stdout, wanted.stderr && !(wanted.stdout && areOne)]
+  }
 
   /// The progress of one attempt.
   private struct Relayed {
@@ -30,12 +37,43 @@ struct LogRelay: Sendable {
     /// Offsets in bytes for standard output and standard error.
     var offsets: [UInt64] = [0, 0]
     var isWhole = false
+    /// Why a file with output can't be read, although its node answers. Empty: it can.
+    var problem = ""
     var tries = 0
-    /// The number of bytes from the end of each stream to start with. 0: start at the beginning.
-    var last: UInt64 = 0
+    /// The part of each stream to start with.
+    var tail = LogTail()
+
+    mutating func add(_ part: Part) {
+      offsets[part.stream] = part.offset
+      isWhole = isWhole && part.isWhole
+      if problem.isEmpty { problem = part.problem }
+    }
   }
 
-  /// - Throws: `Refusal` if the task doesn't exist, or the error of `told`.
+  /// The result of reading one stream.
+  private struct Part {
+    var stream: Int
+    /// The offset that was reached.
+    var offset: UInt64
+    var isWhole: Bool
+    var problem = ""
+  }
+
+  /// An attempt whose output is read.
+  private struct Source {
+    var task: TaskView
+    var attempt: AttemptID
+    var hasStarted: Bool
+    /// Whether the attempt has ended without running, so that its node has no output.
+    var couldNotStart: Bool
+    /// Whether no more output follows, neither from this attempt nor from a later one that is wanted.
+    var isOver: Bool
+    var node: String
+    /// Empty: unknown.
+    var address: String
+  }
+
+  /// - Throws: `Refusal` if the task or the attempt doesn't exist, or the error of `told`.
   @concurrent func run() async throws {
     try wanted.task.validateNamed()
     let (number, outbox) = runtime.listen(runtime.follows) { .followOpened($0, wanted.task) }
@@ -43,17 +81,16 @@ struct LogRelay: Sendable {
     let position = wanted.position
     var relayed = Relayed(attempt: position.attempt, offsets: [position.stdout, position.stderr])
     // A client that reconnects has already received the beginning.
-    if position.attempt == .none { relayed.last = wanted.last }
+    if position.attempt == .none { relayed.tail = wanted.tail }
     while let messages = await outbox.next() {
       // Only the newest state of the task counts.
       guard let last = messages.last else { continue }
       switch last {
       case .refused(let refusal): throw refusal
-      case .changed(let known, var address):
-        let view = runtime.complete(known)
-        if known.needsOutcome { address = await runtime.address(ofNode: view.node) }
-        if try await bring(view, from: address, &relayed) { return }
-        guard view.started != .none, !relayed.isWhole else { continue }
+      case .changed(let known, let address):
+        let source = try await source(runtime.complete(known), address)
+        if try await bring(source, &relayed) { return }
+        guard source.hasStarted, !relayed.isWhole else { continue }
         // This also fails if the client has disconnected.
         try await told(.pulse)
         try await Task.sleep(for: Self.pause)
@@ -64,98 +101,179 @@ struct LogRelay: Sendable {
     }
   }
 
-  /// Sends the output that is available now, and the result if the task has ended.
+  /// Finds the wanted attempt. The address is that of the current attempt's node.
+  private func source(_ task: TaskView, _ address: String) async throws(Refusal) -> Source {
+    var source = Source(
+      task: task,
+      attempt: task.attempt,
+      hasStarted: task.started != .none,
+      couldNotStart: task.reason == .couldNotStart,
+      isOver: task.state.isTerminal,
+      node: task.node,
+      address: address
+    )
+    if let past = try pastAttempt(of: task) {
+      (source.attempt, source.node, source.address) = (past.attempt, past.node, "")
+      source.hasStarted = past.started != .none
+      source.couldNotStart = past.reason == .couldNotStart
+      source.isOver = source.isOver || wanted.attempt != .none
+    }
+    if source.couldNotStart { source.hasStarted = false }
+    if source.hasStarted, source.address.isEmpty {
+      source.address = await runtime.address(ofNode: source.node)
+    }
+    return source
+  }
+
+  /// The earlier attempt to read. `nil`: the current one, or the last one of an ended task.
+  private func pastAttempt(of task: TaskView) throws(Refusal) -> AttemptView? {
+    let attempts = task.details?.attempts ?? []
+    guard wanted.attempt != .none else {
+      // Until a retry starts, the output of the failed attempt is the latest. A follower doesn't wait for a
+      // lost node, because the retry starts elsewhere.
+      guard task.started == .none, let last = attempts.last(where: { $0.started != .none }) else {
+        return nil
+      }
+      return follows && last.reason == .nodeLost ? nil : last
+    }
+    guard wanted.attempt != task.attempt else { return nil }
+    if let past = attempts.first(where: { $0.attempt == wanted.attempt }) { return past }
+    throw Refusal(
+      .notFound,
+      field: "attempt",
+      "attempt \(wanted.attempt) of \(task.job)/\(task.name) not found. `reeve show` lists the latest ones."
+    )
+  }
+
+  /// Sends the output that is available now, and the result if no more follows.
   /// - Returns: Whether the relay is finished.
-  @concurrent private func bring(
-    _ view: TaskView,
-    from address: String,
-    _ relayed: inout Relayed
-  ) async throws -> Bool {
-    if view.attempt != relayed.attempt { relayed = Relayed(attempt: view.attempt, last: relayed.last) }
-    if view.started != .none, !relayed.isWhole { try await relay(view, from: address, &relayed) }
-    guard view.state.isTerminal || !follows else { return false }
+  @concurrent private func bring(_ source: Source, _ relayed: inout Relayed) async throws -> Bool {
+    if source.attempt != relayed.attempt { relayed = Relayed(attempt: source.attempt, tail: relayed.tail) }
+    if source.hasStarted, !relayed.isWhole { try await relay(source, &relayed) }
+    guard source.isOver || !follows else { return false }
+    let name = "\(source.task.job)/\(source.task.name)"
     var missing: Refusal?
-    if view.started != .none, !relayed.isWhole {
+    if source.hasStarted, !relayed.isWhole {
+      if source.address.isEmpty, await runtime.isGone(node: source.node) { relayed.tries = Self.triesMax }
       guard relayed.tries >= Self.triesMax else { return false }
-      try await standIn(view, relayed)
       missing = Refusal(
         .unavailable,
-        "The output of \(view.job)/\(view.name) is on its node, which cannot be reached: not all of it is shown. "
-          + "`reeve logs \(view.job)/\(view.name)` shows it once the node is back."
+        "The output of \(name) is on its node, which cannot be reached: not all of it is shown. "
+          + "`reeve logs \(name)` shows it once the node is back."
       )
+    } else if !relayed.problem.isEmpty {
+      missing = Refusal(.notFound, "Not all output of \(name) can be shown: \(relayed.problem).")
     }
-    try await told(.ended(view, missing: missing))
+    if missing != nil { try await standIn(source, relayed) }
+    if source.couldNotStart { missing = reasonForNoOutput(of: source) }
+    try await told(.ended(source.task, missing: missing))
     return true
   }
 
-  /// Reads both streams in parallel from their last offsets.
-  @concurrent private func relay(
-    _ view: TaskView,
-    from address: String,
-    _ relayed: inout Relayed
-  ) async throws {
-    let (offsets, last) = (relayed.offsets, relayed.last)
-    relayed.last = 0
+  private func reasonForNoOutput(of source: Source) -> Refusal {
+    // The details are those of the last attempt.
+    let isLast = source.attempt == source.task.attempt
+    let message = isLast ? source.task.details?.end?.message ?? "" : ""
+    return Refusal(
+      .notFound,
+      "\(source.task.job)/\(source.task.name) has no output, because it could not start"
+        + (message.isEmpty ? "." : ": \(message)")
+    )
+  }
+
+  /// Reads both streams from their last offsets: in parallel to follow them, otherwise one after the other.
+  @concurrent private func relay(_ source: Source, _ relayed: inout Relayed) async throws {
+    let (offsets, tail) = (relayed.offsets, relayed.tail)
     relayed.tries += 1
     relayed.isWhole = true
-    await withTaskGroup(of: (stream: Int, offset: UInt64, isWhole: Bool).self) { group in
-      for (stream, isWanted) in isWanted.enumerated() where isWanted {
-        group.addTask { await relay(view, stream, from: address, offset: offsets[stream], last: last) }
+    await withTaskGroup(of: Part.self) { group in
+      for (stream, isWanted) in isWanted(of: source).enumerated() where isWanted {
+        let tail = offsets[stream] == 0 ? tail : LogTail()
+        group.addTask { await relay(source, stream, offset: offsets[stream], tail) }
+        if !follows, let part = await group.next() { relayed.add(part) }
       }
-      for await part in group {
-        relayed.offsets[part.stream] = part.offset
-        relayed.isWhole = relayed.isWhole && part.isWhole
-      }
+      for await part in group { relayed.add(part) }
     }
+    // Later attempts are read from their beginning.
+    if relayed.isWhole { relayed.tail = LogTail() }
   }
 
   @concurrent private func relay(
-    _ view: TaskView,
+    _ source: Source,
     _ stream: Int,
-    from address: String,
     offset: UInt64,
-    last: UInt64
-  ) async -> (stream: Int, offset: UInt64, isWhole: Bool) {
+    _ tail: LogTail
+  ) async -> Part {
+    let problem = replacement(of: stream, in: source)
+    guard problem.isEmpty else {
+      return Part(stream: stream, offset: offset, isWhole: true, problem: problem)
+    }
     let reached = LatestValue<UInt64>()
     do {
-      var read = Reeve_V1_ReadLogRequest(view, isStderr: stream == 1, from: offset, last: last)
+      var read = Reeve_V1_ReadLogRequest(
+        source.task,
+        source.attempt,
+        on: source.node,
+        isStderr: stream == 1,
+        from: offset
+      )
       read.follow = follows
-      try await runtime.nodes.call(address) { [read] node in
+      (read.last, read.lastLines) = (tail.bytes, tail.lines)
+      try await runtime.nodes.call(source.address) { [read] node in
         try await node.readLog(read, options: callOptions) { answer in
           for try await chunk in answer.messages {
-            try await told(.output(isStderr: stream == 1, LogPiece(chunk, of: view.attempt)))
+            try await told(.output(isStderr: stream == 1, LogPiece(chunk, of: source.attempt)))
             reached.value = chunk.offset + UInt64(chunk.data.count)
           }
         }
       }
-      return (stream, reached.value ?? offset, true)
+      return Part(stream: stream, offset: reached.value ?? offset, isWhole: true)
+    } catch let error as RPCError where error.code == .notFound {
+      return Part(stream: stream, offset: reached.value ?? offset, isWhole: true, problem: error.message)
     } catch {
-      return (stream, reached.value ?? offset, false)
+      return Part(stream: stream, offset: reached.value ?? offset, isWhole: false)
     }
   }
 
+  /// Says that the file of an earlier attempt has the output of the latest one. Empty: it hasn't.
+  private func replacement(of stream: Int, in source: Source) -> String {
+    let (task, isStderr) = (source.task, stream == 1)
+    guard source.attempt != task.attempt, task.started != .none, !task.outputFiles.appends,
+      let file = task.outputFile(isStderr: isStderr, of: source.attempt, on: source.node),
+      file.hasPrefix("/"),
+      file == task.outputFile(isStderr: isStderr, of: task.attempt, on: task.node)
+    else { return "" }
+    return "\(file) is also the file of a later attempt. Use %{attempt} in the name to keep both"
+  }
+
   /// Sends the last lines that were stored with the result, for streams without any other output.
-  @concurrent private func standIn(_ view: TaskView, _ relayed: Relayed) async throws {
-    let tails = [view.details?.end?.stdoutTail ?? [], view.details?.end?.stderrTail ?? []]
-    for (stream, isWanted) in isWanted.enumerated() where isWanted {
+  @concurrent private func standIn(_ source: Source, _ relayed: Relayed) async throws {
+    guard source.attempt == source.task.attempt, let end = source.task.details?.end else { return }
+    let tails = [end.stdoutTail, end.stderrTail]
+    for (stream, isWanted) in isWanted(of: source).enumerated() where isWanted {
       guard relayed.offsets[stream] == 0, !tails[stream].isEmpty else { continue }
       let tail = tails[stream]
-      let piece = LogPiece(of: view.attempt, offset: 0, bytes: tail, size: UInt64(tail.count))
+      let piece = LogPiece(of: source.attempt, offset: 0, bytes: tail, size: UInt64(tail.count))
       try await told(.output(isStderr: stream == 1, piece))
     }
   }
 }
 
 extension Reeve_V1_ReadLogRequest {
-  /// Requests the output of a task's latest attempt. `last` has the same meaning as in `LogFollow`.
-  init(_ task: TaskView, isStderr: Bool, from offset: UInt64, last: UInt64) {
+  /// Requests the output of an attempt.
+  init(_ task: TaskView, _ attempt: AttemptID, on node: String, isStderr: Bool, from offset: UInt64) {
     self.init()
     self.task = task.number.rawValue
-    attempt = task.attempt.rawValue
+    self.attempt = attempt.rawValue
     stderr = isStderr
     self.offset = offset
-    self.last = last
     keptAs = "\(task.job)/\(task.name)"
+    file = task.outputFile(isStderr: isStderr, of: attempt, on: node) ?? ""
+    if attempt == task.attempt {
+      (endedMicros, failed) = (task.ended.microseconds, task.state != .succeeded)
+    } else if let past = task.details?.attempts.first(where: { $0.attempt == attempt }) {
+      (endedMicros, failed) = (past.ended.microseconds, past.reason != .none)
+    }
   }
 }
 

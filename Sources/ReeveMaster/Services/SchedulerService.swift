@@ -138,10 +138,13 @@ struct SchedulerService: Reeve_V1_Scheduler.SimpleServiceProtocol {
     response: RPCWriter<Reeve_V1_LogsReply>,
     context: ServerContext
   ) async throws {
+    if request.hasFiles { return try await files(request, to: response) }
     var wanted = LogFollow(
       task: TaskSelector(job: request.job, task: request.task.isEmpty ? nil : request.task)
     )
     (wanted.stdout, wanted.stderr) = (request.stdout, request.stderr)
+    wanted.attempt = AttemptID(request.attempt)
+    wanted.tail.lines = request.lastLines
     let relay = LogRelay(runtime: runtime, wanted: wanted, follows: request.follow) {
       try await response.write(Reeve_V1_LogsReply($0))
     }
@@ -241,7 +244,7 @@ extension Reeve_V1_Event {
 }
 
 extension Reeve_V1_LogsReply {
-  fileprivate init(problem: Refusal) {
+  init(problem: Refusal) {
     self.init()
     self.problem = Reeve_V1_Problem(problem)
   }
@@ -253,6 +256,7 @@ extension Reeve_V1_LogsReply {
     case .output(let isStderr, let piece):
       data = Data(piece.bytes)
       offset = piece.offset
+      size = piece.size
       attempt = piece.attempt.rawValue
       stderr = isStderr
     case .ended(let view, let missing):

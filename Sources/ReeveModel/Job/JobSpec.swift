@@ -3,7 +3,10 @@
 /// Each column has one item per entry. Dependencies are a compressed sparse row: entry `i` waits for the
 /// entries `dependencies[dependencyRange(i)]`.
 package struct JobSpec: Hashable, Sendable {
+  /// Empty before the submission of a job without a chosen ID. The master then gives it a number.
   package var id: JobID
+  /// Random text of the client that identifies this submission, so that it can repeat a call. Empty: none.
+  package var key: String
   package var name: String
   package var user: String
   /// Sorted by name, without repeats.
@@ -35,6 +38,7 @@ package struct JobSpec: Hashable, Sendable {
 
   package init(id: JobID, name: String = "", user: String = "", labels: [TaskTemplate.Variable] = []) {
     self.id = id
+    key = ""
     self.name = name
     self.user = user
     self.labels = labels
@@ -63,6 +67,23 @@ package struct JobSpec: Hashable, Sendable {
   package var givesPriorities: Bool { templates.contains { $0.priority != 0 } }
 
   package var hasDependencies: Bool { !dependencies.isEmpty || !externalDependencies.isEmpty }
+
+  /// Whether both are the same job.
+  ///
+  /// Inherited variables don't count, because each shell has its own. Neither does standard input that a
+  /// client sends, because it isn't known. Keys differ between submissions.
+  package func isSame(as other: JobSpec) -> Bool { comparable(with: other) == other.comparable(with: self) }
+
+  private func comparable(with other: JobSpec) -> JobSpec {
+    var job = self
+    job.key = ""
+    for i in job.templates.indices {
+      job.templates[i].inheritedEnvironment = []
+      let isStreamed = i < other.templates.count && other.templates[i].standardInput == .stream
+      if isStreamed || job.templates[i].standardInput == .stream { job.templates[i].standardInput = .empty }
+    }
+    return job
+  }
 
   package func dependencyRange(_ entry: Int) -> Range<Int> {
     (entry == 0 ? 0 : Int(dependencyEnds[entry - 1]))..<Int(dependencyEnds[entry])
@@ -121,7 +142,8 @@ package struct JobSpec: Hashable, Sendable {
 extension JobSpec {
   /// Upper bound of the job's size on the wire and in the journal, in bytes. Usually close.
   package var wireBytesMax: Int {
-    let texts = id.text.utf8.count + name.utf8.count + user.utf8.count + addition.utf8.count
+    let texts =
+      id.text.utf8.count + key.utf8.count + name.utf8.count + user.utf8.count + addition.utf8.count
     let strings = arguments.strings
     let columns =
       taskNames.bytes.count + Self.bytesMax(of: entryCount, upTo: taskNames.bytes.count)
@@ -135,8 +157,17 @@ extension JobSpec {
         + Self.bytesMax(of: array.values.count, upTo: array.values.bytes.count)
     }
     let external = externalDependencies.reduce(0) { $0 + 48 + $1.job.text.utf8.count + $1.task.utf8.count }
-    return templates.reduce(256 + texts + columns + own + external + Self.bytesMax(of: labels)) {
+    let all = templates.reduce(256 + texts + columns + own + external + Self.bytesMax(of: labels)) {
       $0 + $1.wireBytesMax
+    }
+    return all - sharedEnvironmentBytes
+  }
+
+  /// Size of inherited variables that a template shares with the previous one. They are sent only once.
+  private var sharedEnvironmentBytes: Int {
+    zip(templates, templates.dropFirst()).reduce(0) { sum, pair in
+      let own = pair.1.inheritedEnvironment
+      return own == pair.0.inheritedEnvironment ? sum + Self.bytesMax(of: own) : sum
     }
   }
 
@@ -153,11 +184,12 @@ extension JobSpec {
 extension TaskTemplate {
   /// Upper bound of the template's size on the wire, in bytes.
   package var wireBytesMax: Int {
-    let texts = (command + inputs + outputs).reduce(0) { $0 + $1.utf8.count + 6 }
-    return 300 + placement.antiAffinity.utf8.count + texts + JobSpec.bytesMax(of: environment)
-      + JobSpec.bytesMax(of: labels)
+    let files = [outputFiles.stdout, outputFiles.stderr].compactMap(\.self)
+    let texts = (command + inputs + outputs + files).reduce(0) { $0 + $1.utf8.count + 6 }
+    return 312 + placement.antiAffinity.utf8.count + texts + JobSpec.bytesMax(of: environment)
+      + JobSpec.bytesMax(of: inheritedEnvironment) + JobSpec.bytesMax(of: labels)
       + constraints.wireBytesMax + placement.units.wireBytesMax + (directory?.utf8.count ?? 0)
-      + (checkpoint?.directory.utf8.count ?? 0) + 2
+      + standardInput.count + (checkpoint?.directory.utf8.count ?? 0) + 2
       * retry.exitCodes.count + 2
       * retry.reasons.count
   }

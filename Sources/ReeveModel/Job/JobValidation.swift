@@ -5,11 +5,18 @@ extension JobSpec {
   /// Templates are checked once, not once per task, and names are checked as bytes.
   /// - Complexity: O(bytes of the job). 100,000 tasks take some milliseconds.
   package func validate() throws(Refusal) {
-    try id.validate()
+    try validateID()
     try validateContents()
   }
 
-  /// Checks everything except the ID, which the caller may choose later.
+  /// Checks the ID and the key. A job of its own needs no ID.
+  package func validateID() throws(Refusal) {
+    if !id.text.isEmpty || !addition.isEmpty { try id.validate() }
+    if addition.isEmpty { try id.validateChoice() }
+    if !key.isEmpty { try JobID(key).validate(field: "key") }
+  }
+
+  /// Checks everything except the ID and the key.
   package func validateContents() throws(Refusal) {
     try validateCount()
     try validateColumns()
@@ -18,6 +25,7 @@ extension JobSpec {
     try validateNames()
     try validateCommands()
     try validateArrays()
+    try validateOutputFiles()
     try validateDependencies()
     try validateOuterDependencies()
     _ = try OutputReferences(of: self)

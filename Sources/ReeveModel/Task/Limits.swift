@@ -52,6 +52,9 @@ package enum Limits {
   /// Number of lost nodes after which a task fails.
   package static let nodeLosses: ClosedRange<UInt8> = 1...100
   package static let defaultNodeLosses: UInt8 = 3
+  /// Time for which files of finished jobs are kept.
+  package static let fileRetention = TimeSpan.seconds(1)...TimeSpan.seconds(3_650 * 86_400)
+  package static let defaultFileRetention = TimeSpan.seconds(30 * 86_400)
   package static let priority: ClosedRange<Int32> = -1_000_000...1_000_000
   /// Longest path on Linux (`PATH_MAX` without its NUL).
   package static let pathBytes = 4_095
@@ -59,8 +62,15 @@ package enum Limits {
   package static let argumentBytes = 131_071
   /// Total size of a task's arguments and variables. Linux never accepts more (`_STK_LIM / 4 * 3`).
   package static let commandBytes = 6 << 20
-  /// Size of a template on the wire, because racks and nodes get it in one message.
+  /// Size of a template on the wire without its standard input, because racks and nodes get it in one
+  /// message.
   package static let templateBytes = 16 << 20
+  /// Standard input that is stored with a job, because the master keeps it in memory.
+  package static let inputBytes = 16 << 20
+  /// Files that are sent with a job. Larger data should be on the nodes already.
+  package static let uploadBytes: Int64 = 100 << 20
+  /// An archive with one such file and its name.
+  package static let archiveBytes = uploadBytes + 1 << 20
   /// Labels per job or task, because lists of jobs show all of them.
   package static let labels = 64
 }

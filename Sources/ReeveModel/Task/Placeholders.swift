@@ -1,6 +1,6 @@
 /// Replaces placeholders in a command, environment or path when a task is launched.
 ///
-/// Placeholders are `%{index}`, `%{value}`, `%{job}`, `%{task}`, `%{attempt}`, and `%{fetch.rows}` for an
+/// Placeholders are `%{index}`, `%{value}`, `%{job}`, `%{task}`, `%{attempt}`, `%{node}`, and `%{fetch.rows}` for an
 /// output of another task. Any other `%` stays as it is.
 package struct Placeholders: Sendable {
   private let job: JobID
@@ -8,14 +8,17 @@ package struct Placeholders: Sendable {
   private let attempt: AttemptID
   private let index: UInt32?
   private let value: String?
+  /// The name of the node. `nil`: `%{node}` stays as it is.
+  package var node: String?
   private let outputs: [ReferredOutput]
 
   /// - Parameters:
   ///   - job: the job's ID.
   ///   - task: the task's name.
-  ///   - attempt: the attempt's ID.
+  ///   - attempt: the attempt's ID. `.none`: `%{attempt}` stays as it is.
   ///   - index: the array index. `nil`: `%{index}` stays as it is.
   ///   - value: the array value. `nil`: `%{value}` stays as it is.
+  ///   - node: the name of the node. `nil`: `%{node}` stays as it is.
   ///   - outputs: outputs of other tasks that the task refers to.
   package init(
     job: JobID,
@@ -23,6 +26,7 @@ package struct Placeholders: Sendable {
     attempt: AttemptID,
     index: UInt32?,
     value: String?,
+    node: String? = nil,
     outputs: [ReferredOutput] = []
   ) {
     self.job = job
@@ -30,13 +34,16 @@ package struct Placeholders: Sendable {
     self.attempt = attempt
     self.index = index
     self.value = value
+    self.node = node
     self.outputs = outputs
   }
 
   private var values: [(name: String, value: String)] {
-    var values = [("%{job}", job.text), ("%{task}", task), ("%{attempt}", "\(attempt)")]
+    var values = [("%{job}", job.text), ("%{task}", task)]
+    if attempt != .none { values.append(("%{attempt}", "\(attempt)")) }
     if let index { values.append(("%{index}", "\(index)")) }
     if let value { values.append(("%{value}", value)) }
+    if let node { values.append(("%{node}", node)) }
     for output in outputs { values.append(("%{\(output.name)}", output.value)) }
     return values
   }

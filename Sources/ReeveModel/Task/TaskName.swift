@@ -28,6 +28,30 @@ extension JobID {
       """
     )
   }
+
+  /// Whether the ID is a number, as the master gives to jobs without a chosen ID.
+  package var isNumber: Bool { !text.isEmpty && text.utf8.allSatisfy { (0x30...0x39).contains($0) } }
+
+  /// Rejects IDs that a new job can't have, because they stand for a job's number or its tasks.
+  package func validateChoice(field: String = "id") throws(Refusal) {
+    // Parsing the indices is slow, and most IDs begin with a letter.
+    guard let first = text.utf8.first, (0x30...0x39).contains(first) else { return }
+    if isNumber {
+      throw Refusal(
+        .invalid,
+        field: field,
+        "\(text.quoted) can't be chosen: Reeve gives numbers to jobs without an ID. Add a letter, such as "
+          + "\"job-\(text)\"."
+      )
+    }
+    guard let indexed = TaskSelector.indexed(text), JobID(indexed.name).isNumber else { return }
+    throw Refusal(
+      .invalid,
+      field: field,
+      "\(text.quoted) can't be chosen: it stands for a task of job \(indexed.name). Add a letter, such as "
+        + "\"v\(text)\"."
+    )
+  }
 }
 
 /// Checks names of tasks: 1 to 256 bytes of printable characters of any script, except `/`.

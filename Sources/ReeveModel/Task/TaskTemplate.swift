@@ -8,6 +8,11 @@ package struct TaskTemplate: Hashable, Sendable {
   package var command: [String] = []
   /// Variables besides those that every task gets. Sorted by name, without repeats.
   package var environment: [Variable] = []
+  /// Variables of the process that submitted the task. Sorted by name, without repeats.
+  ///
+  /// `environment` and the variables that Reeve sets win. Placeholders in the values stay as they are.
+  package var inheritedEnvironment: [Variable] = []
+  package var standardInput = TaskInput.empty
   package var resources = defaultResources
   /// Bytes that all processes of the task may use together. `nil`: no limit.
   package var memoryLimit: Int64?
@@ -20,6 +25,8 @@ package struct TaskTemplate: Hashable, Sendable {
   package var timeLimit: TimeSpan?
   /// Time after submission by which the task should end. The `priority` policy can use it. `nil`: none.
   package var deadline: TimeSpan?
+  /// The earliest start. `nil`: the task starts as soon as possible.
+  package var beginTime: WallTime?
   /// Time between SIGTERM and SIGKILL when an attempt is stopped.
   package var grace = defaultGrace
   /// Larger is more urgent with the `priority` policy. `fcfs` ignores it.
@@ -27,6 +34,7 @@ package struct TaskTemplate: Hashable, Sendable {
   package var onNodeLoss = NodeLossChoice.requeue
   /// Working directory of the command. `nil`: the task's sandbox.
   package var directory: String?
+  package var outputFiles = OutputFiles.none
   package var retry = RetryRule()
   /// Signal before the time limit. `nil`: none.
   package var warning: TimeWarning?
@@ -75,6 +83,8 @@ package struct TaskTemplate: Hashable, Sendable {
   package init(
     command: [String],
     environment: [Variable],
+    inheritedEnvironment: [Variable],
+    standardInput: TaskInput,
     resources: Resources,
     memoryLimit: Int64?,
     memoryMax: Int64?,
@@ -82,10 +92,12 @@ package struct TaskTemplate: Hashable, Sendable {
     placement: PlacementRequest,
     timeLimit: TimeSpan?,
     deadline: TimeSpan?,
+    beginTime: WallTime?,
     grace: TimeSpan,
     priority: Int32,
     onNodeLoss: NodeLossChoice,
     directory: String?,
+    outputFiles: OutputFiles,
     retry: RetryRule,
     warning: TimeWarning?,
     labels: [Variable],
@@ -95,6 +107,8 @@ package struct TaskTemplate: Hashable, Sendable {
   ) {
     self.command = command
     self.environment = environment
+    self.inheritedEnvironment = inheritedEnvironment
+    self.standardInput = standardInput
     self.resources = resources
     self.memoryLimit = memoryLimit
     self.memoryMax = memoryMax
@@ -102,10 +116,12 @@ package struct TaskTemplate: Hashable, Sendable {
     self.placement = placement
     self.timeLimit = timeLimit
     self.deadline = deadline
+    self.beginTime = beginTime
     self.grace = grace
     self.priority = priority
     self.onNodeLoss = onNodeLoss
     self.directory = directory
+    self.outputFiles = outputFiles
     self.retry = retry
     self.warning = warning
     self.labels = labels
@@ -133,7 +149,9 @@ extension TaskTemplate {
       )
     }
     try validateDirectory(at: path)
-    try validateEnvironment(at: path)
+    try outputFiles.validate(at: path)
+    try environment.validateEnvironment(field: "\(path).env")
+    try inheritedEnvironment.validateEnvironment(field: "\(path).env")
     try constraints.validate(field: "\(path).constraints")
     try placement.validate(at: path)
     try labels.validateLabels(field: "\(path).labels")
@@ -177,5 +195,16 @@ extension TaskTemplate {
         "\(Quantity.text(grace)) is out of range. Use 0s to 1h."
       )
     }
+  }
+}
+
+extension TaskTemplate {
+  /// Shares the inherited variables in memory with the previous template, if they are equal.
+  ///
+  /// A script for Slurm inherits all variables of a shell, and users submit many scripts from one shell.
+  /// - Parameter last: the variables of the previous template. They are replaced by those of this one.
+  package mutating func shareEnvironment(with last: inout [Variable]) {
+    guard !inheritedEnvironment.isEmpty else { return }
+    if inheritedEnvironment == last { inheritedEnvironment = last } else { last = inheritedEnvironment }
   }
 }

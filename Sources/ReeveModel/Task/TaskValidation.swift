@@ -3,13 +3,23 @@ extension TaskTemplate {
   /// Size of the command and its variables as Linux counts it.
   var commandBytes: Int {
     let words = command.reduce(0) { $0 + $1.utf8.count + wordBytes }
-    return environment.reduce(words) { $0 + $1.name.utf8.count + $1.value.utf8.count + wordBytes }
+    return (environment + inheritedEnvironment).reduce(words) {
+      $0 + $1.name.utf8.count + $1.value.utf8.count + wordBytes
+    }
   }
 
   /// Rejects commands that Linux can't start, and templates that don't fit into a message.
   func validateSize(at path: String) throws(Refusal) {
     if commandBytes > Limits.commandBytes { throw tooMuch(commandBytes, at: path) }
-    if wireBytesMax > Limits.templateBytes {
+    if standardInput.count > Limits.inputBytes {
+      throw Refusal(
+        .tooLarge,
+        field: "\(path).stdin",
+        "standard input has more than \(Quantity.text(bytes: Int64(Limits.inputBytes))). Put it where the nodes can read "
+          + "it, and let the command open the file."
+      )
+    }
+    if wireBytesMax - standardInput.count > Limits.templateBytes {
       throw Refusal(
         .tooLarge,
         field: path,
@@ -92,24 +102,6 @@ extension TaskTemplate {
     }
     try refuseNUL(directory, what: "path", field: field)
   }
-
-  func validateEnvironment(at path: String) throws(Refusal) {
-    for variable in environment {
-      let field = "\(path).env"
-      if !variable.hasNameForEnvironment {
-        throw Refusal(
-          .invalid,
-          field: field,
-          """
-          \(variable.name.quoted) is no name of a variable. Use 1 to \(Limits.nameBytes) printable ASCII \
-          characters without '=', such as "MODE".
-          """
-        )
-      }
-      try validateWord(variable.value, what: "value of \(variable.name)", field: field)
-    }
-    try environment.validateOrder(what: "variable", field: "\(path).env")
-  }
 }
 
 extension Resources {
@@ -152,6 +144,23 @@ extension TaskTemplate.Variable {
 }
 
 extension [TaskTemplate.Variable] {
+  func validateEnvironment(field: String) throws(Refusal) {
+    for variable in self {
+      if !variable.hasNameForEnvironment {
+        throw Refusal(
+          .invalid,
+          field: field,
+          """
+          \(variable.name.quoted) is no name of a variable. Use 1 to \(Limits.nameBytes) printable ASCII \
+          characters without '=', such as "MODE".
+          """
+        )
+      }
+      try validateWord(variable.value, what: "value of \(variable.name)", field: field)
+    }
+    try validateOrder(what: "variable", field: field)
+  }
+
   func validateLabels(field: String) throws(Refusal) {
     if count > Limits.labels {
       throw Refusal(

@@ -14,6 +14,8 @@ package struct Explanation: Hashable, Sendable {
     case held
     /// The conditions of some dependencies aren't met yet.
     case dependency
+    /// The begin time of the task hasn't come yet.
+    case beginTime = "begin-time"
     /// The task failed and will be retried after a delay.
     case backOff = "back-off"
     /// The array has reached its limit of tasks at the same time.

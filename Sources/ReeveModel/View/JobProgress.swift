@@ -7,11 +7,15 @@ package struct JobProgress: Hashable, Sendable {
   package var submitted: WallTime
   /// `.none`: not ended yet.
   package var ended: WallTime
+  /// The time until which files of the job are kept, unless space runs low. `.none`: not ended yet.
+  package var keptUntil = WallTime.none
   /// Whether tasks can be added.
   package var isOpen = false
   /// Whether the whole job was stopped while it was open.
   package var isStopped = false
   package var counts: TaskCounts
+  /// Failed tasks that never ran, because a dependency had failed. `counts` includes them.
+  package var dependencyFailures = 0
   /// The result of a job with one task.
   package var reason: FailureReason
   /// The exit code of a job with one task, or the negated signal number.
@@ -38,6 +42,11 @@ package struct JobProgress: Hashable, Sendable {
     self.reason = reason
     self.status = status
   }
+
+  /// Number of tasks that failed by themselves.
+  package var ownFailures: Int { counts[.failed] - dependencyFailures }
+  /// Number of tasks that never ran because of how others ended.
+  package var skipped: Int { counts[.skipped] + dependencyFailures }
 
   /// The state of the job, with the words for tasks. `failed` if any task failed.
   package var shown: String {

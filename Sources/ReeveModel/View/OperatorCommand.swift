@@ -10,6 +10,8 @@ package enum OperatorCommand: Hashable, Sendable {
   case retry(alsoCancelled: Bool)
   /// Closes an open job. It ends with its last task.
   case close
+  /// Deletes output, files and data of ended jobs on all nodes.
+  case deleteFiles
   /// Sets the scheduling policy of the cluster.
   case policy(PolicySetting)
   /// Sets the placement rule of the cluster, without changing the rest of the policy.
@@ -35,7 +37,7 @@ package enum OperatorCommand: Hashable, Sendable {
     switch self {
     case .policy, .placement, .role, .forgetRole, .removeFramework, .drain, .resume, .moveRack, .moveNodes:
       true
-    case .cancel, .hold, .release, .priority, .retry, .close: false
+    case .cancel, .hold, .release, .priority, .retry, .close, .deleteFiles: false
     }
   }
 }

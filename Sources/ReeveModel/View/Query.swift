@@ -16,6 +16,8 @@ package enum Query: Hashable, Sendable {
   case users
   /// A summary of the cluster.
   case overview
+  /// Which of these jobs still need their files. With `withInputs`, their data counts, too.
+  case fileNeeds([JobID], withInputs: Bool)
 
   package struct JobFilter: Hashable, Sendable {
     package var job: JobID?
@@ -87,5 +89,6 @@ package enum Answer: Hashable, Sendable {
   case roles([RoleView])
   case users([UserView])
   case overview(ClusterOverview)
+  case fileNeeds(FileNeeds)
   case refused(Refusal)
 }

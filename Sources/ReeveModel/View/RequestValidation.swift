@@ -48,6 +48,8 @@ extension Query {
       try filter.what.validate()
       if let node = filter.node { try TaskName.validate(node, of: "node", field: "node") }
     case .explain(let what): try what.validateNamed()
+    case .fileNeeds(let jobs, withInputs: _):
+      for job in jobs { try job.validate(field: "jobs") }
     case .queue, .nodes, .racks, .policy, .frameworks, .offers, .roles, .users, .overview: break
     }
   }

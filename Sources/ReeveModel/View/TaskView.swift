@@ -22,6 +22,8 @@ package struct TaskView: Hashable, Sendable {
   package var constraints: [AttributeConstraint] = []
   package var placement = PlacementRequest.none
   package var timeLimit: TimeSpan?
+  /// The earliest start. `nil`: none.
+  package var beginTime: WallTime?
   /// Whether the task waits for a lost node to return.
   package var awaitsNode = false
   package var isHeld = false
@@ -31,6 +33,8 @@ package struct TaskView: Hashable, Sendable {
   package var labels: [TaskTemplate.Variable] = []
   package var inputs: [String] = []
   package var outputs: [String] = []
+  /// With placeholders, and with the working directory before relative paths.
+  package var outputFiles = OutputFiles.none
   package var submitted: WallTime
   package var started: WallTime
   package var ended: WallTime
@@ -52,12 +56,32 @@ package struct TaskView: Hashable, Sendable {
   /// Whether the result of the last attempt must still be added.
   package var needsOutcome: Bool { state.isTerminal && ended == .none }
 
+  /// The ended task because of which another one never ran.
+  package struct FailedDependency: Hashable, Sendable {
+    package var number: TaskNumber
+    /// The task's name. If it belongs to another job, its selector.
+    package var name: String
+    package var state: TaskState
+    /// `.none`: the task ran, so the history has the reason.
+    package var reason: FailureReason
+
+    package init(number: TaskNumber, name: String, state: TaskState, reason: FailureReason) {
+      (self.number, self.name, self.state, self.reason) = (number, name, state, reason)
+    }
+  }
+
   package struct Details: Hashable, Sendable {
+    /// The command as it runs. Placeholders remain only if their value isn't known.
     package var command: [String]
+    /// The task's own variables, with placeholders like those of the command.
     package var environment: [TaskTemplate.Variable]
+    /// Array value. `nil`: the task has none.
+    package var value: String?
     /// Names of all dependencies, including those that are met.
     package var after: [String]
     package var end: TaskEnd.Detail?
+    /// Why the task never ran. The master's runtime replaces it by the message of `end`, so it isn't sent.
+    package var failedDependency: FailedDependency?
     /// The last attempts, oldest first, including the current one.
     package var attempts: [AttemptView]
     /// When the job became durable. `.none`: too long ago to be known.

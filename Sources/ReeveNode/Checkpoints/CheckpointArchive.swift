@@ -52,6 +52,12 @@ package struct CheckpointArchive: Sendable {
     throw DataError(.system, status.message)
   }
 
+  /// Unpacks uploaded files. They aren't compressed, so that nodes without `zstd` can use them.
+  package func unpack(upload archive: String, into directory: String) throws(DataError) {
+    let line = "\(Self.tar) --extract --file=- --directory=\"$DIRECTORY\""
+    try perform(line, in: directory, "< \"$ARCHIVE\"", more: ["ARCHIVE": archive])
+  }
+
   /// Creates a directory and its missing parents.
   package func make(_ directory: String) throws(DataError) {
     try perform("mkdir -p \"$DIRECTORY\"", in: directory)
@@ -88,9 +94,10 @@ package struct CheckpointArchive: Sendable {
   private func perform(
     _ line: String,
     in directory: String,
+    _ redirection: String = "",
     more: [String: String] = [:]
   ) throws(DataError) {
-    let status = try run(line, in: directory, more: more)
+    let status = try run(line, in: directory, redirection, more: more)
     guard status.code != 0 else { return }
     throw DataError(.system, status.message)
   }

@@ -1,4 +1,5 @@
 import Glibc
+import ReeveModel
 
 /// A fingerprint of a directory. Equal stamps mean that nothing has changed in between.
 package struct DirectoryStamp: Equatable, Sendable {
@@ -21,13 +22,11 @@ package struct DirectoryStamp: Equatable, Sendable {
     }
   }
 
-  /// Applies the finalizer of SplitMix64 to each word.
+  /// Returns a hash of all words.
   private static func mixed(_ words: [UInt64]) -> UInt64 {
     words.reduce(0) { sum, word in
-      var x = (sum ^ word) &+ 0x9E37_79B9_7F4A_7C15
-      x = (x ^ x >> 30) &* 0xBF58_476D_1CE4_E5B9
-      x = (x ^ x >> 27) &* 0x94D0_49BB_1331_11EB
-      return x ^ x >> 31
+      var hash = SeededRandom(sum ^ word)
+      return hash.next()
     }
   }
 }

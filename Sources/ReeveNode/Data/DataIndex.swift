@@ -50,12 +50,8 @@ struct DataIndex: Sendable {
     let file = Glibc.open(path, O_WRONLY | O_CREAT | O_CLOEXEC | flag, 0o600)
     guard file >= 0 else { throw FileError(action: "open \(path)", errno: errno) }
     defer { close(file) }
-    var bytes = Array(text.utf8)[...]
-    while !bytes.isEmpty {
-      let count = bytes.withUnsafeBytes { Glibc.write(file, $0.baseAddress, $0.count) }
-      if count < 0 && errno == EINTR { continue }
-      guard count > 0 else { throw FileError(action: "write \(path)", errno: errno) }
-      bytes = bytes.dropFirst(count)
+    guard Files.write(Array(text.utf8)[...], to: file) else {
+      throw FileError(action: "write \(path)", errno: errno)
     }
   }
 }

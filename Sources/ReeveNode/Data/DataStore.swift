@@ -22,6 +22,8 @@ package final class DataStore: Sendable {
 
   let directory: String
   private let state: Mutex<State>
+  /// Held while a part of an uploaded archive is written.
+  let uploading = Mutex(())
 
   /// Opens the store and keeps the valid files of earlier agents.
   ///
@@ -43,16 +45,18 @@ package final class DataStore: Sendable {
     }
     try index.rewrite(rows.values.map { DataIndex.Entry(held: $0.held, stamp: $0.stamp) })
     state = Mutex(State(rows: rows, index: index))
-    Self.removeOldParts(in: "\(self.directory)/incoming")
+    removeOldParts()
   }
 
   /// Incomplete files are deleted after this time, in seconds.
   private static let partsAge: Int64 = 86_400
 
-  private static func removeOldParts(in directory: String) {
+  /// Deletes files whose transfer nobody has continued.
+  package func removeOldParts() {
+    let directory = "\(directory)/incoming"
     for name in (try? Files.list(directory)) ?? [] {
       guard let stamp = FileStamp(path: "\(directory)/\(name)") else { continue }
-      if stamp.modifiedNanos / 1_000_000_000 < Int64(time(nil)) - partsAge {
+      if stamp.modifiedNanos / 1_000_000_000 < Int64(time(nil)) - Self.partsAge {
         Glibc.unlink("\(directory)/\(name)")
       }
     }
@@ -70,6 +74,8 @@ package final class DataStore: Sendable {
   package var held: [HeldData] {
     state.withLock { $0.rows.values.map(\.held) }.sorted { $0.item.name < $1.item.name }
   }
+
+  var rows: [Row] { state.withLock { Array($0.rows.values) } }
 
   func row(_ name: DataName) -> Row? { state.withLock { $0.rows[name] } }
 

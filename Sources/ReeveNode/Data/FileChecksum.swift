@@ -53,7 +53,10 @@ struct FileStamp: Hashable, Sendable {
   init(_ found: stat) {
     inode = UInt64(found.st_ino)
     size = Int64(found.st_size)
-    modifiedNanos = Int64(found.st_mtim.tv_sec) * 1_000_000_000 + Int64(found.st_mtim.tv_nsec)
+    // Tasks can set any time. From the year 2262 on, the nanoseconds don't fit.
+    modifiedNanos = Int64(found.st_mtim.tv_sec).saturatingMultiply(1_000_000_000).saturatingAdd(
+      Int64(found.st_mtim.tv_nsec)
+    )
   }
 
   /// - Returns: `nil` if the path isn't a regular file. Links are not followed.
@@ -67,5 +70,13 @@ struct FileStamp: Hashable, Sendable {
     var found = stat()
     guard fstat(file, &found) == 0, found.st_mode & S_IFMT == S_IFREG else { return nil }
     self.init(found)
+  }
+}
+
+extension WallTime {
+  /// Converts a time of a file. Some file systems store times that are too large, which tasks can set.
+  init(_ time: timespec) {
+    let seconds = Int64(time.tv_sec).saturatingMultiply(1_000_000)
+    self.init(microseconds: seconds.saturatingAdd(Int64(time.tv_nsec) / 1_000))
   }
 }

@@ -9,10 +9,7 @@ package struct FileReader: ~Copyable, Sendable {
   package var isExecutable: Bool { status.st_mode & S_IXUSR != 0 }
 
   /// The time of the last write.
-  package var modified: WallTime {
-    let time = status.st_mtim
-    return WallTime(microseconds: Int64(time.tv_sec) * 1_000_000 + Int64(time.tv_nsec) / 1_000)
-  }
+  package var modified: WallTime { WallTime(status.st_mtim) }
 
   private var status: stat {
     var found = stat()

@@ -49,26 +49,20 @@ package struct IncomingFile: ~Copyable, Sendable {
       try restart()
       throw DataError(.damaged, "more than the \(item.size) bytes came that it has")
     }
-    var written = 0
-    while written < bytes.count {
-      let count = bytes.withUnsafeBytes { room in
-        pwrite(file, room.baseAddress?.advanced(by: written), bytes.count - written, off_t(offset) + written)
-      }
-      if count < 0 && errno == EINTR { continue }
-      guard count > 0 else {
-        throw DataError(.system, "cannot write \(path): \(String(cString: strerror(errno)))")
-      }
-      written += count
+    guard Files.write(bytes[...], to: file, at: offset) else {
+      throw DataError(.system, "cannot write \(path): \(String(cString: strerror(errno)))")
     }
     bytes.withUnsafeBytes { sum.add($0) }
     offset += Int64(bytes.count)
   }
 
   /// Verifies the file and moves it into the store.
-  /// - Parameter isExecutable: whether the file is a program.
+  /// - Parameters:
+  ///   - isExecutable: whether the file is a program.
+  ///   - isCopy: whether another node has the original, so that this file may be deleted.
   /// - Throws: `.damaged` if the file is too short or its checksum is wrong. The next try continues a short
   ///   file, and starts again after a wrong checksum.
-  package mutating func finish(isExecutable: Bool = false) throws(DataError) {
+  package mutating func finish(isExecutable: Bool = false, isCopy: Bool = true) throws(DataError) {
     guard offset == item.size else {
       throw DataError(.damaged, "it ended after \(offset) of \(item.size) bytes")
     }
@@ -79,6 +73,6 @@ package struct IncomingFile: ~Copyable, Sendable {
     }
     _ = fchmod(file, isExecutable ? 0o555 : 0o444)
     guard let stamp = FileStamp(file: file) else { throw DataError(.system, "\(path) is no file") }
-    try store.install(DataStore.Row(held: HeldData(item, isCopy: true), stamp: stamp, path: path))
+    try store.install(DataStore.Row(held: HeldData(item, isCopy: isCopy), stamp: stamp, path: path))
   }
 }

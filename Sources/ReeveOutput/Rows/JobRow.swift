@@ -25,6 +25,8 @@ package struct JobRow: Row {
       Field("reason", end.reason),
       Field("exitCode", end.exitCode),
       Field("signal", end.signal),
+      Field("skipped", .integer(job.skipped)),
+      Field("keptUntil", .time(job.keptUntil)),
     ]
   }
 

@@ -11,7 +11,7 @@ package struct TaskRow: Row {
     self.labels = labels
   }
 
-  package var selector: String { task.job.text + "/" + task.name }
+  package var selector: String { task.fullName }
   package var state: String { task.state.shown }
   package static var stateColumn: Int { 1 }
 
@@ -42,7 +42,7 @@ package struct TaskRow: Row {
       Field("readBytes", .integer(task.usage.readBytes)),
       Field("writeBytes", .integer(task.usage.writeBytes)),
       Field("labels", .variables(allLabels)),
-      Field("inputs", .strings(task.inputs)),
+      Field("inputs", .strings(task.inputs.filter { !DataName.isUpload($0) })),
       Field("outputs", .strings(task.outputs)),
       Field("constraints", .strings(task.constraints.map(\.text))),
       Field("placement", .word(task.placement.rule?.word ?? "")),
@@ -61,8 +61,12 @@ package struct TaskRow: Row {
   private func fields(of details: TaskView.Details) -> [Field] {
     [
       Field("time", task.timeLimit.map { .thousandths($0.milliseconds) } ?? .null),
+      Field("begin", .time(task.beginTime ?? .none)),
       Field("command", .strings(details.command)),
+      Field("value", details.value.map { .text($0) } ?? .null),
       Field("env", .variables(details.environment)),
+      Field("stdoutFile", .word(outputFile(isStderr: false))),
+      Field("stderrFile", .word(outputFile(isStderr: true))),
       Field("after", .strings(details.after)),
       Field("inheritedPriority", details.prioritySource.map { .integer(Int64($0.priority)) } ?? .null),
       Field("inheritedFrom", .word(details.prioritySource?.task ?? "")),
@@ -81,6 +85,10 @@ package struct TaskRow: Row {
       Field("progress", details.live?.progress.map { .thousandths(Int64($0.fraction * 1_000)) } ?? .null),
       Field("progressMessage", .word(details.live?.progress?.message ?? "")),
     ] + Self.fields(of: details.live?.checkpoint)
+  }
+
+  private func outputFile(isStderr: Bool) -> String {
+    task.outputFile(isStderr: isStderr, of: task.attempt, on: task.node) ?? ""
   }
 
   private static func fields(of checkpoint: CheckpointStatus?) -> [Field] {
@@ -156,4 +164,9 @@ package struct TaskRow: Row {
     guard task.state.isTerminal, task.started != .none else { return "-" }
     return task.status < 0 ? "signal \(-task.status)" : "\(task.status)"
   }
+}
+
+extension TaskView {
+  /// The name as it is in lists: `JOB/TASK`.
+  package var fullName: String { job.text + "/" + name }
 }

@@ -59,9 +59,7 @@ package enum Metric: String, Sendable, CaseIterable {
     }
   }
 
-  package var counter: Metrics.Counter {
-    Metrics.Counter(label: rawValue, dimensions: [], factory: MetricsRegistry.own)
-  }
+  package var counter: Counter { Counter(label: rawValue, dimensions: [], factory: MetricsRegistry.own) }
   package var timer: Metrics.Timer {
     Metrics.Timer(label: rawValue, dimensions: [], factory: MetricsRegistry.own)
   }

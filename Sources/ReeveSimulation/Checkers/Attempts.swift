@@ -41,7 +41,9 @@ struct Attempts: Checker {
 
   private func submitted(_ spec: JobSpec, _ ledger: ReferenceLedger) -> [String] {
     guard !spec.addition.isEmpty else {
-      return ledger.jobs[spec.id] == nil ? [] : ["job \(spec.id) exists twice"]
+      if ledger.jobs[spec.id] != nil { return ["job \(spec.id) exists twice"] }
+      let earlier = ledger.jobs.values.first { !spec.key.isEmpty && $0.parts[0].spec.key == spec.key }
+      return earlier.map { ["job \(spec.id) is job \($0.parts[0].spec.id), submitted twice"] } ?? []
     }
     guard let job = ledger.jobs[spec.id], job.isOpen else {
       return ["\(spec.id) is added to, and is not open"]

@@ -34,7 +34,10 @@ struct PolicyOrder: Checker {
     let urgencies = ledger.policy.looksAtPriorities ? ledger.urgencies() : []
     var last: [Class: Standing] = [:]
     for task in tasks {
-      guard let known = ledger.task(task), !ledger.frameworkJobs.contains(known.job) else { continue }
+      // After several lost nodes a task runs alone, so that it isn't in line with others of its template.
+      guard let known = ledger.task(task), !ledger.frameworkJobs.contains(known.job),
+        known.losses + 1 < Limits.defaultNodeLosses
+      else { continue }
       let (of, standing) = standing(of: known, task.index, urgencies, ledger)
       last[of] = max(last[of] ?? standing, standing)
     }

@@ -63,4 +63,6 @@ package enum PlantedBug: String, Sendable, CaseIterable {
   case hidesIllness
   /// Updates to frameworks are lost, although the stream stays open.
   case losesUpdates
+  /// The master doesn't get the keys of submissions, so it can't recognise a repeated call.
+  case losesKeys
 }

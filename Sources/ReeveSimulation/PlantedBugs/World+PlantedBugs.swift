@@ -16,6 +16,14 @@ extension World {
     }
   }
 
+  /// Plants bugs in a submission.
+  func planted(_ spec: JobSpec) -> JobSpec {
+    guard plants(.losesKeys) else { return spec }
+    var spec = spec
+    spec.key = ""
+    return spec
+  }
+
   /// Plants bugs in a rack's report to the master.
   mutating func planted(_ report: RackReport) -> RackReport {
     var report = report

@@ -163,9 +163,11 @@ private struct SharedTaskFields: Hashable {
   let constraints: [AttributeConstraint]
   let placement: PlacementRequest
   let timeLimit: TimeSpan?
+  let beginTime: WallTime?
   let labels: [TaskTemplate.Variable]
   let inputs: [String]
   let outputs: [String]
+  let outputFiles: OutputFiles
 
   init(_ task: TaskView) {
     job = task.job
@@ -175,9 +177,11 @@ private struct SharedTaskFields: Hashable {
     constraints = task.constraints
     placement = task.placement
     timeLimit = task.timeLimit
+    beginTime = task.beginTime
     labels = task.labels
     inputs = task.inputs
     outputs = task.outputs
+    outputFiles = task.outputFiles
   }
 
   init(wire: Reeve_V1_TaskKind) throws(WireError) {
@@ -188,9 +192,11 @@ private struct SharedTaskFields: Hashable {
     constraints = wire.constraints.map { AttributeConstraint(wire: $0) }
     placement = try PlacementRequest("placement", wire: wire.placement)
     timeLimit = try TimeSpan.limit("time_limit_micros", wire: wire.timeLimitMicros)
+    beginTime = wire.beginMicros == 0 ? nil : try WallTime("begin_micros", wire: wire.beginMicros)
     labels = wire.labels.map { TaskTemplate.Variable(wire: $0) }
     inputs = wire.inputs
     outputs = wire.outputs
+    outputFiles = OutputFiles(wire: wire.outputFiles)
   }
 
   func describe(_ task: inout TaskView) {
@@ -200,9 +206,11 @@ private struct SharedTaskFields: Hashable {
     task.constraints = constraints
     task.placement = placement
     task.timeLimit = timeLimit
+    task.beginTime = beginTime
     task.labels = labels
     task.inputs = inputs
     task.outputs = outputs
+    task.outputFiles = outputFiles
   }
 }
 
@@ -216,9 +224,11 @@ extension Reeve_V1_TaskKind {
     constraints = kind.constraints.map { Reeve_V1_AttributeConstraint($0) }
     if kind.placement != .none { placement = Reeve_V1_PlacementRequest(kind.placement) }
     timeLimitMicros = kind.timeLimit?.microseconds ?? 0
+    beginMicros = kind.beginTime?.microseconds ?? 0
     labels = kind.labels.map { Reeve_V1_Variable($0) }
     inputs = kind.inputs
     outputs = kind.outputs
+    if kind.outputFiles != .none { outputFiles = Reeve_V1_OutputFiles(kind.outputFiles) }
   }
 }
 

@@ -19,6 +19,7 @@ extension Reeve_V1_Answer {
     case .roles(let roles): self.roles = roles.map { Reeve_V1_RoleView($0) }
     case .users(let users): self.users = users.map { Reeve_V1_UserView($0) }
     case .overview(let overview): self.overview = Reeve_V1_ClusterOverview(overview)
+    case .fileNeeds(let needs): fileNeeds = Reeve_V1_FileNeeds(needs)
     case .refused(let refusal): problem = Reeve_V1_Problem(refusal)
     }
   }
@@ -38,6 +39,7 @@ extension Reeve_V1_Answer {
     if !roles.isEmpty { kinds.insert("roles") }
     if !users.isEmpty { kinds.insert("users") }
     if hasOverview { kinds.insert("overview") }
+    if hasFileNeeds { kinds.insert("file_needs") }
     return kinds
   }
 }
@@ -93,6 +95,11 @@ extension Answer {
       try wire.expect(nothingBut: "overview")
       self = .overview(
         try part("overview") { () throws(WireError) in try ClusterOverview(wire: wire.overview) }
+      )
+    case .fileNeeds:
+      try wire.expect(nothingBut: "file_needs")
+      self = .fileNeeds(
+        try part("file_needs") { () throws(WireError) in try FileNeeds(wire: wire.fileNeeds) }
       )
     }
   }

@@ -9,7 +9,9 @@ extension Reeve_V1_JobProgress {
     labels = job.labels.map { Reeve_V1_Variable($0) }
     submittedMicros = job.submitted.microseconds
     endedMicros = job.ended.microseconds
+    keptUntilMicros = job.keptUntil.microseconds
     set(job.counts)
+    dependencyFailures = UInt64(clamping: job.dependencyFailures)
     reason = job.reason.code
     status = job.status
     open = job.isOpen
@@ -42,8 +44,10 @@ extension JobProgress {
       reason: try FailureReason(wire: wire.reason),
       status: wire.status
     )
+    keptUntil = try WallTime("kept_until_micros", wire: wire.keptUntilMicros)
     isOpen = wire.open
     isStopped = wire.stopped
+    dependencyFailures = try check("dependency_failures", count: wire.dependencyFailures)
   }
 }
 

@@ -10,10 +10,11 @@ extension Reeve_V1_JobSpec {
   init(head spec: JobSpec) {
     self.init()
     id = spec.id.text
+    key = spec.key
     name = spec.name
     user = spec.user
     labels = spec.labels.map { Reeve_V1_Variable($0) }
-    templates = spec.templates.map { Reeve_V1_TaskTemplate($0) }
+    templates = [Reeve_V1_TaskTemplate](spec.templates)
     failuresMax = spec.failuresMax
     held = spec.isHeld
     mayWaitForNodes = spec.mayWaitForNodes
@@ -38,12 +39,13 @@ extension JobSpec {
       user: wire.user,
       labels: wire.labels.map { TaskTemplate.Variable(wire: $0) }
     )
+    key = wire.key
     failuresMax = wire.failuresMax
     isHeld = wire.held
     mayWaitForNodes = wire.mayWaitForNodes
     isOpen = wire.open
     addition = wire.addition
-    templates = try parts("templates", wire.templates, TaskTemplate.init(wire:))
+    templates = try [TaskTemplate](wire: wire.templates)
     externalDependencies = try parts(
       "outer_dependencies",
       wire.outerDependencies,

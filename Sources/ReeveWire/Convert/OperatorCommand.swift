@@ -13,6 +13,7 @@ extension Reeve_V1_OrderRequest {
     case .policy(let setting): policy = Reeve_V1_PolicyOrder(setting)
     case .placement(let rule): placement.rule = rule.word
     case .close: close = Reeve_V1_CloseOrder()
+    case .deleteFiles: deleteFiles = Reeve_V1_DeleteFilesOrder()
     case .role(let change): role = Reeve_V1_RoleOrder(change)
     case .forgetRole(let name): forgetRole.name = name
     case .removeFramework(let id): removeFramework.id = id.text
@@ -45,6 +46,7 @@ extension OperatorCommand {
       self = .priority(order.priority)
     case .retry(let order): self = .retry(alsoCancelled: order.cancelled)
     case .close: self = .close
+    case .deleteFiles: self = .deleteFiles
     case .policy(let policy):
       do throws(WireError) {
         self = .policy(try PolicySetting(wire: policy))

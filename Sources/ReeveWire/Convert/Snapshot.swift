@@ -82,6 +82,7 @@ extension Reeve_V1_SnapshotHead {
     jobs = UInt64(head.jobCount)
     tasks = UInt64(head.taskCount)
     active = UInt64(head.activeCount)
+    lastJobID = head.lastJobID
     policy = Reeve_V1_PolicySet(head.policy)
     runTimes = Reeve_V1_RunTimes(head.runTimes)
     wallMicros = head.wall.microseconds
@@ -105,6 +106,7 @@ extension SnapshotHead {
       jobCount: try check("jobs", count: wire.jobs),
       taskCount: try check("tasks", count: wire.tasks),
       activeCount: try check("active", count: wire.active),
+      lastJobID: wire.lastJobID,
       wall: try WallTime("wall_micros", wire: wire.wallMicros)
     )
   }

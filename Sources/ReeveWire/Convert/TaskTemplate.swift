@@ -30,11 +30,42 @@ extension AttributeConstraint {
   }
 }
 
+extension Reeve_V1_OutputFiles {
+  init(_ files: OutputFiles) {
+    self.init()
+    stdout = files.stdout ?? ""
+    stderr = files.stderr ?? ""
+    append = files.appends
+  }
+}
+
+extension OutputFiles {
+  init(wire: Reeve_V1_OutputFiles) {
+    self.init(
+      stdout: wire.stdout.isEmpty ? nil : wire.stdout,
+      stderr: wire.stderr.isEmpty ? nil : wire.stderr,
+      appends: wire.append
+    )
+  }
+}
+
 extension Reeve_V1_TaskTemplate {
-  package init(_ template: TaskTemplate) {
+  package init(_ template: TaskTemplate) { self.init(template, after: nil) }
+
+  /// - Parameters:
+  ///   - template: the template.
+  ///   - previous: the template before it in the same job. Inherited variables that both have aren't
+  ///     repeated.
+  fileprivate init(_ template: TaskTemplate, after previous: TaskTemplate?) {
     self.init()
     command = template.command
     environment = template.environment.map { Reeve_V1_Variable($0) }
+    inheritsAlike =
+      !template.inheritedEnvironment.isEmpty
+      && template.inheritedEnvironment == previous?.inheritedEnvironment
+    if !inheritsAlike { inheritedEnvironment = template.inheritedEnvironment.map { Reeve_V1_Variable($0) } }
+    if case .bytes(let bytes) = template.standardInput { standardInput = Data(bytes) }
+    streamsInput = template.standardInput == .stream
     resources = Reeve_V1_Resources(template.resources)
     memoryLimit = template.memoryLimit ?? 0
     memoryMax = template.memoryMax ?? 0
@@ -42,9 +73,11 @@ extension Reeve_V1_TaskTemplate {
     if template.placement != .none { placement = Reeve_V1_PlacementRequest(template.placement) }
     timeLimitMicros = template.timeLimit?.microseconds ?? 0
     deadlineMicros = template.deadline?.microseconds ?? 0
+    beginMicros = template.beginTime?.microseconds ?? 0
     graceMicros = template.grace.microseconds
     priority = template.priority
     directory = template.directory ?? ""
+    if template.outputFiles != .none { outputFiles = Reeve_V1_OutputFiles(template.outputFiles) }
     onNodeLoss = UInt32(template.onNodeLoss.rawValue)
     labels = template.labels.map { Reeve_V1_Variable($0) }
     inputs = template.inputs
@@ -116,6 +149,8 @@ extension TaskTemplate {
     self.init(
       command: wire.command,
       environment: wire.environment.map { Variable(wire: $0) },
+      inheritedEnvironment: wire.inheritedEnvironment.map { Variable(wire: $0) },
+      standardInput: TaskInput(wire: wire),
       resources: try Resources("resources", wire: wire.resources, in: Limits.amounts),
       memoryLimit: wire.memoryLimit > 0 ? wire.memoryLimit : nil,
       memoryMax: wire.memoryMax > 0 ? wire.memoryMax : nil,
@@ -123,10 +158,12 @@ extension TaskTemplate {
       placement: try PlacementRequest("placement", wire: wire.placement),
       timeLimit: try TimeSpan.limit("time_limit_micros", wire: wire.timeLimitMicros),
       deadline: try TimeSpan.limit("deadline_micros", wire: wire.deadlineMicros),
+      beginTime: wire.beginMicros == 0 ? nil : try WallTime("begin_micros", wire: wire.beginMicros),
       grace: try TimeSpan("grace_micros", wire: wire.graceMicros),
       priority: wire.priority,
       onNodeLoss: onNodeLoss,
       directory: wire.directory.isEmpty ? nil : wire.directory,
+      outputFiles: OutputFiles(wire: wire.outputFiles),
       retry: wire.hasRetry
         ? try part("retry") { () throws(WireError) in try RetryRule(wire: wire.retry) } : RetryRule(),
       warning: wire.hasWarning
@@ -137,6 +174,34 @@ extension TaskTemplate {
       checkpoint: wire.hasCheckpoint
         ? try part("checkpoint") { () throws(WireError) in try CheckpointRule(wire: wire.checkpoint) } : nil
     )
+  }
+}
+
+extension TaskInput {
+  fileprivate init(wire: Reeve_V1_TaskTemplate) {
+    self =
+      if wire.streamsInput { .stream } else if wire.standardInput.isEmpty { .empty } else {
+        .bytes([UInt8](wire.standardInput))
+      }
+  }
+}
+
+extension [TaskTemplate] {
+  /// Decodes the templates of a job. Those that inherit the same variables share them in memory.
+  init(wire: [Reeve_V1_TaskTemplate]) throws(WireError) {
+    self = try parts("templates", wire, TaskTemplate.init(wire:))
+    for i in indices where wire[i].inheritsAlike {
+      guard i > 0 else { throw WireError("templates[0].inherits_alike", "there is no template before it") }
+      self[i].inheritedEnvironment = self[i - 1].inheritedEnvironment
+    }
+  }
+}
+
+extension [Reeve_V1_TaskTemplate] {
+  init(_ templates: [TaskTemplate]) {
+    self = templates.indices.map { i in
+      Reeve_V1_TaskTemplate(templates[i], after: i > 0 ? templates[i - 1] : nil)
+    }
   }
 }
 

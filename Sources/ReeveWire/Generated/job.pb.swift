@@ -347,11 +347,70 @@ package nonisolated struct Reeve_V1_TaskTemplate: @unchecked Sendable {
     set {_uniqueStorage()._memoryMax = newValue}
   }
 
+  /// absent: none
+  package var outputFiles: Reeve_V1_OutputFiles {
+    get {_storage._outputFiles ?? Reeve_V1_OutputFiles()}
+    set {_uniqueStorage()._outputFiles = newValue}
+  }
+  /// Returns true if `outputFiles` has been explicitly set.
+  package var hasOutputFiles: Bool {_storage._outputFiles != nil}
+  /// Clears the value of `outputFiles`. Subsequent reads from it will return its default value.
+  package mutating func clearOutputFiles() {_uniqueStorage()._outputFiles = nil}
+
+  /// Variables of the process that submitted the task; sorted by name. Those of `environment` and of Reeve win, and
+  /// placeholders stay as they are.
+  package var inheritedEnvironment: [Reeve_V1_Variable] {
+    get {_storage._inheritedEnvironment}
+    set {_uniqueStorage()._inheritedEnvironment = newValue}
+  }
+
+  /// in a job: the same variables as the template before it
+  package var inheritsAlike: Bool {
+    get {_storage._inheritsAlike}
+    set {_uniqueStorage()._inheritsAlike = newValue}
+  }
+
+  package var standardInput: Data {
+    get {_storage._standardInput}
+    set {_uniqueStorage()._standardInput = newValue}
+  }
+
+  /// the client sends it while the task runs
+  package var streamsInput: Bool {
+    get {_storage._streamsInput}
+    set {_uniqueStorage()._streamsInput = newValue}
+  }
+
+  /// wall time before which it doesn't start; 0: none
+  package var beginMicros: Int64 {
+    get {_storage._beginMicros}
+    set {_uniqueStorage()._beginMicros = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// Files on the node that a task writes its output to. Empty: its node keeps the output.
+package nonisolated struct Reeve_V1_OutputFiles: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// relative to where it runs
+  package var stdout: String = String()
+
+  package var stderr: String = String()
+
+  /// else they are emptied when it starts
+  package var append: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 /// What a running task is to have of its node from now on.
@@ -552,6 +611,7 @@ package nonisolated struct Reeve_V1_JobSpec: @unchecked Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
+  /// empty: the master gives it a number
   package var id: String {
     get {_storage._id}
     set {_uniqueStorage()._id = newValue}
@@ -619,6 +679,12 @@ package nonisolated struct Reeve_V1_JobSpec: @unchecked Sendable {
   package var addition: String {
     get {_storage._addition}
     set {_uniqueStorage()._addition = newValue}
+  }
+
+  /// random text of the client: a repeated call with it gets the answer of the first one
+  package var key: String {
+    get {_storage._key}
+    set {_uniqueStorage()._key = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1097,7 +1163,7 @@ nonisolated extension Reeve_V1_PlacementRequest: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".TaskTemplate"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}command\0\u{1}environment\0\u{1}resources\0\u{3}time_limit_micros\0\u{3}grace_micros\0\u{1}priority\0\u{1}directory\0\u{3}on_node_loss\0\u{1}retry\0\u{1}warning\0\u{1}labels\0\u{1}inputs\0\u{1}outputs\0\u{3}deadline_micros\0\u{1}constraints\0\u{1}placement\0\u{3}memory_limit\0\u{1}checkpoint\0\u{3}memory_max\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}command\0\u{1}environment\0\u{1}resources\0\u{3}time_limit_micros\0\u{3}grace_micros\0\u{1}priority\0\u{1}directory\0\u{3}on_node_loss\0\u{1}retry\0\u{1}warning\0\u{1}labels\0\u{1}inputs\0\u{1}outputs\0\u{3}deadline_micros\0\u{1}constraints\0\u{1}placement\0\u{3}memory_limit\0\u{1}checkpoint\0\u{3}memory_max\0\u{4}\u{7}output_files\0\u{4}\u{4}inherited_environment\0\u{3}inherits_alike\0\u{3}standard_input\0\u{3}streams_input\0\u{4}M\u{1}begin_micros\0")
 
   fileprivate class _StorageClass {
     var _command: [String] = []
@@ -1119,6 +1185,12 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
     var _memoryLimit: Int64 = 0
     var _checkpoint: Reeve_V1_CheckpointRule? = nil
     var _memoryMax: Int64 = 0
+    var _outputFiles: Reeve_V1_OutputFiles? = nil
+    var _inheritedEnvironment: [Reeve_V1_Variable] = []
+    var _inheritsAlike: Bool = false
+    var _standardInput: Data = Data()
+    var _streamsInput: Bool = false
+    var _beginMicros: Int64 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1148,6 +1220,12 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
       _memoryLimit = source._memoryLimit
       _checkpoint = source._checkpoint
       _memoryMax = source._memoryMax
+      _outputFiles = source._outputFiles
+      _inheritedEnvironment = source._inheritedEnvironment
+      _inheritsAlike = source._inheritsAlike
+      _standardInput = source._standardInput
+      _streamsInput = source._streamsInput
+      _beginMicros = source._beginMicros
     }
   }
 
@@ -1185,6 +1263,12 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
         case 17: try { try decoder.decodeSingularInt64Field(value: &_storage._memoryLimit) }()
         case 18: try { try decoder.decodeSingularMessageField(value: &_storage._checkpoint) }()
         case 19: try { try decoder.decodeSingularInt64Field(value: &_storage._memoryMax) }()
+        case 26: try { try decoder.decodeSingularMessageField(value: &_storage._outputFiles) }()
+        case 30: try { try decoder.decodeRepeatedMessageField(value: &_storage._inheritedEnvironment) }()
+        case 31: try { try decoder.decodeSingularBoolField(value: &_storage._inheritsAlike) }()
+        case 32: try { try decoder.decodeSingularBytesField(value: &_storage._standardInput) }()
+        case 33: try { try decoder.decodeSingularBoolField(value: &_storage._streamsInput) }()
+        case 110: try { try decoder.decodeSingularInt64Field(value: &_storage._beginMicros) }()
         default: break
         }
       }
@@ -1254,6 +1338,24 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
       if _storage._memoryMax != 0 {
         try visitor.visitSingularInt64Field(value: _storage._memoryMax, fieldNumber: 19)
       }
+      try { if let v = _storage._outputFiles {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 26)
+      } }()
+      if !_storage._inheritedEnvironment.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._inheritedEnvironment, fieldNumber: 30)
+      }
+      if _storage._inheritsAlike != false {
+        try visitor.visitSingularBoolField(value: _storage._inheritsAlike, fieldNumber: 31)
+      }
+      if !_storage._standardInput.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._standardInput, fieldNumber: 32)
+      }
+      if _storage._streamsInput != false {
+        try visitor.visitSingularBoolField(value: _storage._streamsInput, fieldNumber: 33)
+      }
+      if _storage._beginMicros != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._beginMicros, fieldNumber: 110)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1282,10 +1384,56 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
         if _storage._memoryLimit != rhs_storage._memoryLimit {return false}
         if _storage._checkpoint != rhs_storage._checkpoint {return false}
         if _storage._memoryMax != rhs_storage._memoryMax {return false}
+        if _storage._outputFiles != rhs_storage._outputFiles {return false}
+        if _storage._inheritedEnvironment != rhs_storage._inheritedEnvironment {return false}
+        if _storage._inheritsAlike != rhs_storage._inheritsAlike {return false}
+        if _storage._standardInput != rhs_storage._standardInput {return false}
+        if _storage._streamsInput != rhs_storage._streamsInput {return false}
+        if _storage._beginMicros != rhs_storage._beginMicros {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_OutputFiles: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".OutputFiles"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stdout\0\u{1}stderr\0\u{1}append\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.stdout) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.stderr) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.append) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.stdout.isEmpty {
+      try visitor.visitSingularStringField(value: self.stdout, fieldNumber: 1)
+    }
+    if !self.stderr.isEmpty {
+      try visitor.visitSingularStringField(value: self.stderr, fieldNumber: 2)
+    }
+    if self.append != false {
+      try visitor.visitSingularBoolField(value: self.append, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_OutputFiles, rhs: Reeve_V1_OutputFiles) -> Bool {
+    if lhs.stdout != rhs.stdout {return false}
+    if lhs.stderr != rhs.stderr {return false}
+    if lhs.append != rhs.append {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1656,7 +1804,7 @@ nonisolated extension Reeve_V1_TimeWarning: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobSpec"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}templates\0\u{1}tasks\0\u{3}failures_max\0\u{1}held\0\u{3}may_wait_for_nodes\0\u{3}outer_dependencies\0\u{1}open\0\u{1}addition\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}templates\0\u{1}tasks\0\u{3}failures_max\0\u{1}held\0\u{3}may_wait_for_nodes\0\u{3}outer_dependencies\0\u{1}open\0\u{1}addition\0\u{2}N\u{1}key\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -1671,6 +1819,7 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _outerDependencies: [Reeve_V1_OuterDependency] = []
     var _open: Bool = false
     var _addition: String = String()
+    var _key: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1693,6 +1842,7 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
       _outerDependencies = source._outerDependencies
       _open = source._open
       _addition = source._addition
+      _key = source._key
     }
   }
 
@@ -1723,6 +1873,7 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 10: try { try decoder.decodeRepeatedMessageField(value: &_storage._outerDependencies) }()
         case 11: try { try decoder.decodeSingularBoolField(value: &_storage._open) }()
         case 12: try { try decoder.decodeSingularStringField(value: &_storage._addition) }()
+        case 90: try { try decoder.decodeSingularStringField(value: &_storage._key) }()
         default: break
         }
       }
@@ -1771,6 +1922,9 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
       if !_storage._addition.isEmpty {
         try visitor.visitSingularStringField(value: _storage._addition, fieldNumber: 12)
       }
+      if !_storage._key.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._key, fieldNumber: 90)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1792,6 +1946,7 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._outerDependencies != rhs_storage._outerDependencies {return false}
         if _storage._open != rhs_storage._open {return false}
         if _storage._addition != rhs_storage._addition {return false}
+        if _storage._key != rhs_storage._key {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -382,12 +382,40 @@ package enum Reeve_V1_NodeFiles: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "WriteInput" metadata.
+        package enum WriteInput: Sendable {
+            /// Request type for "WriteInput".
+            package typealias Input = Reeve_V1_WriteInputRequest
+            /// Response type for "WriteInput".
+            package typealias Output = Reeve_V1_WriteInputReply
+            /// Descriptor for "WriteInput".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.v1.NodeFiles"),
+                method: "WriteInput",
+                type: .unary
+            )
+        }
+        /// Namespace for "DeleteFiles" metadata.
+        package enum DeleteFiles: Sendable {
+            /// Request type for "DeleteFiles".
+            package typealias Input = Reeve_V1_DeleteFilesRequest
+            /// Response type for "DeleteFiles".
+            package typealias Output = Reeve_V1_DeleteFilesReply
+            /// Descriptor for "DeleteFiles".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.v1.NodeFiles"),
+                method: "DeleteFiles",
+                type: .unary
+            )
+        }
         /// Descriptors for all methods in the "reeve.v1.NodeFiles" service.
         package static let descriptors: [GRPCCore.MethodDescriptor] = [
             ReadLog.descriptor,
             ReadData.descriptor,
             ReadUse.descriptor,
-            Resize.descriptor
+            Resize.descriptor,
+            WriteInput.descriptor,
+            DeleteFiles.descriptor
         ]
     }
 }
@@ -477,6 +505,38 @@ extension Reeve_V1_NodeFiles {
             request: GRPCCore.StreamingServerRequest<Reeve_V1_ResizeRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_ResizeReply>
+
+        /// Handle the "WriteInput" method.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Reeve_V1_WriteInputRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Reeve_V1_WriteInputReply` messages.
+        func writeInput(
+            request: GRPCCore.StreamingServerRequest<Reeve_V1_WriteInputRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_WriteInputReply>
+
+        /// Handle the "DeleteFiles" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Deletes what the tasks of an ended job have left: output, files and data.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Reeve_V1_DeleteFilesRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Reeve_V1_DeleteFilesReply` messages.
+        func deleteFiles(
+            request: GRPCCore.StreamingServerRequest<Reeve_V1_DeleteFilesRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_DeleteFilesReply>
     }
 
     /// Service protocol for the "reeve.v1.NodeFiles" service.
@@ -550,6 +610,38 @@ extension Reeve_V1_NodeFiles {
             request: GRPCCore.ServerRequest<Reeve_V1_ResizeRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Reeve_V1_ResizeReply>
+
+        /// Handle the "WriteInput" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_WriteInputRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Reeve_V1_WriteInputReply` message.
+        func writeInput(
+            request: GRPCCore.ServerRequest<Reeve_V1_WriteInputRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Reeve_V1_WriteInputReply>
+
+        /// Handle the "DeleteFiles" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Deletes what the tasks of an ended job have left: output, files and data.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_DeleteFilesRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Reeve_V1_DeleteFilesReply` message.
+        func deleteFiles(
+            request: GRPCCore.ServerRequest<Reeve_V1_DeleteFilesRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Reeve_V1_DeleteFilesReply>
     }
 
     /// Simple service protocol for the "reeve.v1.NodeFiles" service.
@@ -623,6 +715,38 @@ extension Reeve_V1_NodeFiles {
             request: Reeve_V1_ResizeRequest,
             context: GRPCCore.ServerContext
         ) async throws -> Reeve_V1_ResizeReply
+
+        /// Handle the "WriteInput" method.
+        ///
+        /// - Parameters:
+        ///   - request: A `Reeve_V1_WriteInputRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Reeve_V1_WriteInputReply` to respond with.
+        func writeInput(
+            request: Reeve_V1_WriteInputRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Reeve_V1_WriteInputReply
+
+        /// Handle the "DeleteFiles" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Deletes what the tasks of an ended job have left: output, files and data.
+        ///
+        /// - Parameters:
+        ///   - request: A `Reeve_V1_DeleteFilesRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Reeve_V1_DeleteFilesReply` to respond with.
+        func deleteFiles(
+            request: Reeve_V1_DeleteFilesRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Reeve_V1_DeleteFilesReply
     }
 }
 
@@ -674,6 +798,28 @@ extension Reeve_V1_NodeFiles.StreamingServiceProtocol {
                 )
             }
         )
+        router.registerHandler(
+            forMethod: Reeve_V1_NodeFiles.Method.WriteInput.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_WriteInputRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_WriteInputReply>(),
+            handler: { request, context in
+                try await self.writeInput(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Reeve_V1_NodeFiles.Method.DeleteFiles.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_DeleteFilesRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_DeleteFilesReply>(),
+            handler: { request, context in
+                try await self.deleteFiles(
+                    request: request,
+                    context: context
+                )
+            }
+        )
     }
 }
 
@@ -718,6 +864,28 @@ extension Reeve_V1_NodeFiles.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_ResizeReply> {
         let response = try await self.resize(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func writeInput(
+        request: GRPCCore.StreamingServerRequest<Reeve_V1_WriteInputRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_WriteInputReply> {
+        let response = try await self.writeInput(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func deleteFiles(
+        request: GRPCCore.StreamingServerRequest<Reeve_V1_DeleteFilesRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_DeleteFilesReply> {
+        let response = try await self.deleteFiles(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -781,6 +949,32 @@ extension Reeve_V1_NodeFiles.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Reeve_V1_ResizeReply> {
         return GRPCCore.ServerResponse<Reeve_V1_ResizeReply>(
             message: try await self.resize(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func writeInput(
+        request: GRPCCore.ServerRequest<Reeve_V1_WriteInputRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Reeve_V1_WriteInputReply> {
+        return GRPCCore.ServerResponse<Reeve_V1_WriteInputReply>(
+            message: try await self.writeInput(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func deleteFiles(
+        request: GRPCCore.ServerRequest<Reeve_V1_DeleteFilesRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Reeve_V1_DeleteFilesReply> {
+        return GRPCCore.ServerResponse<Reeve_V1_DeleteFilesReply>(
+            message: try await self.deleteFiles(
                 request: request.message,
                 context: context
             ),
@@ -880,6 +1074,48 @@ extension Reeve_V1_NodeFiles {
             deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_ResizeReply>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_ResizeReply>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "WriteInput" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_WriteInputRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_WriteInputRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_WriteInputReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func writeInput<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_WriteInputRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_WriteInputRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_WriteInputReply>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_WriteInputReply>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "DeleteFiles" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Deletes what the tasks of an ended job have left: output, files and data.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_DeleteFilesRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_DeleteFilesRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_DeleteFilesReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func deleteFiles<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_DeleteFilesRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_DeleteFilesRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_DeleteFilesReply>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_DeleteFilesReply>) async throws -> Result
         ) async throws -> Result where Result: Sendable
     }
 
@@ -1022,6 +1258,70 @@ extension Reeve_V1_NodeFiles {
                 onResponse: handleResponse
             )
         }
+
+        /// Call the "WriteInput" method.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_WriteInputRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_WriteInputRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_WriteInputReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func writeInput<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_WriteInputRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_WriteInputRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_WriteInputReply>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_WriteInputReply>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_V1_NodeFiles.Method.WriteInput.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "DeleteFiles" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Deletes what the tasks of an ended job have left: output, files and data.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_DeleteFilesRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_DeleteFilesRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_DeleteFilesReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func deleteFiles<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_DeleteFilesRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_DeleteFilesRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_DeleteFilesReply>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_DeleteFilesReply>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_V1_NodeFiles.Method.DeleteFiles.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
     }
 }
 
@@ -1123,6 +1423,60 @@ extension Reeve_V1_NodeFiles.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_ResizeRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_ResizeReply>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "WriteInput" method.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_V1_WriteInputRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func writeInput<Result>(
+        request: GRPCCore.ClientRequest<Reeve_V1_WriteInputRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_WriteInputReply>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.writeInput(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_WriteInputRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_WriteInputReply>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "DeleteFiles" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Deletes what the tasks of an ended job have left: output, files and data.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_V1_DeleteFilesRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func deleteFiles<Result>(
+        request: GRPCCore.ClientRequest<Reeve_V1_DeleteFilesRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_DeleteFilesReply>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.deleteFiles(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_DeleteFilesRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_DeleteFilesReply>(),
             options: options,
             onResponse: handleResponse
         )
@@ -1242,6 +1596,68 @@ extension Reeve_V1_NodeFiles.ClientProtocol {
             metadata: metadata
         )
         return try await self.resize(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "WriteInput" method.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func writeInput<Result>(
+        _ message: Reeve_V1_WriteInputRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_WriteInputReply>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_V1_WriteInputRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.writeInput(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "DeleteFiles" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Deletes what the tasks of an ended job have left: output, files and data.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func deleteFiles<Result>(
+        _ message: Reeve_V1_DeleteFilesRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_DeleteFilesReply>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_V1_DeleteFilesRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.deleteFiles(
             request: request,
             options: options,
             onResponse: handleResponse

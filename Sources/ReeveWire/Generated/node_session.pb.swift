@@ -758,6 +758,31 @@ package nonisolated struct Reeve_V1_DataChunk: Sendable {
   package init() {}
 }
 
+package nonisolated struct Reeve_V1_DeleteFilesRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var job: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_DeleteFilesReply: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// whether there was anything of the job
+  package var found: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
 package nonisolated struct Reeve_V1_ReadLogRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -784,9 +809,33 @@ package nonisolated struct Reeve_V1_ReadLogRequest: Sendable {
   /// not 0: one chunk, of at most so many bytes; it comes where there are none, too
   package var limit: UInt32 = 0
 
+  /// not 0: begins so many lines before the end, where that is after `offset`
+  package var lastLines: UInt64 = 0
+
+  /// where the stream goes; relative: to the attempt's sandbox; empty: its node keeps the output
+  package var file: String = String()
+
+  /// files of the sandbox, in place of the output
+  package var files: Reeve_V1_FilesRequest {
+    get {_files ?? Reeve_V1_FilesRequest()}
+    set {_files = newValue}
+  }
+  /// Returns true if `files` has been explicitly set.
+  package var hasFiles: Bool {self._files != nil}
+  /// Clears the value of `files`. Subsequent reads from it will return its default value.
+  package mutating func clearFiles() {self._files = nil}
+
+  /// when the attempt ended; 0: it has not, or that is not known
+  package var endedMicros: Int64 = 0
+
+  /// whether it has failed
+  package var failed: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _files: Reeve_V1_FilesRequest? = nil
 }
 
 package nonisolated struct Reeve_V1_LogChunk: Sendable {
@@ -802,9 +851,20 @@ package nonisolated struct Reeve_V1_LogChunk: Sendable {
   /// of all that was written, by then
   package var size: UInt64 = 0
 
+  package var files: Reeve_V1_FilesReply {
+    get {_files ?? Reeve_V1_FilesReply()}
+    set {_files = newValue}
+  }
+  /// Returns true if `files` has been explicitly set.
+  package var hasFiles: Bool {self._files != nil}
+  /// Clears the value of `files`. Subsequent reads from it will return its default value.
+  package mutating func clearFiles() {self._files = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _files: Reeve_V1_FilesReply? = nil
 }
 
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
@@ -2119,9 +2179,69 @@ nonisolated extension Reeve_V1_DataChunk: SwiftProtobuf.Message, SwiftProtobuf._
   }
 }
 
+nonisolated extension Reeve_V1_DeleteFilesRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DeleteFilesRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.job) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.job.isEmpty {
+      try visitor.visitSingularStringField(value: self.job, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_DeleteFilesRequest, rhs: Reeve_V1_DeleteFilesRequest) -> Bool {
+    if lhs.job != rhs.job {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_DeleteFilesReply: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DeleteFilesReply"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}found\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBoolField(value: &self.found) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.found != false {
+      try visitor.visitSingularBoolField(value: self.found, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_DeleteFilesReply, rhs: Reeve_V1_DeleteFilesReply) -> Bool {
+    if lhs.found != rhs.found {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension Reeve_V1_ReadLogRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ReadLogRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}attempt\0\u{1}stderr\0\u{1}offset\0\u{1}follow\0\u{3}kept_as\0\u{1}last\0\u{1}limit\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}attempt\0\u{1}stderr\0\u{1}offset\0\u{1}follow\0\u{3}kept_as\0\u{1}last\0\u{1}limit\0\u{3}last_lines\0\u{1}file\0\u{2}<files\0\u{4}\u{a}ended_micros\0\u{1}failed\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2137,12 +2257,21 @@ nonisolated extension Reeve_V1_ReadLogRequest: SwiftProtobuf.Message, SwiftProto
       case 6: try { try decoder.decodeSingularStringField(value: &self.keptAs) }()
       case 7: try { try decoder.decodeSingularUInt64Field(value: &self.last) }()
       case 8: try { try decoder.decodeSingularUInt32Field(value: &self.limit) }()
+      case 9: try { try decoder.decodeSingularUInt64Field(value: &self.lastLines) }()
+      case 10: try { try decoder.decodeSingularStringField(value: &self.file) }()
+      case 70: try { try decoder.decodeSingularMessageField(value: &self._files) }()
+      case 80: try { try decoder.decodeSingularInt64Field(value: &self.endedMicros) }()
+      case 81: try { try decoder.decodeSingularBoolField(value: &self.failed) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if self.task != 0 {
       try visitor.visitSingularUInt64Field(value: self.task, fieldNumber: 1)
     }
@@ -2167,6 +2296,21 @@ nonisolated extension Reeve_V1_ReadLogRequest: SwiftProtobuf.Message, SwiftProto
     if self.limit != 0 {
       try visitor.visitSingularUInt32Field(value: self.limit, fieldNumber: 8)
     }
+    if self.lastLines != 0 {
+      try visitor.visitSingularUInt64Field(value: self.lastLines, fieldNumber: 9)
+    }
+    if !self.file.isEmpty {
+      try visitor.visitSingularStringField(value: self.file, fieldNumber: 10)
+    }
+    try { if let v = self._files {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 70)
+    } }()
+    if self.endedMicros != 0 {
+      try visitor.visitSingularInt64Field(value: self.endedMicros, fieldNumber: 80)
+    }
+    if self.failed != false {
+      try visitor.visitSingularBoolField(value: self.failed, fieldNumber: 81)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2179,6 +2323,11 @@ nonisolated extension Reeve_V1_ReadLogRequest: SwiftProtobuf.Message, SwiftProto
     if lhs.keptAs != rhs.keptAs {return false}
     if lhs.last != rhs.last {return false}
     if lhs.limit != rhs.limit {return false}
+    if lhs.lastLines != rhs.lastLines {return false}
+    if lhs.file != rhs.file {return false}
+    if lhs._files != rhs._files {return false}
+    if lhs.endedMicros != rhs.endedMicros {return false}
+    if lhs.failed != rhs.failed {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2186,7 +2335,7 @@ nonisolated extension Reeve_V1_ReadLogRequest: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Reeve_V1_LogChunk: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".LogChunk"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}offset\0\u{1}data\0\u{1}size\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}offset\0\u{1}data\0\u{1}size\0\u{2}C\u{1}files\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2197,12 +2346,17 @@ nonisolated extension Reeve_V1_LogChunk: SwiftProtobuf.Message, SwiftProtobuf._M
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.offset) }()
       case 2: try { try decoder.decodeSingularBytesField(value: &self.data) }()
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self.size) }()
+      case 70: try { try decoder.decodeSingularMessageField(value: &self._files) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if self.offset != 0 {
       try visitor.visitSingularUInt64Field(value: self.offset, fieldNumber: 1)
     }
@@ -2212,6 +2366,9 @@ nonisolated extension Reeve_V1_LogChunk: SwiftProtobuf.Message, SwiftProtobuf._M
     if self.size != 0 {
       try visitor.visitSingularUInt64Field(value: self.size, fieldNumber: 3)
     }
+    try { if let v = self._files {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 70)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2219,6 +2376,7 @@ nonisolated extension Reeve_V1_LogChunk: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs.offset != rhs.offset {return false}
     if lhs.data != rhs.data {return false}
     if lhs.size != rhs.size {return false}
+    if lhs._files != rhs._files {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -137,6 +137,19 @@ package enum Reeve_V1_Scheduler: Sendable {
                 type: .serverStreaming
             )
         }
+        /// Namespace for "WriteInput" metadata.
+        package enum WriteInput: Sendable {
+            /// Request type for "WriteInput".
+            package typealias Input = Reeve_V1_WriteInputRequest
+            /// Response type for "WriteInput".
+            package typealias Output = Reeve_V1_WriteInputReply
+            /// Descriptor for "WriteInput".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.v1.Scheduler"),
+                method: "WriteInput",
+                type: .unary
+            )
+        }
         /// Namespace for "Submissions" metadata.
         package enum Submissions: Sendable {
             /// Request type for "Submissions".
@@ -174,6 +187,7 @@ package enum Reeve_V1_Scheduler: Sendable {
             Watch.descriptor,
             Events.descriptor,
             Logs.descriptor,
+            WriteInput.descriptor,
             Submissions.descriptor,
             Queries.descriptor
         ]
@@ -363,6 +377,24 @@ extension Reeve_V1_Scheduler {
             request: GRPCCore.StreamingServerRequest<Reeve_V1_LogsRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_LogsReply>
+
+        /// Handle the "WriteInput" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Standard input for a running task. Idempotent by its offset. Waits for a while if the task has not started, or does not read.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Reeve_V1_WriteInputRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Reeve_V1_WriteInputReply` messages.
+        func writeInput(
+            request: GRPCCore.StreamingServerRequest<Reeve_V1_WriteInputRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_WriteInputReply>
 
         /// Handle the "Submissions" method.
         ///
@@ -566,6 +598,24 @@ extension Reeve_V1_Scheduler {
             request: GRPCCore.ServerRequest<Reeve_V1_LogsRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_LogsReply>
+
+        /// Handle the "WriteInput" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Standard input for a running task. Idempotent by its offset. Waits for a while if the task has not started, or does not read.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_WriteInputRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Reeve_V1_WriteInputReply` message.
+        func writeInput(
+            request: GRPCCore.ServerRequest<Reeve_V1_WriteInputRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Reeve_V1_WriteInputReply>
 
         /// Handle the "Submissions" method.
         ///
@@ -771,6 +821,24 @@ extension Reeve_V1_Scheduler {
             context: GRPCCore.ServerContext
         ) async throws
 
+        /// Handle the "WriteInput" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Standard input for a running task. Idempotent by its offset. Waits for a while if the task has not started, or does not read.
+        ///
+        /// - Parameters:
+        ///   - request: A `Reeve_V1_WriteInputRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Reeve_V1_WriteInputReply` to respond with.
+        func writeInput(
+            request: Reeve_V1_WriteInputRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Reeve_V1_WriteInputReply
+
         /// Handle the "Submissions" method.
         ///
         /// > Source IDL Documentation:
@@ -911,6 +979,17 @@ extension Reeve_V1_Scheduler.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Reeve_V1_Scheduler.Method.WriteInput.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_WriteInputRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_WriteInputReply>(),
+            handler: { request, context in
+                try await self.writeInput(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Reeve_V1_Scheduler.Method.Submissions.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_SubmitRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_SubmitReply>(),
@@ -1035,6 +1114,17 @@ extension Reeve_V1_Scheduler.ServiceProtocol {
             context: context
         )
         return response
+    }
+
+    package func writeInput(
+        request: GRPCCore.StreamingServerRequest<Reeve_V1_WriteInputRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_WriteInputReply> {
+        let response = try await self.writeInput(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
     }
 }
 
@@ -1167,6 +1257,19 @@ extension Reeve_V1_Scheduler.SimpleServiceProtocol {
                 )
                 return [:]
             }
+        )
+    }
+
+    package func writeInput(
+        request: GRPCCore.ServerRequest<Reeve_V1_WriteInputRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Reeve_V1_WriteInputReply> {
+        return GRPCCore.ServerResponse<Reeve_V1_WriteInputReply>(
+            message: try await self.writeInput(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
         )
     }
 
@@ -1419,6 +1522,29 @@ extension Reeve_V1_Scheduler {
             deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_LogsReply>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_LogsReply>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "WriteInput" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Standard input for a running task. Idempotent by its offset. Waits for a while if the task has not started, or does not read.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_WriteInputRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_WriteInputRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_WriteInputReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func writeInput<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_WriteInputRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_WriteInputRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_WriteInputReply>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_WriteInputReply>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "Submissions" method.
@@ -1780,6 +1906,40 @@ extension Reeve_V1_Scheduler {
             )
         }
 
+        /// Call the "WriteInput" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Standard input for a running task. Idempotent by its offset. Waits for a while if the task has not started, or does not read.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_WriteInputRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_WriteInputRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_WriteInputReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func writeInput<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_WriteInputRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_WriteInputRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_WriteInputReply>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_WriteInputReply>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_V1_Scheduler.Method.WriteInput.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
         /// Call the "Submissions" method.
         ///
         /// > Source IDL Documentation:
@@ -2091,6 +2251,35 @@ extension Reeve_V1_Scheduler.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_LogsRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_LogsReply>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "WriteInput" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Standard input for a running task. Idempotent by its offset. Waits for a while if the task has not started, or does not read.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_V1_WriteInputRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func writeInput<Result>(
+        request: GRPCCore.ClientRequest<Reeve_V1_WriteInputRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_WriteInputReply>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.writeInput(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_WriteInputRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_WriteInputReply>(),
             options: options,
             onResponse: handleResponse
         )
@@ -2432,6 +2621,39 @@ extension Reeve_V1_Scheduler.ClientProtocol {
             metadata: metadata
         )
         return try await self.logs(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "WriteInput" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Standard input for a running task. Idempotent by its offset. Waits for a while if the task has not started, or does not read.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func writeInput<Result>(
+        _ message: Reeve_V1_WriteInputRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_WriteInputReply>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_V1_WriteInputRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.writeInput(
             request: request,
             options: options,
             onResponse: handleResponse

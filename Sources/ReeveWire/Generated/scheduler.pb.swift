@@ -190,7 +190,7 @@ package nonisolated struct Reeve_V1_SubmitReply: Sendable {
 
   package var tasks: UInt64 = 0
 
-  /// the very same job had been submitted before
+  /// the very same job had been submitted before, by another call
   package var known: Bool = false
 
   /// present: refused, nothing changed
@@ -417,6 +417,15 @@ package nonisolated struct Reeve_V1_OrderRequest: Sendable {
     set {order = .placement(newValue)}
   }
 
+  /// of whole jobs that have ended
+  package var deleteFiles: Reeve_V1_DeleteFilesOrder {
+    get {
+      if case .deleteFiles(let v)? = order {return v}
+      return Reeve_V1_DeleteFilesOrder()
+    }
+    set {order = .deleteFiles(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Order: Equatable, Sendable {
@@ -439,6 +448,8 @@ package nonisolated struct Reeve_V1_OrderRequest: Sendable {
     case moveNodes(Reeve_V1_MoveNodesOrder)
     /// of the whole cluster
     case placement(Reeve_V1_PlacementOrder)
+    /// of whole jobs that have ended
+    case deleteFiles(Reeve_V1_DeleteFilesOrder)
 
   }
 
@@ -538,6 +549,17 @@ package nonisolated struct Reeve_V1_PlacementOrder: Sendable {
   // methods supported on all messages.
 
   package var rule: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+/// Output, files and data of the jobs are deleted on all nodes. The jobs stay in the list.
+package nonisolated struct Reeve_V1_DeleteFilesOrder: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -900,6 +922,14 @@ package nonisolated struct Reeve_V1_Query: Sendable {
     set {question = .overview(newValue)}
   }
 
+  package var fileNeeds: Reeve_V1_FileNeedsQuery {
+    get {
+      if case .fileNeeds(let v)? = question {return v}
+      return Reeve_V1_FileNeedsQuery()
+    }
+    set {question = .fileNeeds(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Question: Equatable, Sendable {
@@ -915,6 +945,7 @@ package nonisolated struct Reeve_V1_Query: Sendable {
     case roles(Reeve_V1_RolesQuery)
     case users(Reeve_V1_UsersQuery)
     case overview(Reeve_V1_OverviewQuery)
+    case fileNeeds(Reeve_V1_FileNeedsQuery)
 
   }
 
@@ -1073,6 +1104,22 @@ package nonisolated struct Reeve_V1_OverviewQuery: Sendable {
   package init() {}
 }
 
+/// Asked by agents that want to remove files of jobs.
+package nonisolated struct Reeve_V1_FileNeedsQuery: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var jobs: [String] = []
+
+  /// whether their data is to be removed, too
+  package var inputs: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
 /// What waits for its turn, in the order in which it is considered.
 package nonisolated struct Reeve_V1_QueueQuery: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
@@ -1178,11 +1225,46 @@ package nonisolated struct Reeve_V1_Answer: @unchecked Sendable {
   /// Clears the value of `overview`. Subsequent reads from it will return its default value.
   package mutating func clearOverview() {_uniqueStorage()._overview = nil}
 
+  package var fileNeeds: Reeve_V1_FileNeeds {
+    get {_storage._fileNeeds ?? Reeve_V1_FileNeeds()}
+    set {_uniqueStorage()._fileNeeds = newValue}
+  }
+  /// Returns true if `fileNeeds` has been explicitly set.
+  package var hasFileNeeds: Bool {_storage._fileNeeds != nil}
+  /// Clears the value of `fileNeeds`. Subsequent reads from it will return its default value.
+  package mutating func clearFileNeeds() {_uniqueStorage()._fileNeeds = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// Which of the jobs in the query still need their files. A job is in one list at most.
+package nonisolated struct Reeve_V1_FileNeeds: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// after the end of a job
+  package var keptForMicros: Int64 = 0
+
+  /// jobs that have not ended
+  package var unfinished: [String] = []
+
+  /// jobs that ended a shorter time ago than that
+  package var recent: [String] = []
+
+  /// ended jobs whose data is an input of unfinished tasks
+  package var inputs: [String] = []
+
+  /// jobs that the master does not know
+  package var unknown: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 /// A cluster at one glance.
@@ -1891,6 +1973,18 @@ package nonisolated struct Reeve_V1_JobProgress: @unchecked Sendable {
     set {_uniqueStorage()._stopped = newValue}
   }
 
+  /// of the failed: tasks that never ran, because a dependency had failed
+  package var dependencyFailures: UInt64 {
+    get {_storage._dependencyFailures}
+    set {_uniqueStorage()._dependencyFailures = newValue}
+  }
+
+  /// its files are kept until then, unless space runs low; 0: it has not ended
+  package var keptUntilMicros: Int64 {
+    get {_storage._keptUntilMicros}
+    set {_uniqueStorage()._keptUntilMicros = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2040,52 +2134,91 @@ package nonisolated struct Reeve_V1_TaskViewColumns: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-package nonisolated struct Reeve_V1_TaskKind: Sendable {
+package nonisolated struct Reeve_V1_TaskKind: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var job: String = String()
+  package var job: String {
+    get {_storage._job}
+    set {_uniqueStorage()._job = newValue}
+  }
 
-  package var submittedMicros: Int64 = 0
+  package var submittedMicros: Int64 {
+    get {_storage._submittedMicros}
+    set {_uniqueStorage()._submittedMicros = newValue}
+  }
 
   package var resources: Reeve_V1_Resources {
-    get {_resources ?? Reeve_V1_Resources()}
-    set {_resources = newValue}
+    get {_storage._resources ?? Reeve_V1_Resources()}
+    set {_uniqueStorage()._resources = newValue}
   }
   /// Returns true if `resources` has been explicitly set.
-  package var hasResources: Bool {self._resources != nil}
+  package var hasResources: Bool {_storage._resources != nil}
   /// Clears the value of `resources`. Subsequent reads from it will return its default value.
-  package mutating func clearResources() {self._resources = nil}
+  package mutating func clearResources() {_uniqueStorage()._resources = nil}
 
-  package var timeLimitMicros: Int64 = 0
+  package var timeLimitMicros: Int64 {
+    get {_storage._timeLimitMicros}
+    set {_uniqueStorage()._timeLimitMicros = newValue}
+  }
 
-  package var labels: [Reeve_V1_Variable] = []
+  package var labels: [Reeve_V1_Variable] {
+    get {_storage._labels}
+    set {_uniqueStorage()._labels = newValue}
+  }
 
-  package var inputs: [String] = []
+  package var inputs: [String] {
+    get {_storage._inputs}
+    set {_uniqueStorage()._inputs = newValue}
+  }
 
-  package var outputs: [String] = []
+  package var outputs: [String] {
+    get {_storage._outputs}
+    set {_uniqueStorage()._outputs = newValue}
+  }
 
-  package var constraints: [Reeve_V1_AttributeConstraint] = []
+  package var constraints: [Reeve_V1_AttributeConstraint] {
+    get {_storage._constraints}
+    set {_uniqueStorage()._constraints = newValue}
+  }
 
   package var placement: Reeve_V1_PlacementRequest {
-    get {_placement ?? Reeve_V1_PlacementRequest()}
-    set {_placement = newValue}
+    get {_storage._placement ?? Reeve_V1_PlacementRequest()}
+    set {_uniqueStorage()._placement = newValue}
   }
   /// Returns true if `placement` has been explicitly set.
-  package var hasPlacement: Bool {self._placement != nil}
+  package var hasPlacement: Bool {_storage._placement != nil}
   /// Clears the value of `placement`. Subsequent reads from it will return its default value.
-  package mutating func clearPlacement() {self._placement = nil}
+  package mutating func clearPlacement() {_uniqueStorage()._placement = nil}
 
   /// bytes; 0: what it asks for
-  package var memoryMax: Int64 = 0
+  package var memoryMax: Int64 {
+    get {_storage._memoryMax}
+    set {_uniqueStorage()._memoryMax = newValue}
+  }
+
+  /// absent: none
+  package var outputFiles: Reeve_V1_OutputFiles {
+    get {_storage._outputFiles ?? Reeve_V1_OutputFiles()}
+    set {_uniqueStorage()._outputFiles = newValue}
+  }
+  /// Returns true if `outputFiles` has been explicitly set.
+  package var hasOutputFiles: Bool {_storage._outputFiles != nil}
+  /// Clears the value of `outputFiles`. Subsequent reads from it will return its default value.
+  package mutating func clearOutputFiles() {_uniqueStorage()._outputFiles = nil}
+
+  /// wall time before which it doesn't start; 0: none
+  package var beginMicros: Int64 {
+    get {_storage._beginMicros}
+    set {_uniqueStorage()._beginMicros = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _resources: Reeve_V1_Resources? = nil
-  fileprivate var _placement: Reeve_V1_PlacementRequest? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Reeve_V1_TaskDetails: @unchecked Sendable {
@@ -2093,6 +2226,7 @@ package nonisolated struct Reeve_V1_TaskDetails: @unchecked Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
+  /// as it runs, without the placeholders whose values are known
   package var command: [String] {
     get {_storage._command}
     set {_uniqueStorage()._command = newValue}
@@ -2172,6 +2306,12 @@ package nonisolated struct Reeve_V1_TaskDetails: @unchecked Sendable {
   package var hasPrioritySource: Bool {_storage._prioritySource != nil}
   /// Clears the value of `prioritySource`. Subsequent reads from it will return its default value.
   package mutating func clearPrioritySource() {_uniqueStorage()._prioritySource = nil}
+
+  /// of an array with values: one
+  package var value: [String] {
+    get {_storage._value}
+    set {_uniqueStorage()._value = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2405,6 +2545,92 @@ package nonisolated struct Reeve_V1_WatchRequest: Sendable {
   package init() {}
 }
 
+package nonisolated struct Reeve_V1_WriteInputRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var job: String = String()
+
+  package var task: String = String()
+
+  /// whose offset it is; 0: the first that runs
+  package var attempt: UInt64 = 0
+
+  package var offset: UInt64 = 0
+
+  /// may be empty: how much has it got?
+  package var data: Data = Data()
+
+  /// nothing follows the data
+  package var ends: Bool = false
+
+  /// the data belong to this file, and not to a task
+  package var upload: Reeve_V1_Upload {
+    get {_upload ?? Reeve_V1_Upload()}
+    set {_upload = newValue}
+  }
+  /// Returns true if `upload` has been explicitly set.
+  package var hasUpload: Bool {self._upload != nil}
+  /// Clears the value of `upload`. Subsequent reads from it will return its default value.
+  package mutating func clearUpload() {self._upload = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _upload: Reeve_V1_Upload? = nil
+}
+
+/// An archive of files that tasks of later jobs get. The nodes that keep it follow from the checksum.
+package nonisolated struct Reeve_V1_Upload: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// SHA-256
+  package var checksum: Data = Data()
+
+  package var size: Int64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_WriteInputReply: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var problem: Reeve_V1_Problem {
+    get {_problem ?? Reeve_V1_Problem()}
+    set {_problem = newValue}
+  }
+  /// Returns true if `problem` has been explicitly set.
+  package var hasProblem: Bool {self._problem != nil}
+  /// Clears the value of `problem`. Subsequent reads from it will return its default value.
+  package mutating func clearProblem() {self._problem = nil}
+
+  /// 0: none runs. If it is not the one of the request, nothing was written
+  package var attempt: UInt64 = 0
+
+  /// bytes that it has got
+  package var taken: UInt64 = 0
+
+  /// it takes no more
+  package var closed: Bool = false
+
+  /// the upload is complete, on two nodes if there are so many
+  package var stored: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _problem: Reeve_V1_Problem? = nil
+}
+
 package nonisolated struct Reeve_V1_LogsRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -2420,9 +2646,27 @@ package nonisolated struct Reeve_V1_LogsRequest: Sendable {
 
   package var follow: Bool = false
 
+  /// not 0: the output of this attempt alone; else of the latest, and with `follow` of all later ones
+  package var attempt: UInt64 = 0
+
+  /// not 0: begins so many lines before the end of each stream
+  package var lastLines: UInt64 = 0
+
+  /// files of the attempt's sandbox, in place of its output
+  package var files: Reeve_V1_FilesRequest {
+    get {_files ?? Reeve_V1_FilesRequest()}
+    set {_files = newValue}
+  }
+  /// Returns true if `files` has been explicitly set.
+  package var hasFiles: Bool {self._files != nil}
+  /// Clears the value of `files`. Subsequent reads from it will return its default value.
+  package mutating func clearFiles() {self._files = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _files: Reeve_V1_FilesRequest? = nil
 }
 
 package nonisolated struct Reeve_V1_LogsReply: Sendable {
@@ -2468,6 +2712,19 @@ package nonisolated struct Reeve_V1_LogsReply: Sendable {
 
   package var offset: UInt64 = 0
 
+  /// of the whole stream, when `data` was read
+  package var size: UInt64 = 0
+
+  /// in each reply but a problem, if files were requested
+  package var files: Reeve_V1_FilesReply {
+    get {_files ?? Reeve_V1_FilesReply()}
+    set {_files = newValue}
+  }
+  /// Returns true if `files` has been explicitly set.
+  package var hasFiles: Bool {self._files != nil}
+  /// Clears the value of `files`. Subsequent reads from it will return its default value.
+  package mutating func clearFiles() {self._files = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2475,6 +2732,119 @@ package nonisolated struct Reeve_V1_LogsReply: Sendable {
   fileprivate var _problem: Reeve_V1_Problem? = nil
   fileprivate var _missing: Reeve_V1_Problem? = nil
   fileprivate var _ended: Reeve_V1_TaskViewColumns? = nil
+  fileprivate var _files: Reeve_V1_FilesReply? = nil
+}
+
+/// Either the content of files, or a list.
+package nonisolated struct Reeve_V1_FilesRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// on which the attempt ran
+  package var node: String = String()
+
+  /// relative to the sandbox. For a list: files, directories or patterns; none: everything
+  package var paths: [String] = []
+
+  /// of each path, in their order; links are not followed
+  package var content: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_FilesReply: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// of a list: sorted, each directory before its files
+  package var files: [Reeve_V1_TaskFile] = []
+
+  /// A part of the content. The next path begins after `ends` or a problem.
+  package var data: Data = Data()
+
+  package var ends: Bool = false
+
+  /// why the file can't be read
+  package var problem: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_TaskFile: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// relative to the sandbox
+  package var path: String = String()
+
+  package var kind: Reeve_V1_TaskFile.Kind = .file
+
+  package var size: Int64 = 0
+
+  package var modifiedMicros: Int64 = 0
+
+  package var executable: Bool = false
+
+  /// of a link
+  package var target: String = String()
+
+  /// why it can't be read
+  package var problem: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated enum Kind: SwiftProtobuf.Enum, Swift.CaseIterable {
+    package typealias RawValue = Int
+    case file // = 0
+    case directory // = 1
+    case link // = 2
+
+    /// a pipe, a socket or a device
+    case other // = 3
+    case UNRECOGNIZED(Int)
+
+    package init() {
+      self = .file
+    }
+
+    package init?(rawValue: Int) {
+      switch rawValue {
+      case 0: self = .file
+      case 1: self = .directory
+      case 2: self = .link
+      case 3: self = .other
+      default: self = .UNRECOGNIZED(rawValue)
+      }
+    }
+
+    package var rawValue: Int {
+      switch self {
+      case .file: return 0
+      case .directory: return 1
+      case .link: return 2
+      case .other: return 3
+      case .UNRECOGNIZED(let i): return i
+      }
+    }
+
+    // The compiler won't synthesize support with the UNRECOGNIZED case.
+    package static let allCases: [Reeve_V1_TaskFile.Kind] = [
+      .file,
+      .directory,
+      .link,
+      .other,
+    ]
+
+  }
+
+  package init() {}
 }
 
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
@@ -2944,7 +3314,7 @@ nonisolated extension Reeve_V1_Problem: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension Reeve_V1_OrderRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OrderRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}what\0\u{1}cancel\0\u{1}hold\0\u{1}release\0\u{1}priority\0\u{1}retry\0\u{1}policy\0\u{1}close\0\u{2}\u{c}role\0\u{3}forget_role\0\u{3}remove_framework\0\u{1}drain\0\u{1}resume\0\u{3}move_rack\0\u{3}move_nodes\0\u{1}placement\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}what\0\u{1}cancel\0\u{1}hold\0\u{1}release\0\u{1}priority\0\u{1}retry\0\u{1}policy\0\u{1}close\0\u{2}\u{c}role\0\u{3}forget_role\0\u{3}remove_framework\0\u{1}drain\0\u{1}resume\0\u{3}move_rack\0\u{3}move_nodes\0\u{1}placement\0\u{4}5delete_files\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3148,6 +3518,19 @@ nonisolated extension Reeve_V1_OrderRequest: SwiftProtobuf.Message, SwiftProtobu
           self.order = .placement(v)
         }
       }()
+      case 80: try {
+        var v: Reeve_V1_DeleteFilesOrder?
+        var hadOneofValue = false
+        if let current = self.order {
+          hadOneofValue = true
+          if case .deleteFiles(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.order = .deleteFiles(v)
+        }
+      }()
       default: break
       }
     }
@@ -3221,6 +3604,10 @@ nonisolated extension Reeve_V1_OrderRequest: SwiftProtobuf.Message, SwiftProtobu
     case .placement?: try {
       guard case .placement(let v)? = self.order else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 27)
+    }()
+    case .deleteFiles?: try {
+      guard case .deleteFiles(let v)? = self.order else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 80)
     }()
     case nil: break
     }
@@ -3431,6 +3818,25 @@ nonisolated extension Reeve_V1_PlacementOrder: SwiftProtobuf.Message, SwiftProto
 
   package static func ==(lhs: Reeve_V1_PlacementOrder, rhs: Reeve_V1_PlacementOrder) -> Bool {
     if lhs.rule != rhs.rule {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_DeleteFilesOrder: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DeleteFilesOrder"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    // Load everything into unknown fields
+    while try decoder.nextFieldNumber() != nil {}
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_DeleteFilesOrder, rhs: Reeve_V1_DeleteFilesOrder) -> Bool {
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3902,7 +4308,7 @@ nonisolated extension Reeve_V1_ForgetNodeReply: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Reeve_V1_Query: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Query"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jobs\0\u{1}tasks\0\u{1}nodes\0\u{1}racks\0\u{1}queue\0\u{1}policy\0\u{1}explain\0\u{2}\u{d}frameworks\0\u{1}offers\0\u{1}roles\0\u{1}users\0\u{1}overview\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jobs\0\u{1}tasks\0\u{1}nodes\0\u{1}racks\0\u{1}queue\0\u{1}policy\0\u{1}explain\0\u{2}\u{d}frameworks\0\u{1}offers\0\u{1}roles\0\u{1}users\0\u{1}overview\0\u{4}8file_needs\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4066,6 +4472,19 @@ nonisolated extension Reeve_V1_Query: SwiftProtobuf.Message, SwiftProtobuf._Mess
           self.question = .overview(v)
         }
       }()
+      case 80: try {
+        var v: Reeve_V1_FileNeedsQuery?
+        var hadOneofValue = false
+        if let current = self.question {
+          hadOneofValue = true
+          if case .fileNeeds(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.question = .fileNeeds(v)
+        }
+      }()
       default: break
       }
     }
@@ -4124,6 +4543,10 @@ nonisolated extension Reeve_V1_Query: SwiftProtobuf.Message, SwiftProtobuf._Mess
     case .overview?: try {
       guard case .overview(let v)? = self.question else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 24)
+    }()
+    case .fileNeeds?: try {
+      guard case .fileNeeds(let v)? = self.question else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 80)
     }()
     case nil: break
     }
@@ -4407,6 +4830,41 @@ nonisolated extension Reeve_V1_OverviewQuery: SwiftProtobuf.Message, SwiftProtob
   }
 }
 
+nonisolated extension Reeve_V1_FileNeedsQuery: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".FileNeedsQuery"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jobs\0\u{1}inputs\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.jobs) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.inputs) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.jobs.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.jobs, fieldNumber: 1)
+    }
+    if self.inputs != false {
+      try visitor.visitSingularBoolField(value: self.inputs, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_FileNeedsQuery, rhs: Reeve_V1_FileNeedsQuery) -> Bool {
+    if lhs.jobs != rhs.jobs {return false}
+    if lhs.inputs != rhs.inputs {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension Reeve_V1_QueueQuery: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".QueueQuery"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}limit\0")
@@ -4439,7 +4897,7 @@ nonisolated extension Reeve_V1_QueueQuery: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_V1_Answer: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Answer"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jobs\0\u{2}\u{2}next\0\u{1}nodes\0\u{1}racks\0\u{1}problem\0\u{2}\u{2}explanation\0\u{1}tasks\0\u{2}\u{b}frameworks\0\u{1}offers\0\u{1}roles\0\u{1}users\0\u{1}overview\0\u{2}\u{6}policy\0\u{c}\u{2}\u{1}\u{c}\u{7}\u{1}")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jobs\0\u{2}\u{2}next\0\u{1}nodes\0\u{1}racks\0\u{1}problem\0\u{2}\u{2}explanation\0\u{1}tasks\0\u{2}\u{b}frameworks\0\u{1}offers\0\u{1}roles\0\u{1}users\0\u{1}overview\0\u{2}\u{6}policy\0\u{4}2file_needs\0\u{c}\u{2}\u{1}\u{c}\u{7}\u{1}")
 
   fileprivate class _StorageClass {
     var _jobs: [Reeve_V1_JobProgress] = []
@@ -4455,6 +4913,7 @@ nonisolated extension Reeve_V1_Answer: SwiftProtobuf.Message, SwiftProtobuf._Mes
     var _roles: [Reeve_V1_RoleView] = []
     var _users: [Reeve_V1_UserView] = []
     var _overview: Reeve_V1_ClusterOverview? = nil
+    var _fileNeeds: Reeve_V1_FileNeeds? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -4478,6 +4937,7 @@ nonisolated extension Reeve_V1_Answer: SwiftProtobuf.Message, SwiftProtobuf._Mes
       _roles = source._roles
       _users = source._users
       _overview = source._overview
+      _fileNeeds = source._fileNeeds
     }
   }
 
@@ -4509,6 +4969,7 @@ nonisolated extension Reeve_V1_Answer: SwiftProtobuf.Message, SwiftProtobuf._Mes
         case 23: try { try decoder.decodeRepeatedMessageField(value: &_storage._users) }()
         case 24: try { try decoder.decodeSingularMessageField(value: &_storage._overview) }()
         case 30: try { try decoder.decodeSingularMessageField(value: &_storage._policy) }()
+        case 80: try { try decoder.decodeSingularMessageField(value: &_storage._fileNeeds) }()
         default: break
         }
       }
@@ -4560,6 +5021,9 @@ nonisolated extension Reeve_V1_Answer: SwiftProtobuf.Message, SwiftProtobuf._Mes
       try { if let v = _storage._policy {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 30)
       } }()
+      try { if let v = _storage._fileNeeds {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 80)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -4582,10 +5046,61 @@ nonisolated extension Reeve_V1_Answer: SwiftProtobuf.Message, SwiftProtobuf._Mes
         if _storage._roles != rhs_storage._roles {return false}
         if _storage._users != rhs_storage._users {return false}
         if _storage._overview != rhs_storage._overview {return false}
+        if _storage._fileNeeds != rhs_storage._fileNeeds {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_FileNeeds: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".FileNeeds"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}kept_for_micros\0\u{1}unfinished\0\u{1}recent\0\u{1}inputs\0\u{1}unknown\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularInt64Field(value: &self.keptForMicros) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.unfinished) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.recent) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.inputs) }()
+      case 5: try { try decoder.decodeRepeatedStringField(value: &self.unknown) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.keptForMicros != 0 {
+      try visitor.visitSingularInt64Field(value: self.keptForMicros, fieldNumber: 1)
+    }
+    if !self.unfinished.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.unfinished, fieldNumber: 2)
+    }
+    if !self.recent.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.recent, fieldNumber: 3)
+    }
+    if !self.inputs.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.inputs, fieldNumber: 4)
+    }
+    if !self.unknown.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.unknown, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_FileNeeds, rhs: Reeve_V1_FileNeeds) -> Bool {
+    if lhs.keptForMicros != rhs.keptForMicros {return false}
+    if lhs.unfinished != rhs.unfinished {return false}
+    if lhs.recent != rhs.recent {return false}
+    if lhs.inputs != rhs.inputs {return false}
+    if lhs.unknown != rhs.unknown {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -5608,7 +6123,7 @@ nonisolated extension Reeve_V1_Ancestor: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_V1_JobProgress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobProgress"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{3}submitted_micros\0\u{3}ended_micros\0\u{1}tasks\0\u{1}blocked\0\u{1}queued\0\u{1}assigned\0\u{1}running\0\u{1}completed\0\u{1}failed\0\u{1}cancelled\0\u{1}reason\0\u{1}status\0\u{1}skipped\0\u{1}open\0\u{1}stopped\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{3}submitted_micros\0\u{3}ended_micros\0\u{1}tasks\0\u{1}blocked\0\u{1}queued\0\u{1}assigned\0\u{1}running\0\u{1}completed\0\u{1}failed\0\u{1}cancelled\0\u{1}reason\0\u{1}status\0\u{1}skipped\0\u{1}open\0\u{1}stopped\0\u{4})dependency_failures\0\u{4}\u{14}kept_until_micros\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -5630,6 +6145,8 @@ nonisolated extension Reeve_V1_JobProgress: SwiftProtobuf.Message, SwiftProtobuf
     var _skipped: UInt64 = 0
     var _open: Bool = false
     var _stopped: Bool = false
+    var _dependencyFailures: UInt64 = 0
+    var _keptUntilMicros: Int64 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -5659,6 +6176,8 @@ nonisolated extension Reeve_V1_JobProgress: SwiftProtobuf.Message, SwiftProtobuf
       _skipped = source._skipped
       _open = source._open
       _stopped = source._stopped
+      _dependencyFailures = source._dependencyFailures
+      _keptUntilMicros = source._keptUntilMicros
     }
   }
 
@@ -5696,6 +6215,8 @@ nonisolated extension Reeve_V1_JobProgress: SwiftProtobuf.Message, SwiftProtobuf
         case 17: try { try decoder.decodeSingularUInt64Field(value: &_storage._skipped) }()
         case 18: try { try decoder.decodeSingularBoolField(value: &_storage._open) }()
         case 19: try { try decoder.decodeSingularBoolField(value: &_storage._stopped) }()
+        case 60: try { try decoder.decodeSingularUInt64Field(value: &_storage._dependencyFailures) }()
+        case 80: try { try decoder.decodeSingularInt64Field(value: &_storage._keptUntilMicros) }()
         default: break
         }
       }
@@ -5761,6 +6282,12 @@ nonisolated extension Reeve_V1_JobProgress: SwiftProtobuf.Message, SwiftProtobuf
       if _storage._stopped != false {
         try visitor.visitSingularBoolField(value: _storage._stopped, fieldNumber: 19)
       }
+      if _storage._dependencyFailures != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._dependencyFailures, fieldNumber: 60)
+      }
+      if _storage._keptUntilMicros != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._keptUntilMicros, fieldNumber: 80)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -5789,6 +6316,8 @@ nonisolated extension Reeve_V1_JobProgress: SwiftProtobuf.Message, SwiftProtobuf
         if _storage._skipped != rhs_storage._skipped {return false}
         if _storage._open != rhs_storage._open {return false}
         if _storage._stopped != rhs_storage._stopped {return false}
+        if _storage._dependencyFailures != rhs_storage._dependencyFailures {return false}
+        if _storage._keptUntilMicros != rhs_storage._keptUntilMicros {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -6024,78 +6553,146 @@ nonisolated extension Reeve_V1_TaskViewColumns: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Reeve_V1_TaskKind: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".TaskKind"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{3}submitted_micros\0\u{1}resources\0\u{3}time_limit_micros\0\u{1}labels\0\u{1}inputs\0\u{1}outputs\0\u{1}constraints\0\u{1}placement\0\u{3}memory_max\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{3}submitted_micros\0\u{1}resources\0\u{3}time_limit_micros\0\u{1}labels\0\u{1}inputs\0\u{1}outputs\0\u{1}constraints\0\u{1}placement\0\u{3}memory_max\0\u{4}\u{10}output_files\0\u{4}T\u{1}begin_micros\0")
+
+  fileprivate class _StorageClass {
+    var _job: String = String()
+    var _submittedMicros: Int64 = 0
+    var _resources: Reeve_V1_Resources? = nil
+    var _timeLimitMicros: Int64 = 0
+    var _labels: [Reeve_V1_Variable] = []
+    var _inputs: [String] = []
+    var _outputs: [String] = []
+    var _constraints: [Reeve_V1_AttributeConstraint] = []
+    var _placement: Reeve_V1_PlacementRequest? = nil
+    var _memoryMax: Int64 = 0
+    var _outputFiles: Reeve_V1_OutputFiles? = nil
+    var _beginMicros: Int64 = 0
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _job = source._job
+      _submittedMicros = source._submittedMicros
+      _resources = source._resources
+      _timeLimitMicros = source._timeLimitMicros
+      _labels = source._labels
+      _inputs = source._inputs
+      _outputs = source._outputs
+      _constraints = source._constraints
+      _placement = source._placement
+      _memoryMax = source._memoryMax
+      _outputFiles = source._outputFiles
+      _beginMicros = source._beginMicros
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.job) }()
-      case 2: try { try decoder.decodeSingularInt64Field(value: &self.submittedMicros) }()
-      case 3: try { try decoder.decodeSingularMessageField(value: &self._resources) }()
-      case 4: try { try decoder.decodeSingularInt64Field(value: &self.timeLimitMicros) }()
-      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.labels) }()
-      case 6: try { try decoder.decodeRepeatedStringField(value: &self.inputs) }()
-      case 7: try { try decoder.decodeRepeatedStringField(value: &self.outputs) }()
-      case 8: try { try decoder.decodeRepeatedMessageField(value: &self.constraints) }()
-      case 9: try { try decoder.decodeSingularMessageField(value: &self._placement) }()
-      case 10: try { try decoder.decodeSingularInt64Field(value: &self.memoryMax) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._job) }()
+        case 2: try { try decoder.decodeSingularInt64Field(value: &_storage._submittedMicros) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._resources) }()
+        case 4: try { try decoder.decodeSingularInt64Field(value: &_storage._timeLimitMicros) }()
+        case 5: try { try decoder.decodeRepeatedMessageField(value: &_storage._labels) }()
+        case 6: try { try decoder.decodeRepeatedStringField(value: &_storage._inputs) }()
+        case 7: try { try decoder.decodeRepeatedStringField(value: &_storage._outputs) }()
+        case 8: try { try decoder.decodeRepeatedMessageField(value: &_storage._constraints) }()
+        case 9: try { try decoder.decodeSingularMessageField(value: &_storage._placement) }()
+        case 10: try { try decoder.decodeSingularInt64Field(value: &_storage._memoryMax) }()
+        case 26: try { try decoder.decodeSingularMessageField(value: &_storage._outputFiles) }()
+        case 110: try { try decoder.decodeSingularInt64Field(value: &_storage._beginMicros) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.job.isEmpty {
-      try visitor.visitSingularStringField(value: self.job, fieldNumber: 1)
-    }
-    if self.submittedMicros != 0 {
-      try visitor.visitSingularInt64Field(value: self.submittedMicros, fieldNumber: 2)
-    }
-    try { if let v = self._resources {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    } }()
-    if self.timeLimitMicros != 0 {
-      try visitor.visitSingularInt64Field(value: self.timeLimitMicros, fieldNumber: 4)
-    }
-    if !self.labels.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.labels, fieldNumber: 5)
-    }
-    if !self.inputs.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.inputs, fieldNumber: 6)
-    }
-    if !self.outputs.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.outputs, fieldNumber: 7)
-    }
-    if !self.constraints.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.constraints, fieldNumber: 8)
-    }
-    try { if let v = self._placement {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
-    } }()
-    if self.memoryMax != 0 {
-      try visitor.visitSingularInt64Field(value: self.memoryMax, fieldNumber: 10)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._job.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._job, fieldNumber: 1)
+      }
+      if _storage._submittedMicros != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._submittedMicros, fieldNumber: 2)
+      }
+      try { if let v = _storage._resources {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
+      if _storage._timeLimitMicros != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._timeLimitMicros, fieldNumber: 4)
+      }
+      if !_storage._labels.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._labels, fieldNumber: 5)
+      }
+      if !_storage._inputs.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._inputs, fieldNumber: 6)
+      }
+      if !_storage._outputs.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._outputs, fieldNumber: 7)
+      }
+      if !_storage._constraints.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._constraints, fieldNumber: 8)
+      }
+      try { if let v = _storage._placement {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+      } }()
+      if _storage._memoryMax != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._memoryMax, fieldNumber: 10)
+      }
+      try { if let v = _storage._outputFiles {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 26)
+      } }()
+      if _storage._beginMicros != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._beginMicros, fieldNumber: 110)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_TaskKind, rhs: Reeve_V1_TaskKind) -> Bool {
-    if lhs.job != rhs.job {return false}
-    if lhs.submittedMicros != rhs.submittedMicros {return false}
-    if lhs._resources != rhs._resources {return false}
-    if lhs.timeLimitMicros != rhs.timeLimitMicros {return false}
-    if lhs.labels != rhs.labels {return false}
-    if lhs.inputs != rhs.inputs {return false}
-    if lhs.outputs != rhs.outputs {return false}
-    if lhs.constraints != rhs.constraints {return false}
-    if lhs._placement != rhs._placement {return false}
-    if lhs.memoryMax != rhs.memoryMax {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._job != rhs_storage._job {return false}
+        if _storage._submittedMicros != rhs_storage._submittedMicros {return false}
+        if _storage._resources != rhs_storage._resources {return false}
+        if _storage._timeLimitMicros != rhs_storage._timeLimitMicros {return false}
+        if _storage._labels != rhs_storage._labels {return false}
+        if _storage._inputs != rhs_storage._inputs {return false}
+        if _storage._outputs != rhs_storage._outputs {return false}
+        if _storage._constraints != rhs_storage._constraints {return false}
+        if _storage._placement != rhs_storage._placement {return false}
+        if _storage._memoryMax != rhs_storage._memoryMax {return false}
+        if _storage._outputFiles != rhs_storage._outputFiles {return false}
+        if _storage._beginMicros != rhs_storage._beginMicros {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -6103,7 +6700,7 @@ nonisolated extension Reeve_V1_TaskKind: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_V1_TaskDetails: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".TaskDetails"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}command\0\u{1}environment\0\u{1}after\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{1}place\0\u{2}!attempts\0\u{1}live\0\u{1}outputs\0\u{3}durable_micros\0\u{3}queued_micros\0\u{4}\u{6}priority_source\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}command\0\u{1}environment\0\u{1}after\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{1}place\0\u{2}!attempts\0\u{1}live\0\u{1}outputs\0\u{3}durable_micros\0\u{3}queued_micros\0\u{4}\u{6}priority_source\0\u{2}\u{a}value\0")
 
   fileprivate class _StorageClass {
     var _command: [String] = []
@@ -6119,6 +6716,7 @@ nonisolated extension Reeve_V1_TaskDetails: SwiftProtobuf.Message, SwiftProtobuf
     var _durableMicros: Int64 = 0
     var _queuedMicros: Int64 = 0
     var _prioritySource: Reeve_V1_PrioritySource? = nil
+    var _value: [String] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -6142,6 +6740,7 @@ nonisolated extension Reeve_V1_TaskDetails: SwiftProtobuf.Message, SwiftProtobuf
       _durableMicros = source._durableMicros
       _queuedMicros = source._queuedMicros
       _prioritySource = source._prioritySource
+      _value = source._value
     }
   }
 
@@ -6173,6 +6772,7 @@ nonisolated extension Reeve_V1_TaskDetails: SwiftProtobuf.Message, SwiftProtobuf
         case 43: try { try decoder.decodeSingularInt64Field(value: &_storage._durableMicros) }()
         case 44: try { try decoder.decodeSingularInt64Field(value: &_storage._queuedMicros) }()
         case 50: try { try decoder.decodeSingularMessageField(value: &_storage._prioritySource) }()
+        case 60: try { try decoder.decodeRepeatedStringField(value: &_storage._value) }()
         default: break
         }
       }
@@ -6224,6 +6824,9 @@ nonisolated extension Reeve_V1_TaskDetails: SwiftProtobuf.Message, SwiftProtobuf
       try { if let v = _storage._prioritySource {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
       } }()
+      if !_storage._value.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._value, fieldNumber: 60)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -6246,6 +6849,7 @@ nonisolated extension Reeve_V1_TaskDetails: SwiftProtobuf.Message, SwiftProtobuf
         if _storage._durableMicros != rhs_storage._durableMicros {return false}
         if _storage._queuedMicros != rhs_storage._queuedMicros {return false}
         if _storage._prioritySource != rhs_storage._prioritySource {return false}
+        if _storage._value != rhs_storage._value {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -6623,9 +7227,162 @@ nonisolated extension Reeve_V1_WatchRequest: SwiftProtobuf.Message, SwiftProtobu
   }
 }
 
+nonisolated extension Reeve_V1_WriteInputRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".WriteInputRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}task\0\u{1}attempt\0\u{1}offset\0\u{1}data\0\u{1}ends\0\u{2}@\u{1}upload\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.job) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.task) }()
+      case 3: try { try decoder.decodeSingularFixed64Field(value: &self.attempt) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.offset) }()
+      case 5: try { try decoder.decodeSingularBytesField(value: &self.data) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.ends) }()
+      case 70: try { try decoder.decodeSingularMessageField(value: &self._upload) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.job.isEmpty {
+      try visitor.visitSingularStringField(value: self.job, fieldNumber: 1)
+    }
+    if !self.task.isEmpty {
+      try visitor.visitSingularStringField(value: self.task, fieldNumber: 2)
+    }
+    if self.attempt != 0 {
+      try visitor.visitSingularFixed64Field(value: self.attempt, fieldNumber: 3)
+    }
+    if self.offset != 0 {
+      try visitor.visitSingularUInt64Field(value: self.offset, fieldNumber: 4)
+    }
+    if !self.data.isEmpty {
+      try visitor.visitSingularBytesField(value: self.data, fieldNumber: 5)
+    }
+    if self.ends != false {
+      try visitor.visitSingularBoolField(value: self.ends, fieldNumber: 6)
+    }
+    try { if let v = self._upload {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 70)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_WriteInputRequest, rhs: Reeve_V1_WriteInputRequest) -> Bool {
+    if lhs.job != rhs.job {return false}
+    if lhs.task != rhs.task {return false}
+    if lhs.attempt != rhs.attempt {return false}
+    if lhs.offset != rhs.offset {return false}
+    if lhs.data != rhs.data {return false}
+    if lhs.ends != rhs.ends {return false}
+    if lhs._upload != rhs._upload {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_Upload: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".Upload"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}checksum\0\u{1}size\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.checksum) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.size) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.checksum.isEmpty {
+      try visitor.visitSingularBytesField(value: self.checksum, fieldNumber: 1)
+    }
+    if self.size != 0 {
+      try visitor.visitSingularInt64Field(value: self.size, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_Upload, rhs: Reeve_V1_Upload) -> Bool {
+    if lhs.checksum != rhs.checksum {return false}
+    if lhs.size != rhs.size {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_WriteInputReply: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".WriteInputReply"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}problem\0\u{1}attempt\0\u{1}taken\0\u{1}closed\0\u{2}B\u{1}stored\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._problem) }()
+      case 2: try { try decoder.decodeSingularFixed64Field(value: &self.attempt) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.taken) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.closed) }()
+      case 70: try { try decoder.decodeSingularBoolField(value: &self.stored) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._problem {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if self.attempt != 0 {
+      try visitor.visitSingularFixed64Field(value: self.attempt, fieldNumber: 2)
+    }
+    if self.taken != 0 {
+      try visitor.visitSingularUInt64Field(value: self.taken, fieldNumber: 3)
+    }
+    if self.closed != false {
+      try visitor.visitSingularBoolField(value: self.closed, fieldNumber: 4)
+    }
+    if self.stored != false {
+      try visitor.visitSingularBoolField(value: self.stored, fieldNumber: 70)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_WriteInputReply, rhs: Reeve_V1_WriteInputReply) -> Bool {
+    if lhs._problem != rhs._problem {return false}
+    if lhs.attempt != rhs.attempt {return false}
+    if lhs.taken != rhs.taken {return false}
+    if lhs.closed != rhs.closed {return false}
+    if lhs.stored != rhs.stored {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension Reeve_V1_LogsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".LogsRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}task\0\u{1}stdout\0\u{1}stderr\0\u{1}follow\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}task\0\u{1}stdout\0\u{1}stderr\0\u{1}follow\0\u{1}attempt\0\u{3}last_lines\0\u{2}?files\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -6638,12 +7395,19 @@ nonisolated extension Reeve_V1_LogsRequest: SwiftProtobuf.Message, SwiftProtobuf
       case 3: try { try decoder.decodeSingularBoolField(value: &self.stdout) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.stderr) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.follow) }()
+      case 6: try { try decoder.decodeSingularFixed64Field(value: &self.attempt) }()
+      case 7: try { try decoder.decodeSingularUInt64Field(value: &self.lastLines) }()
+      case 70: try { try decoder.decodeSingularMessageField(value: &self._files) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.job.isEmpty {
       try visitor.visitSingularStringField(value: self.job, fieldNumber: 1)
     }
@@ -6659,6 +7423,15 @@ nonisolated extension Reeve_V1_LogsRequest: SwiftProtobuf.Message, SwiftProtobuf
     if self.follow != false {
       try visitor.visitSingularBoolField(value: self.follow, fieldNumber: 5)
     }
+    if self.attempt != 0 {
+      try visitor.visitSingularFixed64Field(value: self.attempt, fieldNumber: 6)
+    }
+    if self.lastLines != 0 {
+      try visitor.visitSingularUInt64Field(value: self.lastLines, fieldNumber: 7)
+    }
+    try { if let v = self._files {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 70)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -6668,6 +7441,9 @@ nonisolated extension Reeve_V1_LogsRequest: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.stdout != rhs.stdout {return false}
     if lhs.stderr != rhs.stderr {return false}
     if lhs.follow != rhs.follow {return false}
+    if lhs.attempt != rhs.attempt {return false}
+    if lhs.lastLines != rhs.lastLines {return false}
+    if lhs._files != rhs._files {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -6675,7 +7451,7 @@ nonisolated extension Reeve_V1_LogsRequest: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_LogsReply: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".LogsReply"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stderr\0\u{1}data\0\u{2}\u{2}problem\0\u{1}missing\0\u{1}ended\0\u{1}attempt\0\u{1}offset\0\u{c}\u{3}\u{1}")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stderr\0\u{1}data\0\u{2}\u{2}problem\0\u{1}missing\0\u{1}ended\0\u{1}attempt\0\u{1}offset\0\u{1}size\0\u{2}=files\0\u{c}\u{3}\u{1}")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -6690,6 +7466,8 @@ nonisolated extension Reeve_V1_LogsReply: SwiftProtobuf.Message, SwiftProtobuf._
       case 6: try { try decoder.decodeSingularMessageField(value: &self._ended) }()
       case 7: try { try decoder.decodeSingularFixed64Field(value: &self.attempt) }()
       case 8: try { try decoder.decodeSingularUInt64Field(value: &self.offset) }()
+      case 9: try { try decoder.decodeSingularUInt64Field(value: &self.size) }()
+      case 70: try { try decoder.decodeSingularMessageField(value: &self._files) }()
       default: break
       }
     }
@@ -6721,6 +7499,12 @@ nonisolated extension Reeve_V1_LogsReply: SwiftProtobuf.Message, SwiftProtobuf._
     if self.offset != 0 {
       try visitor.visitSingularUInt64Field(value: self.offset, fieldNumber: 8)
     }
+    if self.size != 0 {
+      try visitor.visitSingularUInt64Field(value: self.size, fieldNumber: 9)
+    }
+    try { if let v = self._files {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 70)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -6732,7 +7516,158 @@ nonisolated extension Reeve_V1_LogsReply: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs._ended != rhs._ended {return false}
     if lhs.attempt != rhs.attempt {return false}
     if lhs.offset != rhs.offset {return false}
+    if lhs.size != rhs.size {return false}
+    if lhs._files != rhs._files {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
+}
+
+nonisolated extension Reeve_V1_FilesRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".FilesRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}paths\0\u{1}content\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.node) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.paths) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.content) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.node.isEmpty {
+      try visitor.visitSingularStringField(value: self.node, fieldNumber: 1)
+    }
+    if !self.paths.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.paths, fieldNumber: 2)
+    }
+    if self.content != false {
+      try visitor.visitSingularBoolField(value: self.content, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_FilesRequest, rhs: Reeve_V1_FilesRequest) -> Bool {
+    if lhs.node != rhs.node {return false}
+    if lhs.paths != rhs.paths {return false}
+    if lhs.content != rhs.content {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_FilesReply: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".FilesReply"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}files\0\u{1}data\0\u{1}ends\0\u{1}problem\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.files) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.data) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.ends) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.problem) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.files.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.files, fieldNumber: 1)
+    }
+    if !self.data.isEmpty {
+      try visitor.visitSingularBytesField(value: self.data, fieldNumber: 2)
+    }
+    if self.ends != false {
+      try visitor.visitSingularBoolField(value: self.ends, fieldNumber: 3)
+    }
+    if !self.problem.isEmpty {
+      try visitor.visitSingularStringField(value: self.problem, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_FilesReply, rhs: Reeve_V1_FilesReply) -> Bool {
+    if lhs.files != rhs.files {return false}
+    if lhs.data != rhs.data {return false}
+    if lhs.ends != rhs.ends {return false}
+    if lhs.problem != rhs.problem {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_TaskFile: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".TaskFile"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}path\0\u{1}kind\0\u{1}size\0\u{3}modified_micros\0\u{1}executable\0\u{1}target\0\u{1}problem\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.path) }()
+      case 2: try { try decoder.decodeSingularEnumField(value: &self.kind) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.size) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.modifiedMicros) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.executable) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.target) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self.problem) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.path.isEmpty {
+      try visitor.visitSingularStringField(value: self.path, fieldNumber: 1)
+    }
+    if self.kind != .file {
+      try visitor.visitSingularEnumField(value: self.kind, fieldNumber: 2)
+    }
+    if self.size != 0 {
+      try visitor.visitSingularInt64Field(value: self.size, fieldNumber: 3)
+    }
+    if self.modifiedMicros != 0 {
+      try visitor.visitSingularInt64Field(value: self.modifiedMicros, fieldNumber: 4)
+    }
+    if self.executable != false {
+      try visitor.visitSingularBoolField(value: self.executable, fieldNumber: 5)
+    }
+    if !self.target.isEmpty {
+      try visitor.visitSingularStringField(value: self.target, fieldNumber: 6)
+    }
+    if !self.problem.isEmpty {
+      try visitor.visitSingularStringField(value: self.problem, fieldNumber: 7)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_TaskFile, rhs: Reeve_V1_TaskFile) -> Bool {
+    if lhs.path != rhs.path {return false}
+    if lhs.kind != rhs.kind {return false}
+    if lhs.size != rhs.size {return false}
+    if lhs.modifiedMicros != rhs.modifiedMicros {return false}
+    if lhs.executable != rhs.executable {return false}
+    if lhs.target != rhs.target {return false}
+    if lhs.problem != rhs.problem {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_TaskFile.Kind: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FILE\0\u{1}DIRECTORY\0\u{1}LINK\0\u{1}OTHER\0")
 }

@@ -199,6 +199,12 @@ package nonisolated struct Reeve_V1_SnapshotHead: @unchecked Sendable {
     set {_uniqueStorage()._roles = newValue}
   }
 
+  /// the last number that was given to a job as its id
+  package var lastJobID: UInt64 {
+    get {_storage._lastJobID}
+    set {_uniqueStorage()._lastJobID = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -714,7 +720,7 @@ nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotHead"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{3}next_attempt\0\u{3}last_generation\0\u{1}racks\0\u{1}nodes\0\u{1}jobs\0\u{1}tasks\0\u{3}wall_micros\0\u{1}active\0\u{1}order\0\u{2}\u{a}frameworks\0\u{1}roles\0\u{2}\u{9}policy\0\u{3}run_times\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{3}next_attempt\0\u{3}last_generation\0\u{1}racks\0\u{1}nodes\0\u{1}jobs\0\u{1}tasks\0\u{3}wall_micros\0\u{1}active\0\u{1}order\0\u{2}\u{a}frameworks\0\u{1}roles\0\u{2}\u{9}policy\0\u{3}run_times\0\u{4};last_job_id\0")
 
   fileprivate class _StorageClass {
     var _term: UInt32 = 0
@@ -731,6 +737,7 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
     var _runTimes: Reeve_V1_RunTimes? = nil
     var _frameworks: [Reeve_V1_SnapshotFramework] = []
     var _roles: [Reeve_V1_Role] = []
+    var _lastJobID: UInt64 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -755,6 +762,7 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
       _runTimes = source._runTimes
       _frameworks = source._frameworks
       _roles = source._roles
+      _lastJobID = source._lastJobID
     }
   }
 
@@ -787,6 +795,7 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
         case 21: try { try decoder.decodeRepeatedMessageField(value: &_storage._roles) }()
         case 30: try { try decoder.decodeSingularMessageField(value: &_storage._policy) }()
         case 31: try { try decoder.decodeSingularMessageField(value: &_storage._runTimes) }()
+        case 90: try { try decoder.decodeSingularUInt64Field(value: &_storage._lastJobID) }()
         default: break
         }
       }
@@ -841,6 +850,9 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
       try { if let v = _storage._runTimes {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 31)
       } }()
+      if _storage._lastJobID != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._lastJobID, fieldNumber: 90)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -864,6 +876,7 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
         if _storage._runTimes != rhs_storage._runTimes {return false}
         if _storage._frameworks != rhs_storage._frameworks {return false}
         if _storage._roles != rhs_storage._roles {return false}
+        if _storage._lastJobID != rhs_storage._lastJobID {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -2,6 +2,7 @@ import Foundation
 import Glibc
 import ReeveClient
 import ReeveFaults
+import ReeveProcess
 import ReeveRuntime
 import ReeveTestSupport
 import Synchronization
@@ -49,14 +50,24 @@ final class ChaosCluster: Sendable {
     let program = try builtProgram("reeve")
     var roles: [Role: RoleProcess] = [:]
     for role in Layout.roles(store) {
-      let command = RoleCommand(
-        program: role.isEtcd ? "/usr/bin/etcd" : program,
-        arguments: plan.arguments(of: role),
-        environment: ["PATH": "/usr/local/bin:/usr/bin:/bin", "HOME": directory, "LANG": "C.UTF-8"],
-        log: "\(directory)/log/\(role).log",
-        parentDeathPipe: parentDeathPipe.childEnd
-      )
-      roles[role] = command.process
+      let command = [role.isEtcd ? "/usr/bin/etcd" : program] + plan.arguments(of: role)
+      let files: [Int32: ProcessSpawn.ChildFile] = [
+        STDIN_FILENO: .path("/dev/null", O_RDONLY),
+        STDOUT_FILENO: .path("\(directory)/log/\(role).log", O_WRONLY | O_CREAT | O_APPEND),
+        STDERR_FILENO: .descriptor(STDOUT_FILENO),
+        ParentDeathPipe.descriptor: .descriptor(parentDeathPipe.childEnd),
+      ]
+      roles[role] = RoleProcess {
+        do {
+          return try ProcessSpawn.start(
+            command,
+            variables: ["PATH": "/usr/local/bin:/usr/bin:/bin", "HOME": directory, "LANG": "C.UTF-8"],
+            inheritsVariables: false,
+            files: files,
+            hasOwnGroup: true
+          )
+        } catch { throw ChaosError("\(command[0]): \(error)") }
+      }
     }
     self.roles = roles
     address = ClusterAddress(addresses: [plan.client], token: token)

@@ -7,7 +7,7 @@ import SwiftProtobuf
 /// them.
 extension BadRequest {
   static let jobs: [BadRequest] = [
-    submit("no job id", .invalid, "id", "\"\" is no job id", "such as") { $0.id = "" },
+    submit("a number as job id", .invalid, "id", "\"12\"") { $0.id = "12" },
     submit("a job id with a control character", .invalid, "id", "\\u{1B}") { $0.id = "a\u{1b}[31m" },
     submit("a job id of 5,000 letters", .invalid, "id", "aaa…", "1 to 64") { $0.id = long },
     submit("a job id that stands for another", .invalid, "id", "newest job") { $0.id = "last" },

@@ -33,7 +33,11 @@ extension ClusterTests.ParallelTests {
         // All fields are those of `reeve --json`.
         let task = try await web.ask("jobs/pictures/tasks/first")
         let shown = try await cluster.reeve("show", "pictures/first", "--json")
-        #expect(try Self.object(task.body) == Self.object(shown.stdout))
+        // `show` adds a field of the job, so that one call tells all about the task.
+        let fields = try #require(try Self.object(shown.stdout).mutableCopy() as? NSMutableDictionary)
+        #expect(fields["keptUntil"] != nil)
+        fields.removeObject(forKey: "keptUntil")
+        #expect(try Self.object(task.body) == fields)
         #expect(try await web.ask("jobs/pictures/tasks/first/logs/stdout").body == "out\n")
         let part = try await web.ask("jobs/pictures/tasks/first/logs/stderr", "-r", "1-")
         #expect(part.status == 206 && part.body == "rr\n" && part.headers["content-range"] == "bytes 1-3/4")

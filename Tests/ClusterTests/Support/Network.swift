@@ -24,7 +24,8 @@ struct Network {
   }()
 
   private let cluster: TemporaryCluster
-  private let prefix = "reeve-\(getpid())"
+  /// Tests run at the same time, so each network has its own names.
+  private let prefix = "reeve-\(UUID().uuidString.prefix(8))"
   private let names: [String]
 
   /// Creates a namespace for each name. Removes all of them afterwards.

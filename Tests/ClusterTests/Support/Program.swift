@@ -1,5 +1,6 @@
 import Foundation
 import Glibc
+import ReeveProcess
 import Synchronization
 
 /// The result of a program with all its output.
@@ -50,43 +51,19 @@ final class Program: Sendable {
   init(_ path: String, _ arguments: [String], environment: [String: String], files: String) throws {
     name = ([path.split(separator: "/").last.map(String.init) ?? path] + arguments).joined(separator: " ")
     self.files = files
-    Self.keepDescriptors()
-    var actions = posix_spawn_file_actions_t()
-    posix_spawn_file_actions_init(&actions)
-    defer { posix_spawn_file_actions_destroy(&actions) }
     let create = O_WRONLY | O_CREAT | O_TRUNC
-    posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0)
-    posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, "\(files).out", create, 0o600)
-    posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "\(files).err", create, 0o600)
-    var attributes = posix_spawnattr_t()
-    posix_spawnattr_init(&attributes)
-    defer { posix_spawnattr_destroy(&attributes) }
-    var none = sigset_t()
-    sigemptyset(&none)
-    var all = sigset_t()
-    sigfillset(&all)
-    posix_spawnattr_setsigmask(&attributes, &none)
-    posix_spawnattr_setsigdefault(&attributes, &all)
-    posix_spawnattr_setpgroup(&attributes, 0)
-    let flags = POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETPGROUP
-    posix_spawnattr_setflags(&attributes, Int16(flags))
-    let words = ([path] + arguments).map { strdup($0) } + [nil]
-    let variables = environment.map { strdup("\($0.key)=\($0.value)") } + [nil]
-    defer { for word in words + variables { free(word) } }
-    var pid: pid_t = 0
-    let error = posix_spawn(&pid, path, &actions, &attributes, words, variables)
-    guard error == 0 else {
-      throw TestFailure("\(path) cannot be started: \(String(cString: strerror(error)))")
-    }
-    self.pid = pid
-  }
-
-  /// Keeps programs from inheriting descriptors of other tests. Some are pipes that report the death of a
-  /// process.
-  private static func keepDescriptors() {
-    for name in (try? FileManager.default.contentsOfDirectory(atPath: "/proc/self/fd")) ?? [] {
-      if let descriptor = Int32(name), descriptor > 2 { _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC) }
-    }
+    do {
+      pid = try ProcessSpawn.start(
+        [path] + arguments,
+        variables: environment,
+        inheritsVariables: false,
+        files: [
+          STDIN_FILENO: .path("/dev/null", O_RDONLY), STDOUT_FILENO: .path("\(files).out", create),
+          STDERR_FILENO: .path("\(files).err", create),
+        ],
+        hasOwnGroup: true
+      )
+    } catch { throw TestFailure("\(path) cannot be started: \(error)") }
   }
 
   /// The output so far.

@@ -1,4 +1,5 @@
 import Foundation
+import Testing
 
 /// A task in the output of `ps JOB --json`, with the fields that tests need.
 struct TaskRecord: Decodable {
@@ -94,5 +95,11 @@ extension TemporaryCluster {
   func submit(_ job: JobFile, id: String) async throws {
     let ended = try await reeve("submit", "-q", "--id", id, "-f", try write(try job.text, to: "\(id).json"))
     guard ended.status == 0 else { throw TestFailure("not submitted: \(ended.stderr)") }
+  }
+
+  /// Submits a shell script as a task. With `--wait`, it may fail.
+  func submit(_ options: String..., script: String) async throws {
+    let ended = try await reeve(["submit", "-q"] + options + ["--", "sh", "-c", script])
+    #expect(ended.status == 0 || options.contains("--wait"), "\(ended)")
   }
 }

@@ -189,7 +189,9 @@ final class TemporaryCluster: Sendable {
     if !address.isEmpty { all["REEVE_ADDRESS"] = address }
     if !token.isEmpty { all["REEVE_TOKEN_FILE"] = token }
     all.merge(environment) { $1 }
-    return try Program(path, arguments, environment: all, files: "\(directory)/program-\(number)")
+    // Tasks start where they are submitted, and may leave files there.
+    let words = ["-C", directory, path] + arguments
+    return try Program("/usr/bin/env", words, environment: all, files: "\(directory)/program-\(number)")
   }
 
   // MARK: Files

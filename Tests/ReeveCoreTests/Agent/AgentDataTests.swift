@@ -104,6 +104,15 @@ import Testing
     #expect(story.spawned == [2])
   }
 
+  @Test mutating func `missing uploaded files end the attempt with the advice to submit it again`() throws {
+    let checksum = try #require(DataChecksum(bytes: (0..<32).map { UInt8($0) }))
+    launch(1, reading: DataName(upload: checksum).description, at: 1)
+    story.at(30_001)
+    let end = story.reported.ends.first
+    #expect(end?.reason == .dataMissing)
+    #expect(end?.detail?.message.contains("Submit the job again") == true)
+  }
+
   @Test mutating func `an input that can't be read anywhere ends the attempt with the last error`() {
     launch(1, reading: "b", at: 0)
     for time in 1...8 as ClosedRange<Int64> {

@@ -83,6 +83,25 @@ import Testing
     #expect(queue.readyCount(shape) == 1)
   }
 
+  @Test func `removed tasks aren't counted, and an empty shape isn't wanted`() {
+    var queue = ReadyQueue()
+    for (shape, first, count) in [(0, 1, 5), (1, 6, 1)] as [(UInt32, UInt64, UInt32)] {
+      queue.add(
+        ReadyTaskRange(rank: 0, first: TaskNumber(first), count: count, job: Self.job),
+        shape: ShapeNumber(shape),
+        .cores(1),
+        of: Self.user,
+        limit: nil
+      )
+    }
+    queue.remove([TaskRange(first: TaskNumber(2), count: 2), TaskRange(first: TaskNumber(6), count: 1)])
+    #expect([0, 1].map { queue.readyCount(ShapeNumber($0)) } == [3, 0])
+    #expect(queue.demand(9) == [ShapeNumber(0)])
+    let run = queue.first
+    let tasks = run.map { queue.accept($0, count: 9) { _, _ in true } }
+    #expect(tasks?.map(\.rawValue) == [1, 4, 5])
+  }
+
   /// A task that ran out of memory gets a new shape, and its old entry can remain in the queue.
   @Test func `a task that is queued with two shapes is taken once`() {
     var queue = ReadyQueue()

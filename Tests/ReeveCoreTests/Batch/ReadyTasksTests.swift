@@ -49,6 +49,31 @@ import Testing
   }
 
   @Test(arguments: 1...50 as ClosedRange<UInt64>)
+  func `removed tasks are gone from all ranges, and the others stay in order`(seed: UInt64) {
+    var dice = SeededRandom(seed)
+    var queue = ReadyTasks()
+    var expected: [QueuePosition] = []
+    for _ in 0..<30 {
+      let rank = Double(Int.random(in: 0...1, using: &dice))
+      let first = UInt64.random(in: 1...80, using: &dice)
+      let run = Self.run(rank, first, UInt32.random(in: 1...9, using: &dice))
+      queue.push(run)
+      for i in 0..<UInt64(run.count) {
+        expected.append(QueuePosition(rank: rank, task: TaskNumber(first + i)))
+      }
+    }
+    var gone: [TaskRange] = []
+    for first in stride(from: 5, to: 85, by: 10) as StrideTo<UInt64> {
+      gone.append(TaskRange(first: TaskNumber(first), count: UInt32.random(in: 1...9, using: &dice)))
+    }
+    let before: Int = queue.count
+    let removed = queue.remove(gone)
+    expected.removeAll { place in gone.contains { $0.first <= place.task && place.task < $0.end } }
+    #expect(queue.count == expected.count && removed == before - expected.count)
+    #expect(Self.drain(&queue) == expected.sorted())
+  }
+
+  @Test(arguments: 1...50 as ClosedRange<UInt64>)
   func `tasks of overlapping ranges leave in order, some of them twice`(seed: UInt64) {
     var dice = SeededRandom(seed)
     var queue = ReadyTasks()

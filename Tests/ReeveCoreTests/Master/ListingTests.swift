@@ -116,7 +116,7 @@ import Testing
       Issue.record("\(master.sent)")
       return
     }
-    #expect(views.map(\.name) == ["t0.99999"])
+    #expect(views.map(\.name) == (99_999..<100_009).map { "t0.\($0)" })
   }
 
   @Test mutating func `a page ends early if its tasks are large`() {

@@ -38,6 +38,44 @@ private func cores(_ n: Int64) -> Resources { Resources(cpuMillis: n * 1_000) }
     #expect(master.core.state.jobs.jobs.count == 1)
   }
 
+  @Test mutating func `a submission is recognised from another shell, but not from another directory`() throws
+  {
+    func job(_ path: String, _ directory: String) -> JobSpec {
+      var job = JobSpec.of(1)
+      job.templates[0].inheritedEnvironment = [.init(name: "PATH", value: path)]
+      job.templates[0].directory = directory
+      return job
+    }
+    _ = submit(job("/bin", "/home"))
+    #expect(try #require(submit(job("/usr/bin", "/home"))).get().known)
+    #expect(code(submit(job("/bin", "/tmp"))) == .conflict)
+  }
+
+  @Test mutating func `jobs from one shell share their variables in memory`() {
+    for id in ["a", "b"] {
+      var job = JobSpec.of(1, id: id)
+      job.templates[0].inheritedEnvironment = [.init(name: "PATH", value: "/bin")]
+      _ = submit(job)
+    }
+    let addresses = master.core.state.templates.map { template in
+      template.inheritedEnvironment.withUnsafeBufferPointer { $0.baseAddress }
+    }
+    #expect(addresses.count == 2 && addresses[0] == addresses[1])
+  }
+
+  @Test mutating func `standard input distinguishes jobs, unless a client sends it`() throws {
+    func job(_ id: String, _ input: TaskInput) -> JobSpec {
+      var job = JobSpec.of(1, id: id)
+      job.templates[0].standardInput = input
+      return job
+    }
+    _ = submit(job("stored", .bytes([1])))
+    #expect(code(submit(job("stored", .bytes([2])))) == .conflict)
+    #expect(try #require(submit(job("stored", .stream))).get().known)
+    _ = submit(job("sent", .stream))
+    #expect(try #require(submit(job("sent", .bytes([1])))).get().known)
+  }
+
   @Test mutating func `another job with the same ID is refused`() {
     _ = submit(.of(2))
     #expect(code(submit(.of(3))) == .conflict)

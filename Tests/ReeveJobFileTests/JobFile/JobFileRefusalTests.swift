@@ -61,6 +61,14 @@ import Testing
         "line 1, column 8: \"a b\" is no job id. Use 1 to 64 letters (a–z), digits, '-', '_' or '.', such as \"nightly-2\"."
       ),
       (
+        #"{"id": "", "tasks": [{"command": ["x"]}]}"#,
+        "line 1, column 8: \"\" is wrong here. Write an ID such as \"nightly\", or leave it out."
+      ),
+      (
+        #"{"id": 12, "tasks": [{"command": ["x"]}]}"#,
+        "line 1, column 8: \"12\" can't be chosen: Reeve gives numbers to jobs without an ID. Add a letter, such as \"job-12\"."
+      ),
+      (
         #"{"name": "a\u0007", "tasks": [{"command": ["x"]}]}"#,
         "line 1, column 10: \"a\\u{07}\" has characters that cannot be shown. Use one line of plain text."
       ),

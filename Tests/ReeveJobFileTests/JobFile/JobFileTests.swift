@@ -70,6 +70,11 @@ import Testing
     #expect(job.templates.map(\.memoryMax) == [8 << 30, nil, nil])
   }
 
+  @Test func `a task can have a begin time`() throws {
+    let job = try read(#"{"tasks": [{"command": ["x"], "begin": "2030-01-01T00:00Z"}]}"#)
+    #expect(job.templates[0].beginTime == WallTime(microseconds: 1_893_456_000_000_000))
+  }
+
   @Test func `only the command is needed`() throws {
     let job = try read(#"{"tasks": [{"command": ["true"]}, {"command": ["true"]}]}"#)
     #expect(job.id == JobID("") && job.taskNames.strings == ["0", "1"])

@@ -14,20 +14,8 @@ import Testing
 
   private static let signs = "{}[]\",:\\"
 
-  /// Generates repeatable random numbers (SplitMix64).
-  struct Dice: RandomNumberGenerator {
-    var state: UInt64
-    mutating func next() -> UInt64 {
-      state &+= 0x9e37_79b9_7f4a_7c15
-      var z = state
-      z = (z ^ z >> 30) &* 0xbf58_476d_1ce4_e5b9
-      z = (z ^ z >> 27) &* 0x94d0_49bb_1331_11eb
-      return z ^ z >> 31
-    }
-  }
-
   /// Changes, inserts, removes or copies some bytes.
-  static func damage(_ bytes: inout [UInt8], _ signs: String, _ dice: inout Dice) {
+  static func damage(_ bytes: inout [UInt8], _ signs: String, _ dice: inout SeededRandom) {
     let telling = Array((signs + "0-e.\u{0}\u{7f}unt ").utf8) + [0x80, 0xc3, 0xff]
     let at = Int.random(in: 0..<bytes.count, using: &dice)
     let end = min(bytes.count, at + Int.random(in: 1...12, using: &dice))
@@ -41,7 +29,7 @@ import Testing
   }
 
   @Test func `ten thousand damaged files are read or refused with a position, and none crashes`() throws {
-    var dice = Dice(state: 81_423)
+    var dice = SeededRandom(81_423)
     var refused = 0
     for _ in 0..<10_000 {
       var bytes = Self.file
@@ -75,7 +63,7 @@ import Testing
        "coreCount": 2, "memoryInBytes": 9e6}, {"id": "b", "runtimeInSeconds": 0}]}}}
       """#.utf8
     )
-    var dice = Dice(state: 7)
+    var dice = SeededRandom(7)
     for _ in 0..<2_000 {
       var bytes = workflow
       for _ in 0..<Int.random(in: 1...3, using: &dice) { Self.damage(&bytes, Self.signs, &dice) }

@@ -70,7 +70,8 @@ import Testing
   func `both refuse an invalid file`(text: String) throws { #expect(try verdicts(text) == (false, false)) }
 
   private static let values = [
-    "0", "-0", "1", "-1", "0.5", "1e9", "1e-3", "5.0", "1048576", "1000000", "1000001", "null", "true", "[]",
+    "0", "-0", "1", "-1", "0.5", "1e9", "1e-3", "5.0", "1048576", "1000000", "1000001", "null", "true",
+    "false", "[]",
     "{}", "\"\"",
     "\"1\"", "\"0.5\"", "\"500m\"", "\"1 m\"", "\"512MiB\"", "\"1.5 g\"", "\"2Gi\"", "\"7B\"", "\"100mb\"",
     "\".5K\"",
@@ -113,7 +114,8 @@ import Testing
       return Dictionary(uniqueKeysWithValues: children.map { ($0.label ?? "", "\($0.value)") })
     }
     let plain = try fields(#"{"tasks": [{"command": "x"}]}"#)
-    var unset = Set(plain.keys)
+    // These variables come from the submitting process.
+    var unset = Set(plain.keys).subtracting(["inheritedEnvironment"])
     for key in TaskKey.allCases {
       for value in Self.values {
         guard let own = try? fields(Self.file(key, value)) else { continue }

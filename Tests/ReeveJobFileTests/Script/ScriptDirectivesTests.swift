@@ -36,7 +36,7 @@ import Testing
     let read = try read(
       "#SBATCH -c 2\n ## SBATCH\n##SBATCH -c 3\n#SBATCHER\n #SBATCH -c 4\necho\n#SBATCH -c 5\n#REEVE x"
     )
-    #expect(read.cpuMillis?.value == 2_000 && read.own.isEmpty)
+    #expect(read.allocation.cpuMillis == 2_000 && read.own.isEmpty)
     #expect(
       read.notices.map { "\($0.line): \($0.value)" } == [
         "8: the #SBATCH line comes after the first command and is not read",
@@ -59,12 +59,13 @@ import Testing
       """
     )
     #expect(long.name?.value == "train" && long.name?.line == 2 && long.isForSlurm)
-    #expect(long.cpuMillis?.value == 4_000 && long.memory?.value == 4 << 30 && long.disk?.value == 10 << 30)
+    #expect(long.allocation.cpuMillis == 4_000 && long.disk?.value == 10 << 30)
+    #expect(long.allocation.memoryBytes(cpuMillis: 4_000) == 4 << 30)
     #expect(long.time?.value == .seconds(36 * 3_600) && long.priority?.value == -50)
     #expect(long.onNodeLoss?.value == .fail && long.directory?.value == "/data" && long.directory?.line == 3)
     #expect(long.exports?.value.all == true && long.exports?.value.names == ["MODE=fast", "HOME"])
-    let short = try slurm("-J train -c4 -t 90 -D /data -n 1 -N1")
-    #expect(short.name?.value == "train" && short.cpuMillis?.value == 4_000)
+    let short = try slurm("-J train -c4 -t 90 -D /data -n 1 -N1 -H")
+    #expect(short.name?.value == "train" && short.allocation.cpuMillis == 4_000 && short.isHeld)
     #expect(short.time?.value == .seconds(5_400) && short.notices.isEmpty)
   }
 
@@ -90,13 +91,14 @@ import Testing
       )]
   )
   func `sizes have the formats of Slurm`(text: String, bytes: Int64) throws {
-    #expect(try slurm("--mem=\(text)").memory?.value == bytes)
-    let each = try slurm("--mem=1G --mem-per-cpu=\(text)")
-    #expect(each.memoryPerCPU?.value == bytes && each.memory == nil)
+    #expect(try slurm("--mem=\(text)").allocation.memoryBytes(cpuMillis: 3_000) == bytes)
+    let each = try slurm("--mem=1G --mem-per-cpu=\(text)").allocation
+    #expect(each.memoryBytes(cpuMillis: 2_500) == 3 * bytes)
   }
 
   @Test func `arrays and dependencies are read`() throws {
     #expect(try slurm("--array=0-9,15,20-40:7%4").array?.value == "0-9,15,20-40:7%4")
+    #expect(try slurm("--array=[1-10]%2").array?.value == "1-10%2")
     let all = try slurm("-d afterok:a:b,afterany:c,afternotok:d,aftercorr:e").dependencies.map(\.value)
     #expect(
       all.map { "\($0.kind.words) \($0.job)" } == [
@@ -107,19 +109,52 @@ import Testing
 
   @Test func `the last value of a repeated option counts`() throws {
     let read = try read("#SBATCH -c 2 --requeue\n#SBATCH -c 3 --no-requeue")
-    #expect(read.cpuMillis?.value == 3_000 && read.cpuMillis?.line == 3 && read.onNodeLoss?.value == .fail)
+    #expect(
+      read.allocation.cpuMillis == 3_000 && read.onNodeLoss?.value == .fail && read.onNodeLoss?.line == 3
+    )
   }
 
-  @Test(arguments: ["B:TERM@60", "SIGTERM@60", "15@60", "TERM"])
-  func `--signal with SIGTERM sets the grace period`(text: String) throws {
+  @Test(
+    arguments: [
+      ("B:USR1@55", "USR1@55s", nil), ("USR2@90", "USR2@90s", "USR2"),
+      ("R:SIGTERM@120", "SIGTERM@120s", "TERM"), ("10", "10@60s", "USR1"),
+    ] as [(String, String, String?)]
+  )
+  func `--signal is a warning before the time limit for the steps, or also for the shell`(
+    text: String,
+    warning: String,
+    stepSignal: String?
+  ) throws {
     let read = try slurm("--signal=\(text)")
-    #expect(read.grace?.value == .seconds(60) && read.notices.count == 1)
+    #expect(read.stepSignal == stepSignal)
+    #expect(read.warning?.value == warning && read.warning?.line == 2 && read.notices.isEmpty)
+  }
+
+  @Test(
+    arguments: [
+      ("out.txt", "out.txt", "out.txt"), ("%j.out", "%{job}.out", "%{job}.%{index}.out"),
+      ("/l/%x_%A_%a", "/l/train_%{job}_4294967294", "/l/train_%{job}_%{index}"),
+      ("%u-%N-%t-%%", "ann-%{node}-0-%", "ann-%{node}-0-%"),
+    ] as [(String, String, String)]
+  )
+  func `file names of Slurm get placeholders`(name: String, alone: String, inArray: String) throws {
+    for option in ["-o \(name)", "--output=\(name)"] {
+      let file = try #require(try slurm(option).output?.value)
+      #expect(file.path(jobName: "train", user: "ann", isArray: false) == alone)
+      #expect(file.path(jobName: "train", user: "ann", isArray: true) == inArray)
+      #expect(file.isSharedByArray == (alone == inArray))
+    }
+    #expect(try slurm("-e \(name)").error != nil && slurm("-e \(name)").output == nil)
+  }
+
+  @Test func `output is appended if a script asks for it`() throws {
+    #expect(try slurm("--open-mode=append").appendsOutput?.value == true)
+    #expect(try slurm("--open-mode=truncate").appendsOutput?.value == false)
   }
 
   @Test(
     arguments: [
       ("-p gpu", "--partition", "-p is ignored: Reeve has nothing like it"),
-      ("-o out.txt", "", "-o is ignored: `reeve logs` shows what a task writes"),
       ("--mail-type=END", "", "--mail-type is ignored: Reeve sends no mail"),
     ] as [(String, String, String)]
   )
@@ -131,16 +166,16 @@ import Testing
   @Test(
     arguments: [
       (
-        "--gres=gpu:1",
-        "line 2: #SBATCH --gres is not among the options of Slurm that Reeve reads. Remove it if the script can do without."
+        "--container=x",
+        "line 2: #SBATCH --container is not among the options of Slurm that Reeve reads. Remove it if the script can do without."
       ),
       (
-        "--job-nam=x",
-        "line 2: #SBATCH --job-nam is not among the options of Slurm that Reeve reads. Did you mean \"job-name\"?"
+        "--job-nmae=x",
+        "line 2: #SBATCH --job-nmae is not among the options of Slurm that Reeve reads. Did you mean \"job-name\"?"
       ),
       (
-        "-w n1",
-        "line 2: #SBATCH -w is not among the options of Slurm that Reeve reads. Remove it if the script can do without."
+        "-S 1",
+        "line 2: #SBATCH -S is not among the options of Slurm that Reeve reads. Remove it if the script can do without."
       ),
       ("x", "line 2: #SBATCH \"x\" is no option."), ("-", "line 2: #SBATCH \"-\" is no option."),
       ("--requeue=1", "line 2: #SBATCH --requeue takes no value."),
@@ -150,22 +185,20 @@ import Testing
       (
         "--mem=4X", "line 2: #SBATCH --mem: \"4X\" is no size. Write it as Slurm does, such as 512M or 4G."
       ),
-      ("--mem=0", "line 2: #SBATCH --mem: 0 would be all that the node has. Say how much, such as 4G."),
       ("--mem=99999999T", "line 2: #SBATCH --mem: \"99999999T\" is more than 1EiB."),
       (
-        "-N 2",
+        "--signal=KILL@60",
         """
-        line 2: #SBATCH -N: "2" is more than Reeve gives a script, which is one process on one node. Use 1; for many, \
-        --array.
+        line 2: #SBATCH --signal: invalid signal "KILL@60". Write it as Slurm does, such as USR1@60. Signals: HUP, INT, \
+        QUIT, USR1, USR2, ALRM, TERM, CONT, URG, WINCH.
         """
       ),
       (
-        "--signal=USR1@60",
-        """
-        line 2: #SBATCH --signal: Reeve sends TERM when the time is over, and KILL after --grace; "USR1@60" asks for \
-        another. Use TERM@60.
-        """
+        "-o %4a",
+        "line 2: #SBATCH -o: Reeve doesn't pad numbers. Write %a instead of %4a in \"%4a\", for example."
       ),
+      ("-o %q", "line 2: #SBATCH -o: unknown pattern %q in \"%q\". Use %j, %A, %a, %x, %u or %N."),
+      ("--open-mode=w", "line 2: #SBATCH --open-mode: invalid mode \"w\". Use append or truncate."),
       ("--nice=9999999", "line 2: #SBATCH --nice: \"9999999\" is out of range. Use -1000000 to 1000000."),
       ("--export==x", "line 2: #SBATCH --export: \"=x\" has no name. Write NAME=VALUE."),
     ] as [(String, String)]
@@ -203,7 +236,7 @@ import Testing
       #REEVE --cpus 2 --env 'A=b c'
       echo
       """
-    var dice = MutationTests.Dice(state: 99)
+    var dice = SeededRandom(99)
     var refused = 0
     for _ in 0..<5_000 {
       var bytes = Array(script.utf8)
@@ -213,16 +246,5 @@ import Testing
       do throws(Refusal) { _ = try Script.read(bytes) } catch { refused += 1 }
     }
     #expect(refused > 1_000 && refused < 5_000)
-  }
-
-  @Test func `variables of Slurm have the values of Reeve`() throws {
-    let job = JobSpec(id: JobID("n-2"), name: "train", user: "ann")
-    let resources = Resources(cpuMillis: 2_500, memory: 4 << 30)
-    let variables = slurmVariables(of: job, resources: resources, directory: "/home/ann")
-    let byName = Dictionary(uniqueKeysWithValues: variables.map { ($0.name, $0.value) })
-    #expect(byName["SLURM_JOB_ID"] == "n-2" && byName["SLURM_JOB_NAME"] == "train")
-    #expect(byName["SLURM_CPUS_PER_TASK"] == "3" && byName["SLURM_MEM_PER_NODE"] == "4096")
-    #expect(byName["SLURM_SUBMIT_DIR"] == "/home/ann")
-    #expect(variables.map(\.name) == variables.map(\.name).sorted())
   }
 }

@@ -43,15 +43,20 @@ import Testing
   }
 
   /// Runs the script like a task, in its own sandbox.
-  private func output(_ text: String, _ arguments: [String]) throws -> (text: String, status: Int32) {
+  private func output(
+    _ text: String,
+    _ arguments: [String],
+    environment: [String: String] = [:],
+    ignoring signal: String? = nil
+  ) throws -> (text: String, status: Int32) {
     let sandbox = FileManager.default.temporaryDirectory.appending(path: "reeve-script-\(UUID().uuidString)")
     try FileManager.default.createDirectory(at: sandbox, withIntermediateDirectories: true)
     defer { try? FileManager.default.removeItem(at: sandbox) }
-    let command = try script(text).command(name: "my job.sh", arguments: arguments)
+    let command = try script(text).command(name: "my job.sh", arguments: arguments, ignoring: signal)
     let process = Process()
     process.executableURL = URL(filePath: command[0])
     process.arguments = Array(command.dropFirst())
-    process.environment = ["REEVE_SANDBOX": sandbox.path, "PATH": "/usr/bin:/bin"]
+    process.environment = ["REEVE_SANDBOX": sandbox.path, "PATH": "/usr/bin:/bin"].merging(environment) { $1 }
     process.currentDirectoryURL = sandbox
     let pipe = Pipe()
     process.standardOutput = pipe
@@ -68,7 +73,8 @@ import Testing
       ["a b", "-c", ""]
     )
     #expect(
-      shell.status == 7 && shell.text.hasPrefix("<a b>\n<-c>\n<>\n") && shell.text.hasSuffix(".my job.sh\n")
+      shell.status == 7 && shell.text.hasPrefix("<a b>\n<-c>\n<>\n")
+        && shell.text.hasSuffix(".reeve-my job.sh\n")
     )
     let strict = try output("#!/bin/sh -e\nfalse\necho no\n", [])
     #expect(strict.status == 1 && strict.text.isEmpty)
@@ -76,6 +82,21 @@ import Testing
     #expect(other.status == 0 && other.text == "it's x\n")
     let quoted = try output("#!/bin/sh\nprintf '%s\\n' \"$1\" '\\\\' \"`echo %s`\"", ["%d"])
     #expect(quoted.text == "%d\n\\\\\n%s\n" && quoted.status == 0)
+  }
+
+  @Test(arguments: ["/bin/bash", "/usr/bin/env bash", "/usr/bin/env -S bash -e", "/bin/bash -e"])
+  func `a Bash script gets exported functions`(interpreter: String) throws {
+    let functions = [
+      "BASH_FUNC_greet%%": "() {  if true; then\n echo \"hello $1\"; fi\n}", "BASH_ENV": "/dev/null",
+    ]
+    let greeted = try output("#!\(interpreter)\ngreet you\n", [], environment: functions)
+    #expect(greeted.text == "hello you\n" && greeted.status == 0)
+  }
+
+  @Test(arguments: TimeWarning.signals.map(\.name))
+  func `a script can ignore each signal that it may get before the time limit`(signal: String) throws {
+    let ended = try output("#!/bin/sh\nkill -\(signal) $$\necho saved\n", [], ignoring: signal)
+    #expect(ended.text == "saved\n" && ended.status == 0)
   }
 
   @Test func `a missing interpreter gives exit code 127, as in a shell`() throws {

@@ -4,14 +4,7 @@ import ReeveModel
 import Testing
 
 /// Directory of the recorded workflows. `nil`: missing on this machine.
-private let recorded: URL? = {
-  let package = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-    .deletingLastPathComponent().deletingLastPathComponent()
-  let named = ProcessInfo.processInfo.environment["REEVE_SHARED_DATA"].map { URL(filePath: $0) }
-  let data = named ?? package.deletingLastPathComponent().appending(path: "shared/data")
-  let workflows = data.appending(path: "workflows")
-  return FileManager.default.fileExists(atPath: workflows.path) ? workflows : nil
-}()
+private let recorded = sharedData("workflows")
 
 /// A recorded run, with the figures that its collection publishes.
 struct RecordedWorkflow: Sendable, CustomTestStringConvertible {

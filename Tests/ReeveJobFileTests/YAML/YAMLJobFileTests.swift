@@ -94,7 +94,7 @@ import Testing
   }
 
   @Test func `ten thousand damaged files are read or refused with a position, and none crashes`() throws {
-    var dice = MutationTests.Dice(state: 4_711)
+    var dice = SeededRandom(4_711)
     var refused = 0
     for _ in 0..<10_000 {
       var bytes = Array(Self.yaml.utf8)

@@ -1,5 +1,6 @@
 import Foundation
 import Glibc
+import ReeveModel
 import ReeveReplication
 import Testing
 
@@ -32,7 +33,7 @@ import Testing
 
   @Test func `a payload larger than a segment gets its own segment`() throws {
     let files = try TemporaryJournal()
-    var dice = SplitMix(state: 1)
+    var dice = SeededRandom(1)
     let large = (0..<100_000).map { _ in UInt8.random(in: 0...255, using: &dice) }
     let kept = [payload(1), large, payload(2), large, large, payload(3)]
     try files.append(kept)
@@ -44,7 +45,7 @@ import Testing
 
   @Test func `a first payload that is too large for the empty segment replaces it`() throws {
     let files = try TemporaryJournal()
-    var dice = SplitMix(state: 2)
+    var dice = SeededRandom(2)
     let kept = [(0..<50_000).map { _ in UInt8.random(in: 0...255, using: &dice) }, payload(2)]
     do {
       let journal = try files.open()

@@ -1,4 +1,5 @@
 import Foundation
+import ReeveModel
 import ReeveReplication
 import Testing
 
@@ -54,7 +55,7 @@ final class TemporarySnapshots {
   init() throws { snapshots = try TemporarySnapshots() }
 
   @Test func `parts are read in order, and the newest snapshot is listed first`() throws {
-    var dice = SplitMix(state: 3)
+    var dice = SeededRandom(3)
     let random = (0..<100_000).map { _ in UInt8.random(in: 0...255, using: &dice) }
     try snapshots.write(5)
     let made = try snapshots.write(12, [[], random, [UInt8](repeating: 1, count: 1 << 20), payload(3)])

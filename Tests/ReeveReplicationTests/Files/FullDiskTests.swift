@@ -1,5 +1,6 @@
 import Foundation
 import Glibc
+import ReeveModel
 import ReeveReplication
 import Testing
 
@@ -83,7 +84,7 @@ private final class SmallDisk {
   {
     // Has space for one segment of 64 KiB and the lock, but not for a second segment.
     let disk = try SmallDisk("size=120k")
-    var dice = SplitMix(state: 4)
+    var dice = SeededRandom(4)
     let large = (0..<40_000).map { _ in UInt8.random(in: 0...255, using: &dice) }
     do {
       let journal = try open(disk)
@@ -123,7 +124,7 @@ private final class SmallDisk {
     journal.room.release(1 << 20)
     journal.room.release(900 << 10)
     // Promised space can be written in any pieces, even if the segment is nearly full.
-    var dice = SplitMix(state: 6)
+    var dice = SeededRandom(6)
     var bytes: [UInt8] { (0..<900 << 10).map { _ in UInt8.random(in: 0...255, using: &dice) } }
     for _ in 0..<4 { _ = try journal.append(bytes) }
     #expect(shortage(of: journal) { $0 == nil && !journal.isPreparing } == nil)

@@ -1,4 +1,5 @@
 import Foundation
+import ReeveModel
 import ReeveReplication
 import Testing
 
@@ -61,7 +62,7 @@ private let offsets = TemporaryJournal.offsets(of: kept.map(\.count))
 
   @Test(arguments: 1...20 as ClosedRange<UInt64>)
   func `garbage after the last frame is cut off`(seed: UInt64) throws {
-    var dice = SplitMix(state: seed)
+    var dice = SeededRandom(seed)
     var harmed = whole
     for index in Int.random(in: offsets[3]..<harmed.count, using: &dice)..<harmed.count {
       harmed[index] = UInt8.random(in: 0...255, using: &dice)
@@ -75,7 +76,7 @@ private let offsets = TemporaryJournal.offsets(of: kept.map(\.count))
   }
 
   @Test func `a torn payload that contains a whole segment isn't mistaken for frames`() throws {
-    var dice = SplitMix(state: 5)
+    var dice = SeededRandom(5)
     // The contained frames were valid elsewhere, have later positions and would be found by the search.
     let other = try TemporaryJournal(segmentBytes: 8 << 10)
     try other.append((0..<20).map { payload($0) })

@@ -162,7 +162,7 @@ package struct InputStaging: Sendable {
       let message =
         fetch.failures > 0
         ? "Its input \(name) could not be fetched; the last try was from \(fetch.problem)."
-        : "Its input \(name) is on no node that is up."
+        : name.isUpload ? Self.missingUpload : "Its input \(name) is on no node that is up."
       for attempt in fetch.attempts {
         if let spawn = remove(attempt) {
           found.append(GivenUp(spawn: spawn, reason: reason, message: message))
@@ -171,6 +171,10 @@ package struct InputStaging: Sendable {
     }
     return found
   }
+
+  /// Uploaded files are deleted some time after the end of their job, which users can still retry.
+  private static let missingUpload =
+    "The files from --upload or --stdin are on no node that is up. Submit the job again, which sends them."
 
   /// The time of the next request to the rack scheduler.
   package var nextQuestion: Instant? { fetches.values.lazy.filter(\.isWanted).map(\.askAt).min() }

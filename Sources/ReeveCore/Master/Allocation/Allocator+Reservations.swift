@@ -19,14 +19,14 @@ extension Allocator {
     // A preferred rack is worth waiting for.
     let wanted = demand.map { $0.since + $0.wanted.wait > now ? $0.wanted.racks : [] } ?? []
     var best: (tries: Int, gathered: Int, free: Double, rack: RackNumber)?
-    let gathering = reservations.gathering
+    let (gathering, total) = (reservations.gathering, cluster.total)
     for rack in cluster.state.registry.rackList
     where cluster.racks[rack].isSynchronized && cluster.racks[rack].asked.contains(name.shape) {
       guard wanted.isEmpty || wanted.contains(cluster.state.registry[rack].name),
         cluster.mayTake(name.shape, on: rack), let offer = cluster.racks[rack].offer
       else { continue }
       let (tries, count) = (starvation.tries(name, on: rack), gathering.count { $0.row.rack == rack })
-      let free = offer.free.orZero.dominantShare(of: cluster.total)
+      let free = offer.free.orZero.dominantShare(of: total)
       if best.map({ (tries, count, -free) < ($0.tries, $0.gathered, -$0.free) }) ?? true {
         best = (tries, count, free, rack)
       }

@@ -68,6 +68,8 @@ extension MasterCore {
       guard allowance > 0,
         let (rack, room) = chooseForQueue(run, readsData: readsData, locality, round, at: now)
       else {
+        // No room may be kept for a task that isn't ready any more.
+        if queue.dropStale(run, in: cluster) { continue }
         // Shorter tasks of the same shape may still fit next to the reservation.
         if allowance > 0, run.limit != nil, cluster.racks.rows.contains(where: { $0.mayFill(run.shape) }) {
           queue.ready.passOver(run)

@@ -36,17 +36,19 @@ struct DataLocality: Sendable {
   ) -> InputLocality {
     let sets = Self.sets(of: cluster.state.inputs(of: run), in: cluster.state.jobs[run.front.job].spec.id)
     ask(about: sets, in: &cluster, at: now)
-    let reported = cluster.state.registry.rackList.filter { cluster.racks[$0].isSynchronized }
-    guard reported.count > 1 else { return .alike }
-    guard let bytes = inputs.bytes(of: sets, in: reported, at: now) else { return .unknown }
-    return bytes.isEmpty ? .alike : .known(bytes)
+    return locality(of: sets, in: cluster, at: now)
   }
 
   /// Whether tasks with these inputs wait for the racks' answers.
   func isLocating(_ names: [String], of job: JobID, in cluster: Cluster, at now: Instant) -> Bool {
+    locality(of: Self.sets(of: names, in: job), in: cluster, at: now) == .unknown
+  }
+
+  private func locality(of sets: Set<String>, in cluster: Cluster, at now: Instant) -> InputLocality {
     let reported = cluster.state.registry.rackList.filter { cluster.racks[$0].isSynchronized }
-    return reported.count > 1
-      && inputs.bytes(of: Self.sets(of: names, in: job), in: reported, at: now) == nil
+    guard reported.count > 1 else { return .alike }
+    guard let bytes = inputs.bytes(of: sets, in: reported, at: now) else { return .unknown }
+    return bytes.isEmpty ? .alike : .known(bytes)
   }
 
   /// Asks racks about the inputs of a new job. The answers should arrive before its tasks are ready.

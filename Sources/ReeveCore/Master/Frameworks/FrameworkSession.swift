@@ -168,6 +168,12 @@ struct ReturnedTasks: Sendable {
     if queues[i].tasks.isEmpty { queues.remove(at: i) }
     return taken
   }
+
+  /// Removes tasks, which must be in ascending order.
+  mutating func remove(_ gone: [TaskRange]) {
+    for i in queues.indices { _ = queues[i].tasks.remove(gone) }
+    queues.removeAll { $0.tasks.isEmpty }
+  }
 }
 
 /// The sessions of all frameworks.
@@ -203,6 +209,11 @@ struct FrameworkSessions: Sendable {
 
   /// Removes all returned tasks, before the queue is rebuilt.
   mutating func clearReturned() { for i in rows.indices { rows[i].returned = ReturnedTasks() } }
+
+  /// Removes returned tasks, which must be in ascending order.
+  mutating func removeReturned(_ gone: [TaskRange]) {
+    for i in rows.indices where !rows[i].returned.isEmpty { rows[i].returned.remove(gone) }
+  }
 
   func framework(of session: SessionNumber) -> FrameworkNumber? { bySession[session] }
 

@@ -73,6 +73,7 @@ extension MasterCore {
         "A job \"\(info.id)\" exists already, and a framework's tasks are a job of its id. Choose another id."
       )
     }
+    try info.id.validateChoice(field: "framework")
     guard !leadership.isDiskLow else { throw Self.diskLow }
     let number = cluster.state.frameworks.next
     let framework = SubscribedFramework(

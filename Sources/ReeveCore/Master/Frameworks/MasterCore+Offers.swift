@@ -341,6 +341,9 @@ extension MasterCore {
     }
     let waits = "the tasks of an accept start at once: accept for those alone that are ready."
     if spec.isHeld { throw Refusal(.invalid, field: "held", "the tasks are held, and \(waits)") }
+    if spec.templates.contains(where: { $0.beginTime != nil }) {
+      throw Refusal(.invalid, field: "begin", "a task has a begin time, and \(waits)")
+    }
     if spec.hasDependencies {
       throw Refusal(.invalid, field: "dependencies", "there are dependencies, and \(waits)")
     }

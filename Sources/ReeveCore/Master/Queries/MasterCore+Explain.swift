@@ -30,6 +30,8 @@ extension MasterCore {
     let view = view(of: task, in: job, details: false)
     switch view.state {
     case .succeeded, .failed, .cancelled, .skipped:
+      // The runtime needs the details for the sentence.
+      let view = self.view(of: task, in: job, details: true)
       return Explanation(task: view, code: .ended, sentence: "It has ended.")
     case .running where view.awaitsNode: return awaitsNode(view)
     case .running:
@@ -43,6 +45,7 @@ extension MasterCore {
       return Explanation(task: view, code: .held, sentence: "It is held. Let it go with `\(order)`.")
     }
     if view.state == .blocked { return waits(view, job, place) }
+    if let begin = view.beginTime, now.wall < begin { return waits(view, until: begin, at: now.wall) }
     if view.isInBackOff {
       return Explanation(
         task: view,
@@ -57,6 +60,16 @@ extension MasterCore {
       return Explanation(task: view, code: .arrayLimit, sentence: sentence)
     }
     return explainQueued(view, job, at: now)
+  }
+
+  private func waits(_ view: TaskView, until begin: WallTime, at now: WallTime) -> Explanation {
+    // Whole seconds, rounded up.
+    let seconds = (begin.microseconds - now.microseconds + 999_999) / 1_000_000
+    return Explanation(
+      task: view,
+      code: .beginTime,
+      sentence: "It starts in \(Quantity.text(.seconds(seconds))) at the earliest, because of its begin time."
+    )
   }
 
   private func awaitsNode(_ view: TaskView) -> Explanation {

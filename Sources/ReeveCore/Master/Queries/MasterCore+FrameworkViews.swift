@@ -135,12 +135,12 @@ extension MasterCore {
   }
 
   func roleViews(at now: Instant) -> [RoleView] {
-    let due = fairDivision()
+    let (due, total) = (fairDivision(), cluster.total)
     return cluster.state.frameworks.roleNames.map { name in
       let members = cluster.state.frameworks.live.filter { cluster.state.frameworks[$0].info.role == name }
       let used = members.reduce(Resources.zero) { $0 + cluster.state.frameworks[$1].used }
       let offered = members.reduce(Resources.zero) { $0 + frameworks[$1].offered }
-      let share = (used + offered).dominantShare(of: cluster.total)
+      let share = (used + offered).dominantShare(of: total)
       let fairShare = due.roles[name] ?? 0
       return RoleView(
         role: cluster.state.frameworks.role(named: name),

@@ -15,6 +15,8 @@ extension MasterCore {
     case .roles: .roles(roleViews(at: now.boot))
     case .users: .users(usage.userViews(in: cluster, at: now.boot))
     case .overview: .overview(overview(at: now.wall))
+    case .fileNeeds(let jobs, let withInputs):
+      .fileNeeds(fileNeeds(of: jobs, withInputs: withInputs, at: now.wall))
     }
   }
 
@@ -62,8 +64,16 @@ extension MasterCore {
       ended: cluster.state.jobs.ended(number),
       counts: cluster.state.jobs.counts(of: number)
     )
+    if progress.ended != .none {
+      let until = progress.ended.microseconds + settings.keepFinished.microseconds
+      progress.keptUntil = WallTime(microseconds: min(until, Limits.bytes))
+    }
     progress.isOpen = cluster.state.jobs.open(number)?.isOpen ?? false
     progress.isStopped = cluster.state.jobs.open(number)?.isStopped ?? false
+    if progress.counts[.failed] > 0 {
+      let parts = cluster.state.jobs.parts(of: number)
+      progress.dependencyFailures = parts.reduce(0) { $0 + cluster.state.jobs[$1].dependencyFailures }
+    }
     if progress.counts.total == 1, progress.ended != .none {
       let parts = cluster.state.jobs.parts(of: number).map { cluster.state.jobs[$0] }
       let last = parts.first { $0.count == 1 }?.lastEnd ?? LastEnd()
@@ -119,7 +129,8 @@ extension MasterCore {
     let job = cluster.state.jobs[job]
     let place = job.place(task)
     var view = commonView(of: job.template(at: place), in: job)
-    fill(&view, place, of: job, details: details)
+    var lookup = details ? DetailLookup() : nil
+    fill(&view, place, of: job, &lookup)
     return view
   }
 
@@ -131,6 +142,7 @@ extension MasterCore {
   ) {
     // The template of the previous task. Adjacent tasks mostly share one.
     var common: (template: TemplateNumber, view: TaskView)?
+    var lookup = details ? DetailLookup() : nil
     for task in tasks {
       if shown.isFull { return }
       let place = job.place(task)
@@ -143,7 +155,7 @@ extension MasterCore {
         shown.views.append(view)
         shown.countCommon(of: view)
       }
-      fill(&shown.views[shown.views.count - 1], place, of: job, details: details)
+      fill(&shown.views[shown.views.count - 1], place, of: job, &lookup)
       shown.countDetails()
     }
   }
@@ -157,15 +169,17 @@ extension MasterCore {
     view.constraints = shared.constraints
     view.placement = shared.placement
     view.timeLimit = shared.timeLimit
+    view.beginTime = shared.beginTime
     view.labels = shared.labels
     view.inputs = shared.inputs
     view.outputs = shared.outputs
+    view.outputFiles = shared.outputFiles.relative(to: shared.directory)
     view.submitted = job.submitted
     return view
   }
 
-  /// Adds the values of one task.
-  private func fill(_ view: inout TaskView, _ place: Int, of job: Job, details: Bool) {
+  /// Adds the values of one task. `lookup` is `nil` if its details aren't requested.
+  private func fill(_ view: inout TaskView, _ place: Int, of job: Job, _ lookup: inout DetailLookup?) {
     view.number = job.task(place)
     view.name = job.name(at: place)
     view.state = job.states[place]
@@ -173,14 +187,15 @@ extension MasterCore {
     view.priority = job.priority(at: place)
     view.isHeld = job.states.isHeld(place)
     view.isInBackOff = view.state == .queued && queue.backoffs.contains(view.number)
-    if details { view.details = self.details(of: job, place) }
-    if view.state.isTerminal {
-      guard let unstartedEnds = job.unstartedEnds[place] else { return }
+    if !view.state.isTerminal {
+      fillAttempt(of: &view)
+    } else if let unstartedEnds = job.unstartedEnds[place] {
       view.reason = unstartedEnds.reason
       view.ended = unstartedEnds.at
-    } else {
-      fillAttempt(of: &view)
     }
+    guard lookup != nil else { return }
+    view.details = details(of: job, place)
+    lookup?.complete(&view, place, of: job.number, in: cluster.state)
   }
 
   private func fillAttempt(of view: inout TaskView) {
@@ -196,43 +211,6 @@ extension MasterCore {
     view.awaitsNode = cluster.state.awaited[view.number] != nil
     view.rack = cluster.state.registry[known.rack].name
     if cluster.state.registry.has(known.node) { view.node = cluster.state.registry[known.node].name }
-  }
-
-  private func details(of job: Job, _ place: Int) -> TaskView.Details {
-    let entry = job.layout.entry(at: place)
-    let inner = job.spec.dependencyRange(entry).map { job.spec.taskNames[Int(job.spec.dependencies[$0])] }
-    let external = job.spec.externalDependencies[job.spec.outerRange(entry)].map(\.description)
-    var details = TaskView.Details(
-      command: job.spec.command(entry),
-      environment: cluster.state.templates[job.template(at: place).index].environment,
-      after: inner + external,
-      end: nil,
-      attempts: attempts(of: job.task(place))
-    )
-    details.queued = queue.enqueueTimes.time(of: job.task(place))
-    details.prioritySource = prioritySource(at: place, of: job)
-    return details
-  }
-
-  /// The attempts of an unfinished task. The history has those of ended tasks.
-  private func attempts(of task: TaskNumber) -> [AttemptView] {
-    func name(_ node: NodeNumber) -> String {
-      cluster.state.registry.has(node) ? cluster.state.registry[node].name : ""
-    }
-    let past = (cluster.state.retryStates[task]?.past ?? []).map {
-      AttemptView($0, node: name($0.node), rack: cluster.state.registry[$0.rack].name)
-    }
-    guard let active = cluster.state.active[task] else { return past }
-    return past + [
-      AttemptView(
-        attempt: active.attempt,
-        node: name(active.node),
-        rack: cluster.state.registry[active.rack].name,
-        placement: active.placement,
-        started: active.started,
-        isOver: false
-      )
-    ]
   }
 
   private var nodeViews: [NodeView] {

@@ -6,9 +6,19 @@ extension MasterCore {
   /// A change of the policy requeues all tasks. Without the limit, other requests would wait meanwhile.
   mutating func enqueueReadyTasks(at now: Now) {
     for task in queue.retryDue(at: now.boot) { markChanged(task) }
-    for tasks in queue.enqueuePending(atMost: settings.piecesMax, in: &cluster, at: now.wall) {
+    queue.beginDue(atMost: settings.piecesMax, in: cluster.state, at: now)
+    for tasks in queue.enqueuePending(atMost: settings.piecesMax, in: &cluster, at: now) {
       frameworks[tasks.framework].returned.add(tasks.run, shape: tasks.shape)
     }
+  }
+
+  /// Removes tasks from the queue that have ended or are held, or that will be enqueued again.
+  ///
+  /// Otherwise they would be counted, and racks would keep room for them.
+  mutating func dequeue(_ runs: [TaskRange]) {
+    let gone = runs.sorted { $0.first < $1.first }
+    queue.ready.remove(gone)
+    frameworks.removeReturned(gone)
   }
 
   /// Rebuilds the queue from the state. Called when this master becomes the leader, and when the policy

@@ -53,17 +53,25 @@ extension SchedulingQueue {
     )
   }
 
-  /// The next run of a shape. Drops tasks that were cancelled or requeued since, up to `droppedMax` of them.
+  /// The next run of a shape. Its first task is ready.
   mutating func firstReady(of shape: ShapeNumber, in cluster: Cluster) -> ReadyQueue.Run? {
-    let readiness = readiness(as: shape, in: cluster)
     ready.beginRound()
-    for _ in 0..<Self.droppedMax {
-      guard let run = ready.nextRun(among: [shape]) else { return nil }
-      if readiness.isReady(run.front.first, run.front) { return run }
-      ready.dropFirst(of: run)
+    while let run = ready.nextRun(among: [shape]) {
+      guard dropStale(run, in: cluster) else { return run }
     }
     return nil
   }
 
-  private static let droppedMax = 1_000
+  /// Drops the first tasks of a run that are no longer ready, or have moved in the queue.
+  /// - Returns: Whether there were any. The run is then outdated.
+  mutating func dropStale(_ run: ReadyQueue.Run, in cluster: Cluster) -> Bool {
+    let readiness = readiness(as: run.shape, in: cluster)
+    let first = run.front.first.rawValue
+    let stale = (first..<first + UInt64(run.front.count)).prefix {
+      !readiness.isReady(TaskNumber($0), run.front)
+    }
+    guard !stale.isEmpty else { return false }
+    ready.dropFirst(stale.count, of: run)
+    return true
+  }
 }

@@ -113,7 +113,7 @@ package struct ReadyQueue: Sendable {
 
   /// Shapes of the next ready tasks, in policy order.
   ///
-  /// Some of the tasks may have been cancelled meanwhile. `accept` skips them.
+  /// Some of the tasks may have moved in the queue meanwhile. `accept` skips their old entries.
   package mutating func demand(_ most: Int) -> [ShapeNumber] {
     beginRound()
     var shapes: [ShapeNumber] = []
@@ -168,11 +168,20 @@ package struct ReadyQueue: Sendable {
     refresh(run.place.queue)
   }
 
-  /// Removes the first task of a run, because it is no longer ready.
-  mutating func dropFirst(of run: Run) {
-    guard let taken = queues[run.place.queue].pop(run.place.lane, 1, before: nil) else { return }
+  /// Removes the first tasks of a run, because they are no longer ready.
+  mutating func dropFirst(_ count: Int, of run: Run) {
+    guard let taken = queues[run.place.queue].pop(run.place.lane, count, before: nil) else { return }
     counts[run.shape.index] -= Int(taken.count)
     refresh(run.place.queue)
+  }
+
+  /// Removes tasks that are no longer ready, or that will be added again with another rank.
+  /// - Parameter gone: The tasks, in ascending order.
+  package mutating func remove(_ gone: [TaskRange]) {
+    for queue in queues.indices {
+      for (shape, count) in queues[queue].remove(gone) { counts[shape.index] -= count }
+      refresh(queue)
+    }
   }
 
   /// Number of tasks in a run before another user comes first.

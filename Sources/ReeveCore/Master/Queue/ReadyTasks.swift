@@ -104,6 +104,25 @@ package struct ReadyTasks: Sendable {
     return run
   }
 
+  /// Removes tasks from all ranges.
+  /// - Parameter gone: The tasks, in ascending order.
+  /// - Returns: The number of removed tasks.
+  /// - Complexity: O(ranges).
+  package mutating func remove(_ gone: [TaskRange]) -> Int {
+    var hit: [ReadyTaskRange] = []
+    for run in ordered where run.overlaps(gone) { hit.append(run) }
+    for run in late.unordered where run.overlaps(gone) { hit.append(run) }
+    guard !hit.isEmpty else { return 0 }
+    let before: Int = count
+    ordered.removeAll { $0.overlaps(gone) }
+    late = Heap(late.unordered.filter { !$0.overlaps(gone) })
+    for run in hit { count -= Int(run.count) }
+    for run in hit {
+      for rest in run.removing(gone) { push(rest) }
+    }
+    return before - count
+  }
+
   /// First ranges in order, with at least `most` tasks in total.
   package func first(_ most: Int) -> [ReadyTaskRange] {
     // Taking ranges from a copy is cheaper than sorting the whole heap.
@@ -134,5 +153,33 @@ package struct ReadyTasks: Sendable {
     var tasks = 0
     for i in 0..<low { tasks += ordered[i].count(before: limit) }
     return late.unordered.reduce(tasks) { $0 + $1.count(before: limit) }
+  }
+}
+
+extension ReadyTaskRange {
+  private var end: TaskNumber { TaskNumber(first.rawValue + UInt64(count)) }
+
+  /// Whether any of these tasks is in the range. They must be in ascending order.
+  fileprivate func overlaps(_ gone: [TaskRange]) -> Bool {
+    let next = gone.partitioningIndex { $0.end > first }
+    return next < gone.count && gone[next].first < end
+  }
+
+  /// The parts of the range without these tasks, which must be in ascending order.
+  fileprivate func removing(_ gone: [TaskRange]) -> [ReadyTaskRange] {
+    var rest: [ReadyTaskRange] = []
+    var start = first
+    let next = gone.partitioningIndex { $0.end > first }
+    for other in gone[next...] {
+      guard other.first < end else { break }
+      if start < other.first { rest.append(part(from: start, to: other.first)) }
+      start = max(start, other.end)
+    }
+    if start < end { rest.append(part(from: start, to: end)) }
+    return rest
+  }
+
+  private func part(from start: TaskNumber, to end: TaskNumber) -> ReadyTaskRange {
+    ReadyTaskRange(rank: rank, first: start, count: UInt32(end.rawValue - start.rawValue), job: job)
   }
 }

@@ -13,6 +13,7 @@ extension SchedulingQueue {
   private struct EnqueuePass {
     /// Number of pieces that may still be enqueued.
     var pieces: Int
+    let now: Now
     var ofFrameworks: [FrameworkTasks] = []
   }
 
@@ -28,14 +29,14 @@ extension SchedulingQueue {
   mutating func enqueuePending(
     atMost pieces: Int,
     in cluster: inout Cluster,
-    at wall: WallTime
+    at now: Now
   ) -> [FrameworkTasks] {
-    var pass = EnqueuePass(pieces: pieces)
+    var pass = EnqueuePass(pieces: pieces, now: now)
     if !pending.isEmpty {
       var rest = pending[...]
       pending = []
       while pass.pieces > 0, let run = rest.popFirst() {
-        enqueueTimes.note(run, at: wall)
+        enqueueTimes.note(run, at: now.wall)
         enqueue(run, in: &cluster, &pass)
       }
       // The rest of the last range stays in front. `enqueue` has put it back.
@@ -88,6 +89,12 @@ extension SchedulingQueue {
       let changed = cluster.state.jobs[job].priorities.run(in: start..<places.upperBound)
       let end = cluster.state.jobs[job].end(ofTasksLike: start, before: changed.indices.upperBound)
       let priority = changed.value ?? cluster.state.templates[template.index].priority
+      let begin = cluster.state.templates[template.index].beginTime
+      let alike = cluster.state.jobs[job].run(start..<end)
+      if beginTimes.delay(alike, of: template, until: begin, at: pass.now) {
+        start = end
+        pass.pieces -= 1
+      }
       // `end` is computed once, because its cost grows with the number of tasks before it.
       while start < end, pass.pieces > 0 {
         let inherited = factors.priorities.run(in: start..<end, of: job, in: cluster.state)
@@ -134,16 +141,20 @@ extension SchedulingQueue {
     for run in backoffs.undelayed(in: cluster.state.jobs[job].run(places)) {
       let ready = ReadyTaskRange(rank: rank, first: run.first, count: run.count, job: job)
       if let key {
-        admit(ready, of: key, template, in: &cluster)
+        admit(ready, of: key, template, shape, in: &cluster)
       } else {
-        add(ready, template, in: &cluster)
+        add(ready, template, shape, in: cluster)
       }
     }
   }
 
   /// Adds ready tasks to the queue.
-  private mutating func add(_ run: ReadyTaskRange, _ template: TemplateNumber, in cluster: inout Cluster) {
-    let shape = cluster.shapes.number(of: cluster.state.shape(of: template))
+  private mutating func add(
+    _ run: ReadyTaskRange,
+    _ template: TemplateNumber,
+    _ shape: ShapeNumber,
+    in cluster: Cluster
+  ) {
     let limit = cluster.state.templates[template.submitted.index].timeLimit?.roundedUp
     ready.add(
       run,
@@ -161,13 +172,14 @@ extension SchedulingQueue {
     _ run: ReadyTaskRange,
     of key: ArrayThrottle.ArrayKey,
     _ template: TemplateNumber,
+    _ shape: ShapeNumber,
     in cluster: inout Cluster
   ) {
     // Tasks that already count towards the limit are enqueued at once. Some were retried or moved in the
     // queue.
     let out = throttle.out(run, of: key)
     for task in out {
-      add(ReadyTaskRange(rank: run.rank, first: task, job: run.job), template, in: &cluster)
+      add(ReadyTaskRange(rank: run.rank, first: task, job: run.job), template, shape, in: cluster)
     }
     guard out.count < run.count else { return }
     throttle.add(run, of: key)
@@ -186,7 +198,8 @@ extension SchedulingQueue {
     for run in admitted {
       let place = cluster.state.jobs[key.job].place(run.first)
       let template = cluster.state.launchTemplate(of: run.first, at: place, in: key.job, suspicion)
-      add(run, template, in: &cluster)
+      let shape = cluster.shapes.number(of: cluster.state.shape(of: template))
+      add(run, template, shape, in: cluster)
     }
   }
 

@@ -4,6 +4,7 @@ import ReeveModel
 struct SchedulingQueue: Sendable {
   var ready = ReadyQueue()
   var backoffs = BackoffQueue()
+  var beginTimes = BeginTimes()
   var throttle = ArrayThrottle()
   /// Tasks to add to the queue: newly ready ones, and ones whose rank has changed.
   var pending: [TaskRange] = []
@@ -20,6 +21,7 @@ extension SchedulingQueue {
   mutating func rebuild(from state: ClusterState, at now: Now) {
     ready.begin(state.policy)
     factors = RankFactors()
+    beginTimes = BeginTimes()
     if state.policy.looksAtPriorities { factors.priorities.rebuild(from: state) }
     pending.removeAll()
     throttle.removeAll()

@@ -52,12 +52,30 @@ struct UserQueue: Sendable {
   /// Takes tasks off the front of a lane.
   mutating func pop(_ lane: Int, _ most: Int, before limit: QueuePosition?) -> ReadyTaskRange? {
     guard let run = lanes[lane].ready.pop(most, before: limit) else { return nil }
-    refresh(lane)
-    if lanes[lane].ready.isEmpty {
-      numbers[lanes[lane].kind] = nil
-      vacant.append(lane)
-    }
+    noteShrunk(lane)
     return run
+  }
+
+  /// Removes tasks from all lanes.
+  /// - Parameter gone: The tasks, in ascending order.
+  /// - Returns: The number of removed tasks by shape. Several lanes can have the same shape.
+  mutating func remove(_ gone: [TaskRange]) -> [(shape: ShapeNumber, count: Int)] {
+    var removed: [(shape: ShapeNumber, count: Int)] = []
+    for lane in lanes.indices where !lanes[lane].ready.isEmpty {
+      let count = lanes[lane].ready.remove(gone)
+      guard count > 0 else { continue }
+      removed.append((shape: lanes[lane].kind.shape, count: count))
+      noteShrunk(lane)
+    }
+    return removed
+  }
+
+  /// Updates the front of a lane that has lost tasks. An empty lane can be reused.
+  private mutating func noteShrunk(_ lane: Int) {
+    refresh(lane)
+    guard lanes[lane].ready.isEmpty else { return }
+    numbers[lanes[lane].kind] = nil
+    vacant.append(lane)
   }
 
   /// Excludes a lane until the next `refresh`.

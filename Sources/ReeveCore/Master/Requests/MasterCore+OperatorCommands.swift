@@ -42,6 +42,7 @@ extension MasterCore {
       // Open jobs are also closed. Otherwise they would never end.
       for head in what.compactMap(openHead) { _ = close(head, .cancelled, at: now.wall, into: &effects) }
       return end(runs, .cancelled, at: now.wall, into: &effects)
+    case .deleteFiles: return try checkDeletion(of: what, at: now.wall)
     case .hold: return hold(try runs(what), into: &effects)
     case .release: return release(try runs(what), into: &effects)
     case .priority(let priority): return prioritise(try runs(what), priority, into: &effects)
@@ -189,6 +190,7 @@ extension MasterCore {
     guard !wanted.isEmpty else { return 0 }
     commit(.held(wanted), into: &effects)
     markChanged(wanted)
+    dequeue(wanted)
     queue.leaveArrays(wanted, in: &cluster)
     return wanted.taskCount
   }
@@ -210,6 +212,7 @@ extension MasterCore {
     guard !wanted.isEmpty else { return 0 }
     commit(.prioritySet(wanted, priority), into: &effects)
     markChanged(wanted)
+    dequeue(wanted)
     for run in runs(what, where: { state, _ in state.hasAttempt }) {
       for number in run.first.rawValue..<run.end.rawValue {
         guard let known = cluster.state.active[TaskNumber(number)] else { continue }

@@ -9,14 +9,39 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) {
     do throws(Refusal) {
+      let spec = try withID(spec)
       if let head = cluster.state.jobs[spec.id], cluster.state.jobs[head].framework != .batch {
         throw isOfFramework(spec.id)
       }
       let known = try known(spec)
       if !known { try take(spec, hasRoom: hasRoom, at: now, into: &effects) }
-      let submission = Submission(id: spec.id, tasks: spec.count, known: known)
+      let submission = Submission(id: spec.id, tasks: spec.count, known: known && !isRepeatedCall(spec))
       effects.append(.submitted(request, .success(submission)))
     } catch { effects.append(.submitted(request, .failure(error))) }
+  }
+
+  /// Gives a job without a chosen ID its number. A repeated call gets the number of the first one.
+  private func withID(_ spec: JobSpec) throws(Refusal) -> JobSpec {
+    guard spec.id.text.isEmpty else { return spec }
+    var spec = spec
+    let known = cluster.state.jobs.ids.job(withKey: spec.key)
+    spec.id = known.map { cluster.state.jobs[$0].spec.id } ?? cluster.state.jobs.ids.next
+    // The user can only mean an earlier job. Otherwise the job would wait for itself.
+    if let external = spec.externalDependencies.first(where: { $0.job == spec.id }) {
+      throw Refusal(
+        .unknownDependency,
+        field: "tasks[\(external.entry)].after",
+        "it waits for job \(spec.id.text.quoted), which there is not."
+      )
+    }
+    return spec
+  }
+
+  /// Whether a known job was submitted by the same call, whose answer was lost.
+  private func isRepeatedCall(_ spec: JobSpec) -> Bool {
+    guard !spec.key.isEmpty, let head = cluster.state.jobs[spec.id] else { return false }
+    let part = cluster.state.jobs.open(head)?.part(named: spec.addition) ?? head
+    return cluster.state.jobs[part].spec.key == spec.key
   }
 
   private mutating func take(
@@ -57,12 +82,11 @@ extension MasterCore {
   func known(_ spec: JobSpec) throws(Refusal) -> Bool {
     guard spec.addition.isEmpty else { return try knownPart(spec) }
     guard let number = cluster.state.jobs[spec.id] else { return false }
-    guard cluster.state.jobs[number].spec == spec else {
+    guard cluster.state.jobs[number].spec.isSame(as: spec) else {
       throw Refusal(
         .conflict,
         field: "id",
-        "A job \"\(spec.id)\" exists already and is not the same. Choose another id, or none to get a random "
-          + "one."
+        "A job \"\(spec.id)\" exists already and is not the same. Choose another ID, or leave it out."
       )
     }
     return true
@@ -79,7 +103,7 @@ extension MasterCore {
       )
     }
     if let part = open.part(named: spec.addition) {
-      if cluster.state.jobs[part].spec == spec { return true }
+      if cluster.state.jobs[part].spec.isSame(as: spec) { return true }
       throw Refusal(
         .conflict,
         field: "addition",

@@ -43,11 +43,13 @@ extension ClusterState {
   }
 
   /// Queued tasks of a template, without held ones.
-  func queuedTasks(of template: TemplateNumber) -> [TaskRange] {
+  ///
+  /// `tasks` is the range to search. `nil`: the whole job, which takes long if each task has its own template.
+  func queuedTasks(of template: TemplateNumber, in tasks: TaskRange? = nil) -> [TaskRange] {
     let job = jobs.job(of: template)
     var found: [TaskRange] = []
     for run in jobs[job].runs(
-      in: 0..<jobs[job].count,
+      in: tasks.map { jobs[job].places($0) } ?? 0..<jobs[job].count,
       where: { state, isHeld in state == .queued && !isHeld }
     ) {
       let places = jobs[job].places(run)

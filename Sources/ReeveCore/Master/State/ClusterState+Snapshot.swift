@@ -72,6 +72,7 @@ extension ClusterState {
       jobCount: jobs.jobs.count,
       taskCount: jobs.taskCount,
       activeCount: active.count,
+      lastJobID: jobs.ids.last,
       wall: wall
     )
   }

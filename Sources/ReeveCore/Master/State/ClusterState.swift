@@ -167,7 +167,7 @@ package struct ClusterState: Equatable, Sendable {
       job.firstTask == jobs.nextTask && job.firstTemplate == nextTemplate,
       "numbers of \(job.spec.id)"
     )
-    let number = job.number
+    let (number, job) = (job.number, jobs.shareEnvironment(of: job))
     guard let head = job.spec.addition.isEmpty ? number : jobs[job.spec.id] else {
       preconditionFailure("\(job.spec.id) is not there to be added to")
     }

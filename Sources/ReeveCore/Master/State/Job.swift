@@ -38,7 +38,7 @@ package struct Job: Equatable, Sendable {
   /// Lowest and highest priority of the templates.
   private let templatePriorities: ClosedRange<Int32>
   /// Number of tasks that failed because of a dependency.
-  private var dependencyFailures = 0
+  private(set) var dependencyFailures = 0
   package var lastEnd = LastEnd()
   private let graph: Dependents
   /// References of entries to the outputs of other tasks.

@@ -5,7 +5,7 @@ package import ReeveModel
 /// Jobs are numbered from 1. Each addition to an open job has its own number.
 package struct JobTable: Equatable, Sendable {
   package private(set) var jobs: [Job] = []
-  private var numbers: [JobID: JobNumber] = [:]
+  package private(set) var ids = JobIDs()
   /// Jobs that are or were open, by the number of their first part.
   private var openJobs: [JobNumber: OpenJob] = [:]
   /// Number of tasks in all jobs.
@@ -71,13 +71,13 @@ package struct JobTable: Equatable, Sendable {
   mutating func noteLastEnd(_ end: LastEnd, of job: JobNumber) { jobs[job.index - 1].lastEnd = end }
 
   /// Number of jobs. An open job counts once.
-  var headCount: Int { numbers.count }
+  var headCount: Int { ids.count }
 
   /// Number of jobs that aren't over.
   var openCount: Int { unfinishedCount + openJobs.values.count { !$0.isOver } }
 
   /// Job with an ID. For an open job, this is its first part.
-  package subscript(id: JobID) -> JobNumber? { numbers[id] }
+  package subscript(id: JobID) -> JobNumber? { ids[id] }
 
   /// Job of a task. `nil`: no task has this number.
   package func number(of task: TaskNumber) -> JobNumber? {
@@ -122,7 +122,18 @@ package struct JobTable: Equatable, Sendable {
     if job.isOfOpenJob {
       guard openJobs[job.head, default: OpenJob()].append(job) else { return false }
     }
-    return job.head != job.number || numbers.updateValue(job.number, forKey: job.spec.id) == nil
+    return job.head != job.number || ids.append(job.spec, job.number)
+  }
+
+  /// Makes a new job share its inherited variables in memory with the user's previous job, if they are equal.
+  mutating func shareEnvironment(of job: SubmittedJob) -> SubmittedJob {
+    guard job.spec.templates.contains(where: { !$0.inheritedEnvironment.isEmpty }) else { return job }
+    let user = users.number(of: job.spec.user)
+    var job = job
+    for i in job.spec.templates.indices {
+      job.spec.templates[i].shareEnvironment(with: &users[user].environment)
+    }
+    return job
   }
 
   func user(of job: JobNumber) -> UserNumber { owners[job.index - 1] }
@@ -135,8 +146,11 @@ package struct JobTable: Equatable, Sendable {
   /// Allocates memory for `count` jobs in total.
   mutating func reserveCapacity(_ count: Int) {
     jobs.reserveCapacity(count)
-    numbers.reserveCapacity(count)
+    ids.reserveCapacity(count)
   }
+
+  /// Numbers new jobs after the last ID that a snapshot says was assigned.
+  mutating func resumeIDs(after last: UInt64) { ids.resume(after: last) }
 }
 
 // Whole jobs, identified by their first part.

@@ -73,6 +73,7 @@ package struct Restoration: Sendable {
     guard head.term.rawValue < 1 << 24, head.nextAttempt >= 1, head.nextAttempt < 1 << 40 else {
       throw SnapshotFlaw("attempt \(head.term).\(head.nextAttempt) is out of range")
     }
+    guard head.lastJobID <= UInt32.max else { throw SnapshotFlaw("job ID \(head.lastJobID) is out of range") }
     for rack in head.racks {
       guard rack.rack == registry.nextRack, registry.rack(named: rack.name) == nil else {
         throw SnapshotFlaw("rack \(rack.rack) \"\(rack.name)\" does not follow \(registry.racks.count)")
@@ -100,6 +101,7 @@ package struct Restoration: Sendable {
     }
     for role in head.roles { frameworks.set(role) }
     self.head = head
+    jobs.resumeIDs(after: head.lastJobID)
     jobs.reserveCapacity(min(head.jobCount, Self.reservedMax))
     templates.reserveCapacity(min(head.jobCount, Self.reservedMax))
     active.reserveCapacity(min(head.activeCount, Self.reservedMax))
@@ -109,7 +111,7 @@ package struct Restoration: Sendable {
   private static let reservedMax = 4 << 20
 
   private mutating func take(_ saved: SnapshotJob) throws(SnapshotFlaw) {
-    let job = saved.job
+    let job = jobs.shareEnvironment(of: saved.job)
     guard head != nil, active.isEmpty, job.number == jobs.next, job.firstTask == jobs.nextTask,
       job.firstTemplate.index == templates.count, let head = head(of: job),
       job.externalTargets.count == job.spec.externalDependencies.count,

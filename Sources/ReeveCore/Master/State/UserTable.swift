@@ -6,6 +6,8 @@ struct UserTable: Equatable, Sendable {
     var name: String
     /// Requested resources of the user's attempts.
     var used = Resources.zero
+    /// The variables that the user's last job has inherited.
+    var environment: [TaskTemplate.Variable] = []
   }
 
   private var users: [User] = []

@@ -102,6 +102,7 @@ extension MasterCore {
     guard !runs.isEmpty else { return }
     commit(.calledOff(runs, reason, at: wall), into: &effects)
     markChanged(runs)
+    dequeue(runs)
     queue.leave(runs, in: &cluster)
     endUnstarted(cascade(of: runs), at: wall, into: &effects)
   }

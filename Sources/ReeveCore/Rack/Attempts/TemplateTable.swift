@@ -11,6 +11,7 @@ package struct TemplateTable: Sendable {
   /// The rack's own numbers by the master's numbers in this session.
   private var ownNumber: [TemplateNumber: TemplateNumber] = [:]
   private var lastKind: FailureTracker.Kind = 0
+  private var lastEnvironment: [TaskTemplate.Variable] = []
 
   private struct Record: Sendable {
     var template: NumberedTemplate
@@ -41,12 +42,14 @@ package struct TemplateTable: Sendable {
     if let old = ownNumber[incoming.number] { leaveSession(old) }
     let own = vacant.popLast() ?? TemplateNumber(UInt32(records.count))
     lastKind &+= 1
+    var template = incoming.template
+    template.shareEnvironment(with: &lastEnvironment)
     let record = Record(
       template: NumberedTemplate(
         number: own,
         job: incoming.job,
         role: incoming.role,
-        template: incoming.template
+        template: template
       ),
       constraints: constraints,
       kind: lastKind

@@ -92,12 +92,8 @@ extension RackCore {
   ) -> LocalityDecision {
     let open = nodes.indices.filter { nodes.rooms[$0].isOpen && nodes.fits(head.shape, on: $0) > 0 }
     guard !open.isEmpty, let first = backlog.first(of: head) else { return .anywhere }
-    // The finalizer of SplitMix64 (Steele, Lea and Flood, OOPSLA 2014).
-    var bits = attempts[first].name.attempt.rawValue &+ 0x9E37_79B9_7F4A_7C15
-    bits = (bits ^ bits >> 30) &* 0xBF58_476D_1CE4_E5B9
-    bits = (bits ^ bits >> 27) &* 0x94D0_49BB_1331_11EB
-    bits ^= bits >> 31
-    let node = open[Int(bits % UInt64(open.count))]
+    var hash = SeededRandom(attempts[first].name.attempt.rawValue)
+    let node = open[Int(hash.next() % UInt64(open.count))]
     fill(node, 1, with: head, because: PlacementReason(.bestFit), at: now, into: &effects)
     return .placed
   }

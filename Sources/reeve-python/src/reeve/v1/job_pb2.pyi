@@ -39,11 +39,12 @@ class Drain(_message.Message):
     def __init__(self, ends_micros: _Optional[int] = ...) -> None: ...
 
 class JobSpec(_message.Message):
-    __slots__ = ["addition", "failures_max", "held", "id", "labels", "may_wait_for_nodes", "name", "open", "outer_dependencies", "tasks", "templates", "user"]
+    __slots__ = ["addition", "failures_max", "held", "id", "key", "labels", "may_wait_for_nodes", "name", "open", "outer_dependencies", "tasks", "templates", "user"]
     ADDITION_FIELD_NUMBER: _ClassVar[int]
     FAILURES_MAX_FIELD_NUMBER: _ClassVar[int]
     HELD_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
+    KEY_FIELD_NUMBER: _ClassVar[int]
     LABELS_FIELD_NUMBER: _ClassVar[int]
     MAY_WAIT_FOR_NODES_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
@@ -56,6 +57,7 @@ class JobSpec(_message.Message):
     failures_max: int
     held: bool
     id: str
+    key: str
     labels: _containers.RepeatedCompositeFieldContainer[Variable]
     may_wait_for_nodes: bool
     name: str
@@ -64,7 +66,7 @@ class JobSpec(_message.Message):
     tasks: TaskColumns
     templates: _containers.RepeatedCompositeFieldContainer[TaskTemplate]
     user: str
-    def __init__(self, id: _Optional[str] = ..., name: _Optional[str] = ..., user: _Optional[str] = ..., labels: _Optional[_Iterable[_Union[Variable, _Mapping]]] = ..., templates: _Optional[_Iterable[_Union[TaskTemplate, _Mapping]]] = ..., tasks: _Optional[_Union[TaskColumns, _Mapping]] = ..., failures_max: _Optional[int] = ..., held: bool = ..., may_wait_for_nodes: bool = ..., outer_dependencies: _Optional[_Iterable[_Union[OuterDependency, _Mapping]]] = ..., open: bool = ..., addition: _Optional[str] = ...) -> None: ...
+    def __init__(self, id: _Optional[str] = ..., name: _Optional[str] = ..., user: _Optional[str] = ..., labels: _Optional[_Iterable[_Union[Variable, _Mapping]]] = ..., templates: _Optional[_Iterable[_Union[TaskTemplate, _Mapping]]] = ..., tasks: _Optional[_Union[TaskColumns, _Mapping]] = ..., failures_max: _Optional[int] = ..., held: bool = ..., may_wait_for_nodes: bool = ..., outer_dependencies: _Optional[_Iterable[_Union[OuterDependency, _Mapping]]] = ..., open: bool = ..., addition: _Optional[str] = ..., key: _Optional[str] = ...) -> None: ...
 
 class LabelValue(_message.Message):
     __slots__ = ["value", "word"]
@@ -85,6 +87,16 @@ class OuterDependency(_message.Message):
     kind: int
     task: str
     def __init__(self, entry: _Optional[int] = ..., job: _Optional[str] = ..., task: _Optional[str] = ..., kind: _Optional[int] = ...) -> None: ...
+
+class OutputFiles(_message.Message):
+    __slots__ = ["append", "stderr", "stdout"]
+    APPEND_FIELD_NUMBER: _ClassVar[int]
+    STDERR_FIELD_NUMBER: _ClassVar[int]
+    STDOUT_FIELD_NUMBER: _ClassVar[int]
+    append: bool
+    stderr: str
+    stdout: str
+    def __init__(self, stdout: _Optional[str] = ..., stderr: _Optional[str] = ..., append: bool = ...) -> None: ...
 
 class PackedLists(_message.Message):
     __slots__ = ["ends", "strings"]
@@ -219,7 +231,8 @@ class TaskColumns(_message.Message):
     def __init__(self, names: _Optional[_Union[PackedStrings, _Mapping]] = ..., templates: _Optional[_Iterable[int]] = ..., arguments: _Optional[_Union[PackedLists, _Mapping]] = ..., dependency_ends: _Optional[_Iterable[int]] = ..., dependencies: _Optional[_Iterable[int]] = ..., dependency_kinds: _Optional[bytes] = ..., arrays: _Optional[_Iterable[_Union[TaskArray, _Mapping]]] = ...) -> None: ...
 
 class TaskTemplate(_message.Message):
-    __slots__ = ["checkpoint", "command", "constraints", "deadline_micros", "directory", "environment", "grace_micros", "inputs", "labels", "memory_limit", "memory_max", "on_node_loss", "outputs", "placement", "priority", "resources", "retry", "time_limit_micros", "warning"]
+    __slots__ = ["begin_micros", "checkpoint", "command", "constraints", "deadline_micros", "directory", "environment", "grace_micros", "inherited_environment", "inherits_alike", "inputs", "labels", "memory_limit", "memory_max", "on_node_loss", "output_files", "outputs", "placement", "priority", "resources", "retry", "standard_input", "streams_input", "time_limit_micros", "warning"]
+    BEGIN_MICROS_FIELD_NUMBER: _ClassVar[int]
     CHECKPOINT_FIELD_NUMBER: _ClassVar[int]
     COMMAND_FIELD_NUMBER: _ClassVar[int]
     CONSTRAINTS_FIELD_NUMBER: _ClassVar[int]
@@ -227,18 +240,24 @@ class TaskTemplate(_message.Message):
     DIRECTORY_FIELD_NUMBER: _ClassVar[int]
     ENVIRONMENT_FIELD_NUMBER: _ClassVar[int]
     GRACE_MICROS_FIELD_NUMBER: _ClassVar[int]
+    INHERITED_ENVIRONMENT_FIELD_NUMBER: _ClassVar[int]
+    INHERITS_ALIKE_FIELD_NUMBER: _ClassVar[int]
     INPUTS_FIELD_NUMBER: _ClassVar[int]
     LABELS_FIELD_NUMBER: _ClassVar[int]
     MEMORY_LIMIT_FIELD_NUMBER: _ClassVar[int]
     MEMORY_MAX_FIELD_NUMBER: _ClassVar[int]
     ON_NODE_LOSS_FIELD_NUMBER: _ClassVar[int]
     OUTPUTS_FIELD_NUMBER: _ClassVar[int]
+    OUTPUT_FILES_FIELD_NUMBER: _ClassVar[int]
     PLACEMENT_FIELD_NUMBER: _ClassVar[int]
     PRIORITY_FIELD_NUMBER: _ClassVar[int]
     RESOURCES_FIELD_NUMBER: _ClassVar[int]
     RETRY_FIELD_NUMBER: _ClassVar[int]
+    STANDARD_INPUT_FIELD_NUMBER: _ClassVar[int]
+    STREAMS_INPUT_FIELD_NUMBER: _ClassVar[int]
     TIME_LIMIT_MICROS_FIELD_NUMBER: _ClassVar[int]
     WARNING_FIELD_NUMBER: _ClassVar[int]
+    begin_micros: int
     checkpoint: CheckpointRule
     command: _containers.RepeatedScalarFieldContainer[str]
     constraints: _containers.RepeatedCompositeFieldContainer[AttributeConstraint]
@@ -246,19 +265,24 @@ class TaskTemplate(_message.Message):
     directory: str
     environment: _containers.RepeatedCompositeFieldContainer[Variable]
     grace_micros: int
+    inherited_environment: _containers.RepeatedCompositeFieldContainer[Variable]
+    inherits_alike: bool
     inputs: _containers.RepeatedScalarFieldContainer[str]
     labels: _containers.RepeatedCompositeFieldContainer[Variable]
     memory_limit: int
     memory_max: int
     on_node_loss: int
+    output_files: OutputFiles
     outputs: _containers.RepeatedScalarFieldContainer[str]
     placement: PlacementRequest
     priority: int
     resources: Resources
     retry: RetryRule
+    standard_input: bytes
+    streams_input: bool
     time_limit_micros: int
     warning: TimeWarning
-    def __init__(self, command: _Optional[_Iterable[str]] = ..., environment: _Optional[_Iterable[_Union[Variable, _Mapping]]] = ..., resources: _Optional[_Union[Resources, _Mapping]] = ..., time_limit_micros: _Optional[int] = ..., grace_micros: _Optional[int] = ..., priority: _Optional[int] = ..., directory: _Optional[str] = ..., on_node_loss: _Optional[int] = ..., retry: _Optional[_Union[RetryRule, _Mapping]] = ..., warning: _Optional[_Union[TimeWarning, _Mapping]] = ..., labels: _Optional[_Iterable[_Union[Variable, _Mapping]]] = ..., inputs: _Optional[_Iterable[str]] = ..., outputs: _Optional[_Iterable[str]] = ..., deadline_micros: _Optional[int] = ..., constraints: _Optional[_Iterable[_Union[AttributeConstraint, _Mapping]]] = ..., placement: _Optional[_Union[PlacementRequest, _Mapping]] = ..., memory_limit: _Optional[int] = ..., checkpoint: _Optional[_Union[CheckpointRule, _Mapping]] = ..., memory_max: _Optional[int] = ...) -> None: ...
+    def __init__(self, command: _Optional[_Iterable[str]] = ..., environment: _Optional[_Iterable[_Union[Variable, _Mapping]]] = ..., resources: _Optional[_Union[Resources, _Mapping]] = ..., time_limit_micros: _Optional[int] = ..., grace_micros: _Optional[int] = ..., priority: _Optional[int] = ..., directory: _Optional[str] = ..., on_node_loss: _Optional[int] = ..., retry: _Optional[_Union[RetryRule, _Mapping]] = ..., warning: _Optional[_Union[TimeWarning, _Mapping]] = ..., labels: _Optional[_Iterable[_Union[Variable, _Mapping]]] = ..., inputs: _Optional[_Iterable[str]] = ..., outputs: _Optional[_Iterable[str]] = ..., deadline_micros: _Optional[int] = ..., constraints: _Optional[_Iterable[_Union[AttributeConstraint, _Mapping]]] = ..., placement: _Optional[_Union[PlacementRequest, _Mapping]] = ..., memory_limit: _Optional[int] = ..., checkpoint: _Optional[_Union[CheckpointRule, _Mapping]] = ..., memory_max: _Optional[int] = ..., output_files: _Optional[_Union[OutputFiles, _Mapping]] = ..., inherited_environment: _Optional[_Iterable[_Union[Variable, _Mapping]]] = ..., inherits_alike: bool = ..., standard_input: _Optional[bytes] = ..., streams_input: bool = ..., begin_micros: _Optional[int] = ...) -> None: ...
 
 class TimeWarning(_message.Message):
     __slots__ = ["before_micros", "signal"]

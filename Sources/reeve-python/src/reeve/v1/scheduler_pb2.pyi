@@ -1,6 +1,7 @@
 from reeve.v1 import columns_pb2 as _columns_pb2
 from reeve.v1 import job_pb2 as _job_pb2
 from google.protobuf.internal import containers as _containers
+from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
 from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
 from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
@@ -18,8 +19,9 @@ class Ancestor(_message.Message):
     def __init__(self, job: _Optional[str] = ..., task: _Optional[str] = ..., phase: _Optional[str] = ...) -> None: ...
 
 class Answer(_message.Message):
-    __slots__ = ["explanation", "frameworks", "jobs", "next", "nodes", "offers", "overview", "policy", "problem", "racks", "roles", "tasks", "users"]
+    __slots__ = ["explanation", "file_needs", "frameworks", "jobs", "next", "nodes", "offers", "overview", "policy", "problem", "racks", "roles", "tasks", "users"]
     EXPLANATION_FIELD_NUMBER: _ClassVar[int]
+    FILE_NEEDS_FIELD_NUMBER: _ClassVar[int]
     FRAMEWORKS_FIELD_NUMBER: _ClassVar[int]
     JOBS_FIELD_NUMBER: _ClassVar[int]
     NEXT_FIELD_NUMBER: _ClassVar[int]
@@ -33,6 +35,7 @@ class Answer(_message.Message):
     TASKS_FIELD_NUMBER: _ClassVar[int]
     USERS_FIELD_NUMBER: _ClassVar[int]
     explanation: Explanation
+    file_needs: FileNeeds
     frameworks: _containers.RepeatedCompositeFieldContainer[FrameworkView]
     jobs: _containers.RepeatedCompositeFieldContainer[JobProgress]
     next: int
@@ -45,7 +48,7 @@ class Answer(_message.Message):
     roles: _containers.RepeatedCompositeFieldContainer[RoleView]
     tasks: TaskViewColumns
     users: _containers.RepeatedCompositeFieldContainer[UserView]
-    def __init__(self, jobs: _Optional[_Iterable[_Union[JobProgress, _Mapping]]] = ..., next: _Optional[int] = ..., nodes: _Optional[_Iterable[_Union[NodeView, _Mapping]]] = ..., racks: _Optional[_Iterable[_Union[RackView, _Mapping]]] = ..., problem: _Optional[_Union[Problem, _Mapping]] = ..., explanation: _Optional[_Union[Explanation, _Mapping]] = ..., tasks: _Optional[_Union[TaskViewColumns, _Mapping]] = ..., policy: _Optional[_Union[PolicyOrder, _Mapping]] = ..., frameworks: _Optional[_Iterable[_Union[FrameworkView, _Mapping]]] = ..., offers: _Optional[_Iterable[_Union[OfferView, _Mapping]]] = ..., roles: _Optional[_Iterable[_Union[RoleView, _Mapping]]] = ..., users: _Optional[_Iterable[_Union[UserView, _Mapping]]] = ..., overview: _Optional[_Union[ClusterOverview, _Mapping]] = ...) -> None: ...
+    def __init__(self, jobs: _Optional[_Iterable[_Union[JobProgress, _Mapping]]] = ..., next: _Optional[int] = ..., nodes: _Optional[_Iterable[_Union[NodeView, _Mapping]]] = ..., racks: _Optional[_Iterable[_Union[RackView, _Mapping]]] = ..., problem: _Optional[_Union[Problem, _Mapping]] = ..., explanation: _Optional[_Union[Explanation, _Mapping]] = ..., tasks: _Optional[_Union[TaskViewColumns, _Mapping]] = ..., policy: _Optional[_Union[PolicyOrder, _Mapping]] = ..., frameworks: _Optional[_Iterable[_Union[FrameworkView, _Mapping]]] = ..., offers: _Optional[_Iterable[_Union[OfferView, _Mapping]]] = ..., roles: _Optional[_Iterable[_Union[RoleView, _Mapping]]] = ..., users: _Optional[_Iterable[_Union[UserView, _Mapping]]] = ..., overview: _Optional[_Union[ClusterOverview, _Mapping]] = ..., file_needs: _Optional[_Union[FileNeeds, _Mapping]] = ...) -> None: ...
 
 class AttemptView(_message.Message):
     __slots__ = ["assigned_micros", "attempt", "node", "over", "rack"]
@@ -112,6 +115,10 @@ class ClusterOverview(_message.Message):
     tasks: JobProgress
     total: _job_pb2.Resources
     def __init__(self, at_micros: _Optional[int] = ..., nodes: _Optional[int] = ..., nodes_up: _Optional[int] = ..., racks: _Optional[int] = ..., racks_connected: _Optional[int] = ..., frameworks: _Optional[int] = ..., total: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., jobs: _Optional[int] = ..., open_jobs: _Optional[int] = ..., tasks: _Optional[_Union[JobProgress, _Mapping]] = ..., policy: _Optional[str] = ..., assigned: _Optional[int] = ..., started: _Optional[int] = ..., ended: _Optional[_Iterable[_Union[ReasonCount, _Mapping]]] = ..., retried: _Optional[_Iterable[_Union[ReasonCount, _Mapping]]] = ...) -> None: ...
+
+class DeleteFilesOrder(_message.Message):
+    __slots__ = []
+    def __init__(self) -> None: ...
 
 class DemandView(_message.Message):
     __slots__ = ["constraints", "count", "declines", "key", "offered", "rests_micros", "shape"]
@@ -195,6 +202,50 @@ class Explanation(_message.Message):
     waits_for_count: int
     def __init__(self, code: _Optional[str] = ..., sentence: _Optional[str] = ..., ahead: _Optional[int] = ..., racks: _Optional[_Iterable[_Union[RackFunnel, _Mapping]]] = ..., waits_for: _Optional[_Iterable[_Union[Ancestor, _Mapping]]] = ..., waits_for_count: _Optional[int] = ..., task: _Optional[_Union[TaskViewColumns, _Mapping]] = ..., terms: _Optional[_Iterable[_Union[ExplainedTerm, _Mapping]]] = ..., priority_source: _Optional[_Union[PrioritySource, _Mapping]] = ...) -> None: ...
 
+class FileNeeds(_message.Message):
+    __slots__ = ["inputs", "kept_for_micros", "recent", "unfinished", "unknown"]
+    INPUTS_FIELD_NUMBER: _ClassVar[int]
+    KEPT_FOR_MICROS_FIELD_NUMBER: _ClassVar[int]
+    RECENT_FIELD_NUMBER: _ClassVar[int]
+    UNFINISHED_FIELD_NUMBER: _ClassVar[int]
+    UNKNOWN_FIELD_NUMBER: _ClassVar[int]
+    inputs: _containers.RepeatedScalarFieldContainer[str]
+    kept_for_micros: int
+    recent: _containers.RepeatedScalarFieldContainer[str]
+    unfinished: _containers.RepeatedScalarFieldContainer[str]
+    unknown: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, kept_for_micros: _Optional[int] = ..., unfinished: _Optional[_Iterable[str]] = ..., recent: _Optional[_Iterable[str]] = ..., inputs: _Optional[_Iterable[str]] = ..., unknown: _Optional[_Iterable[str]] = ...) -> None: ...
+
+class FileNeedsQuery(_message.Message):
+    __slots__ = ["inputs", "jobs"]
+    INPUTS_FIELD_NUMBER: _ClassVar[int]
+    JOBS_FIELD_NUMBER: _ClassVar[int]
+    inputs: bool
+    jobs: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, jobs: _Optional[_Iterable[str]] = ..., inputs: bool = ...) -> None: ...
+
+class FilesReply(_message.Message):
+    __slots__ = ["data", "ends", "files", "problem"]
+    DATA_FIELD_NUMBER: _ClassVar[int]
+    ENDS_FIELD_NUMBER: _ClassVar[int]
+    FILES_FIELD_NUMBER: _ClassVar[int]
+    PROBLEM_FIELD_NUMBER: _ClassVar[int]
+    data: bytes
+    ends: bool
+    files: _containers.RepeatedCompositeFieldContainer[TaskFile]
+    problem: str
+    def __init__(self, files: _Optional[_Iterable[_Union[TaskFile, _Mapping]]] = ..., data: _Optional[bytes] = ..., ends: bool = ..., problem: _Optional[str] = ...) -> None: ...
+
+class FilesRequest(_message.Message):
+    __slots__ = ["content", "node", "paths"]
+    CONTENT_FIELD_NUMBER: _ClassVar[int]
+    NODE_FIELD_NUMBER: _ClassVar[int]
+    PATHS_FIELD_NUMBER: _ClassVar[int]
+    content: bool
+    node: str
+    paths: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, node: _Optional[str] = ..., paths: _Optional[_Iterable[str]] = ..., content: bool = ...) -> None: ...
+
 class ForgetNodeReply(_message.Message):
     __slots__ = ["problem", "waited"]
     PROBLEM_FIELD_NUMBER: _ClassVar[int]
@@ -258,14 +309,16 @@ class HoldOrder(_message.Message):
     def __init__(self) -> None: ...
 
 class JobProgress(_message.Message):
-    __slots__ = ["assigned", "blocked", "cancelled", "completed", "ended_micros", "failed", "id", "labels", "name", "open", "queued", "reason", "running", "skipped", "status", "stopped", "submitted_micros", "tasks", "user"]
+    __slots__ = ["assigned", "blocked", "cancelled", "completed", "dependency_failures", "ended_micros", "failed", "id", "kept_until_micros", "labels", "name", "open", "queued", "reason", "running", "skipped", "status", "stopped", "submitted_micros", "tasks", "user"]
     ASSIGNED_FIELD_NUMBER: _ClassVar[int]
     BLOCKED_FIELD_NUMBER: _ClassVar[int]
     CANCELLED_FIELD_NUMBER: _ClassVar[int]
     COMPLETED_FIELD_NUMBER: _ClassVar[int]
+    DEPENDENCY_FAILURES_FIELD_NUMBER: _ClassVar[int]
     ENDED_MICROS_FIELD_NUMBER: _ClassVar[int]
     FAILED_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
+    KEPT_UNTIL_MICROS_FIELD_NUMBER: _ClassVar[int]
     LABELS_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     OPEN_FIELD_NUMBER: _ClassVar[int]
@@ -282,9 +335,11 @@ class JobProgress(_message.Message):
     blocked: int
     cancelled: int
     completed: int
+    dependency_failures: int
     ended_micros: int
     failed: int
     id: str
+    kept_until_micros: int
     labels: _containers.RepeatedCompositeFieldContainer[_job_pb2.Variable]
     name: str
     open: bool
@@ -297,7 +352,7 @@ class JobProgress(_message.Message):
     submitted_micros: int
     tasks: int
     user: str
-    def __init__(self, id: _Optional[str] = ..., name: _Optional[str] = ..., user: _Optional[str] = ..., labels: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., submitted_micros: _Optional[int] = ..., ended_micros: _Optional[int] = ..., tasks: _Optional[int] = ..., blocked: _Optional[int] = ..., queued: _Optional[int] = ..., assigned: _Optional[int] = ..., running: _Optional[int] = ..., completed: _Optional[int] = ..., failed: _Optional[int] = ..., cancelled: _Optional[int] = ..., reason: _Optional[str] = ..., status: _Optional[int] = ..., skipped: _Optional[int] = ..., open: bool = ..., stopped: bool = ...) -> None: ...
+    def __init__(self, id: _Optional[str] = ..., name: _Optional[str] = ..., user: _Optional[str] = ..., labels: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., submitted_micros: _Optional[int] = ..., ended_micros: _Optional[int] = ..., tasks: _Optional[int] = ..., blocked: _Optional[int] = ..., queued: _Optional[int] = ..., assigned: _Optional[int] = ..., running: _Optional[int] = ..., completed: _Optional[int] = ..., failed: _Optional[int] = ..., cancelled: _Optional[int] = ..., reason: _Optional[str] = ..., status: _Optional[int] = ..., skipped: _Optional[int] = ..., open: bool = ..., stopped: bool = ..., dependency_failures: _Optional[int] = ..., kept_until_micros: _Optional[int] = ...) -> None: ...
 
 class JobsQuery(_message.Message):
     __slots__ = ["all", "before", "job", "label", "limit", "state", "user"]
@@ -318,36 +373,46 @@ class JobsQuery(_message.Message):
     def __init__(self, job: _Optional[str] = ..., all: bool = ..., limit: _Optional[int] = ..., user: _Optional[str] = ..., before: _Optional[int] = ..., state: _Optional[str] = ..., label: _Optional[_Union[_job_pb2.Variable, _Mapping]] = ...) -> None: ...
 
 class LogsReply(_message.Message):
-    __slots__ = ["attempt", "data", "ended", "missing", "offset", "problem", "stderr"]
+    __slots__ = ["attempt", "data", "ended", "files", "missing", "offset", "problem", "size", "stderr"]
     ATTEMPT_FIELD_NUMBER: _ClassVar[int]
     DATA_FIELD_NUMBER: _ClassVar[int]
     ENDED_FIELD_NUMBER: _ClassVar[int]
+    FILES_FIELD_NUMBER: _ClassVar[int]
     MISSING_FIELD_NUMBER: _ClassVar[int]
     OFFSET_FIELD_NUMBER: _ClassVar[int]
     PROBLEM_FIELD_NUMBER: _ClassVar[int]
+    SIZE_FIELD_NUMBER: _ClassVar[int]
     STDERR_FIELD_NUMBER: _ClassVar[int]
     attempt: int
     data: bytes
     ended: TaskViewColumns
+    files: FilesReply
     missing: Problem
     offset: int
     problem: Problem
+    size: int
     stderr: bool
-    def __init__(self, stderr: bool = ..., data: _Optional[bytes] = ..., problem: _Optional[_Union[Problem, _Mapping]] = ..., missing: _Optional[_Union[Problem, _Mapping]] = ..., ended: _Optional[_Union[TaskViewColumns, _Mapping]] = ..., attempt: _Optional[int] = ..., offset: _Optional[int] = ...) -> None: ...
+    def __init__(self, stderr: bool = ..., data: _Optional[bytes] = ..., problem: _Optional[_Union[Problem, _Mapping]] = ..., missing: _Optional[_Union[Problem, _Mapping]] = ..., ended: _Optional[_Union[TaskViewColumns, _Mapping]] = ..., attempt: _Optional[int] = ..., offset: _Optional[int] = ..., size: _Optional[int] = ..., files: _Optional[_Union[FilesReply, _Mapping]] = ...) -> None: ...
 
 class LogsRequest(_message.Message):
-    __slots__ = ["follow", "job", "stderr", "stdout", "task"]
+    __slots__ = ["attempt", "files", "follow", "job", "last_lines", "stderr", "stdout", "task"]
+    ATTEMPT_FIELD_NUMBER: _ClassVar[int]
+    FILES_FIELD_NUMBER: _ClassVar[int]
     FOLLOW_FIELD_NUMBER: _ClassVar[int]
     JOB_FIELD_NUMBER: _ClassVar[int]
+    LAST_LINES_FIELD_NUMBER: _ClassVar[int]
     STDERR_FIELD_NUMBER: _ClassVar[int]
     STDOUT_FIELD_NUMBER: _ClassVar[int]
     TASK_FIELD_NUMBER: _ClassVar[int]
+    attempt: int
+    files: FilesRequest
     follow: bool
     job: str
+    last_lines: int
     stderr: bool
     stdout: bool
     task: str
-    def __init__(self, job: _Optional[str] = ..., task: _Optional[str] = ..., stdout: bool = ..., stderr: bool = ..., follow: bool = ...) -> None: ...
+    def __init__(self, job: _Optional[str] = ..., task: _Optional[str] = ..., stdout: bool = ..., stderr: bool = ..., follow: bool = ..., attempt: _Optional[int] = ..., last_lines: _Optional[int] = ..., files: _Optional[_Union[FilesRequest, _Mapping]] = ...) -> None: ...
 
 class MoveNodesOrder(_message.Message):
     __slots__ = ["nodes", "rack"]
@@ -438,9 +503,10 @@ class OrderReply(_message.Message):
     def __init__(self, ordered: _Optional[int] = ..., problem: _Optional[_Union[Problem, _Mapping]] = ...) -> None: ...
 
 class OrderRequest(_message.Message):
-    __slots__ = ["cancel", "close", "drain", "forget_role", "hold", "move_nodes", "move_rack", "placement", "policy", "priority", "release", "remove_framework", "resume", "retry", "role", "what"]
+    __slots__ = ["cancel", "close", "delete_files", "drain", "forget_role", "hold", "move_nodes", "move_rack", "placement", "policy", "priority", "release", "remove_framework", "resume", "retry", "role", "what"]
     CANCEL_FIELD_NUMBER: _ClassVar[int]
     CLOSE_FIELD_NUMBER: _ClassVar[int]
+    DELETE_FILES_FIELD_NUMBER: _ClassVar[int]
     DRAIN_FIELD_NUMBER: _ClassVar[int]
     FORGET_ROLE_FIELD_NUMBER: _ClassVar[int]
     HOLD_FIELD_NUMBER: _ClassVar[int]
@@ -457,6 +523,7 @@ class OrderRequest(_message.Message):
     WHAT_FIELD_NUMBER: _ClassVar[int]
     cancel: CancelOrder
     close: CloseOrder
+    delete_files: DeleteFilesOrder
     drain: DrainOrder
     forget_role: ForgetRoleOrder
     hold: HoldOrder
@@ -471,7 +538,7 @@ class OrderRequest(_message.Message):
     retry: RetryOrder
     role: RoleOrder
     what: _containers.RepeatedCompositeFieldContainer[TaskSelector]
-    def __init__(self, what: _Optional[_Iterable[_Union[TaskSelector, _Mapping]]] = ..., cancel: _Optional[_Union[CancelOrder, _Mapping]] = ..., hold: _Optional[_Union[HoldOrder, _Mapping]] = ..., release: _Optional[_Union[ReleaseOrder, _Mapping]] = ..., priority: _Optional[_Union[PriorityOrder, _Mapping]] = ..., retry: _Optional[_Union[RetryOrder, _Mapping]] = ..., policy: _Optional[_Union[PolicyOrder, _Mapping]] = ..., close: _Optional[_Union[CloseOrder, _Mapping]] = ..., role: _Optional[_Union[RoleOrder, _Mapping]] = ..., forget_role: _Optional[_Union[ForgetRoleOrder, _Mapping]] = ..., remove_framework: _Optional[_Union[RemoveFrameworkOrder, _Mapping]] = ..., drain: _Optional[_Union[DrainOrder, _Mapping]] = ..., resume: _Optional[_Union[ResumeOrder, _Mapping]] = ..., move_rack: _Optional[_Union[MoveRackOrder, _Mapping]] = ..., move_nodes: _Optional[_Union[MoveNodesOrder, _Mapping]] = ..., placement: _Optional[_Union[PlacementOrder, _Mapping]] = ...) -> None: ...
+    def __init__(self, what: _Optional[_Iterable[_Union[TaskSelector, _Mapping]]] = ..., cancel: _Optional[_Union[CancelOrder, _Mapping]] = ..., hold: _Optional[_Union[HoldOrder, _Mapping]] = ..., release: _Optional[_Union[ReleaseOrder, _Mapping]] = ..., priority: _Optional[_Union[PriorityOrder, _Mapping]] = ..., retry: _Optional[_Union[RetryOrder, _Mapping]] = ..., policy: _Optional[_Union[PolicyOrder, _Mapping]] = ..., close: _Optional[_Union[CloseOrder, _Mapping]] = ..., role: _Optional[_Union[RoleOrder, _Mapping]] = ..., forget_role: _Optional[_Union[ForgetRoleOrder, _Mapping]] = ..., remove_framework: _Optional[_Union[RemoveFrameworkOrder, _Mapping]] = ..., drain: _Optional[_Union[DrainOrder, _Mapping]] = ..., resume: _Optional[_Union[ResumeOrder, _Mapping]] = ..., move_rack: _Optional[_Union[MoveRackOrder, _Mapping]] = ..., move_nodes: _Optional[_Union[MoveNodesOrder, _Mapping]] = ..., placement: _Optional[_Union[PlacementOrder, _Mapping]] = ..., delete_files: _Optional[_Union[DeleteFilesOrder, _Mapping]] = ...) -> None: ...
 
 class OverviewQuery(_message.Message):
     __slots__ = []
@@ -526,8 +593,9 @@ class Problem(_message.Message):
     def __init__(self, code: _Optional[str] = ..., field: _Optional[str] = ..., message: _Optional[str] = ...) -> None: ...
 
 class Query(_message.Message):
-    __slots__ = ["explain", "frameworks", "jobs", "nodes", "offers", "overview", "policy", "queue", "racks", "roles", "tasks", "users"]
+    __slots__ = ["explain", "file_needs", "frameworks", "jobs", "nodes", "offers", "overview", "policy", "queue", "racks", "roles", "tasks", "users"]
     EXPLAIN_FIELD_NUMBER: _ClassVar[int]
+    FILE_NEEDS_FIELD_NUMBER: _ClassVar[int]
     FRAMEWORKS_FIELD_NUMBER: _ClassVar[int]
     JOBS_FIELD_NUMBER: _ClassVar[int]
     NODES_FIELD_NUMBER: _ClassVar[int]
@@ -540,6 +608,7 @@ class Query(_message.Message):
     TASKS_FIELD_NUMBER: _ClassVar[int]
     USERS_FIELD_NUMBER: _ClassVar[int]
     explain: TaskSelector
+    file_needs: FileNeedsQuery
     frameworks: FrameworksQuery
     jobs: JobsQuery
     nodes: NodesQuery
@@ -551,7 +620,7 @@ class Query(_message.Message):
     roles: RolesQuery
     tasks: TasksQuery
     users: UsersQuery
-    def __init__(self, jobs: _Optional[_Union[JobsQuery, _Mapping]] = ..., tasks: _Optional[_Union[TasksQuery, _Mapping]] = ..., nodes: _Optional[_Union[NodesQuery, _Mapping]] = ..., racks: _Optional[_Union[RacksQuery, _Mapping]] = ..., queue: _Optional[_Union[QueueQuery, _Mapping]] = ..., policy: _Optional[_Union[PolicyQuery, _Mapping]] = ..., explain: _Optional[_Union[TaskSelector, _Mapping]] = ..., frameworks: _Optional[_Union[FrameworksQuery, _Mapping]] = ..., offers: _Optional[_Union[OffersQuery, _Mapping]] = ..., roles: _Optional[_Union[RolesQuery, _Mapping]] = ..., users: _Optional[_Union[UsersQuery, _Mapping]] = ..., overview: _Optional[_Union[OverviewQuery, _Mapping]] = ...) -> None: ...
+    def __init__(self, jobs: _Optional[_Union[JobsQuery, _Mapping]] = ..., tasks: _Optional[_Union[TasksQuery, _Mapping]] = ..., nodes: _Optional[_Union[NodesQuery, _Mapping]] = ..., racks: _Optional[_Union[RacksQuery, _Mapping]] = ..., queue: _Optional[_Union[QueueQuery, _Mapping]] = ..., policy: _Optional[_Union[PolicyQuery, _Mapping]] = ..., explain: _Optional[_Union[TaskSelector, _Mapping]] = ..., frameworks: _Optional[_Union[FrameworksQuery, _Mapping]] = ..., offers: _Optional[_Union[OffersQuery, _Mapping]] = ..., roles: _Optional[_Union[RolesQuery, _Mapping]] = ..., users: _Optional[_Union[UsersQuery, _Mapping]] = ..., overview: _Optional[_Union[OverviewQuery, _Mapping]] = ..., file_needs: _Optional[_Union[FileNeedsQuery, _Mapping]] = ...) -> None: ...
 
 class QueueQuery(_message.Message):
     __slots__ = ["limit"]
@@ -750,7 +819,7 @@ class SubmitRequest(_message.Message):
     def __init__(self, job: _Optional[_Union[_job_pb2.JobSpec, _Mapping]] = ...) -> None: ...
 
 class TaskDetails(_message.Message):
-    __slots__ = ["after", "attempts", "command", "durable_micros", "environment", "live", "message", "outputs", "place", "priority_source", "queued_micros", "stderr_tail", "stdout_tail"]
+    __slots__ = ["after", "attempts", "command", "durable_micros", "environment", "live", "message", "outputs", "place", "priority_source", "queued_micros", "stderr_tail", "stdout_tail", "value"]
     AFTER_FIELD_NUMBER: _ClassVar[int]
     ATTEMPTS_FIELD_NUMBER: _ClassVar[int]
     COMMAND_FIELD_NUMBER: _ClassVar[int]
@@ -764,6 +833,7 @@ class TaskDetails(_message.Message):
     QUEUED_MICROS_FIELD_NUMBER: _ClassVar[int]
     STDERR_TAIL_FIELD_NUMBER: _ClassVar[int]
     STDOUT_TAIL_FIELD_NUMBER: _ClassVar[int]
+    VALUE_FIELD_NUMBER: _ClassVar[int]
     after: _containers.RepeatedScalarFieldContainer[str]
     attempts: _containers.RepeatedCompositeFieldContainer[AttemptView]
     command: _containers.RepeatedScalarFieldContainer[str]
@@ -777,31 +847,60 @@ class TaskDetails(_message.Message):
     queued_micros: int
     stderr_tail: bytes
     stdout_tail: bytes
-    def __init__(self, command: _Optional[_Iterable[str]] = ..., environment: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., after: _Optional[_Iterable[str]] = ..., message: _Optional[str] = ..., stdout_tail: _Optional[bytes] = ..., stderr_tail: _Optional[bytes] = ..., place: _Optional[int] = ..., attempts: _Optional[_Iterable[_Union[AttemptView, _Mapping]]] = ..., live: _Optional[_Union[_columns_pb2.LiveUse, _Mapping]] = ..., outputs: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., durable_micros: _Optional[int] = ..., queued_micros: _Optional[int] = ..., priority_source: _Optional[_Union[PrioritySource, _Mapping]] = ...) -> None: ...
+    value: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, command: _Optional[_Iterable[str]] = ..., environment: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., after: _Optional[_Iterable[str]] = ..., message: _Optional[str] = ..., stdout_tail: _Optional[bytes] = ..., stderr_tail: _Optional[bytes] = ..., place: _Optional[int] = ..., attempts: _Optional[_Iterable[_Union[AttemptView, _Mapping]]] = ..., live: _Optional[_Union[_columns_pb2.LiveUse, _Mapping]] = ..., outputs: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., durable_micros: _Optional[int] = ..., queued_micros: _Optional[int] = ..., priority_source: _Optional[_Union[PrioritySource, _Mapping]] = ..., value: _Optional[_Iterable[str]] = ...) -> None: ...
+
+class TaskFile(_message.Message):
+    __slots__ = ["executable", "kind", "modified_micros", "path", "problem", "size", "target"]
+    class Kind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+        __slots__ = []
+    DIRECTORY: TaskFile.Kind
+    EXECUTABLE_FIELD_NUMBER: _ClassVar[int]
+    FILE: TaskFile.Kind
+    KIND_FIELD_NUMBER: _ClassVar[int]
+    LINK: TaskFile.Kind
+    MODIFIED_MICROS_FIELD_NUMBER: _ClassVar[int]
+    OTHER: TaskFile.Kind
+    PATH_FIELD_NUMBER: _ClassVar[int]
+    PROBLEM_FIELD_NUMBER: _ClassVar[int]
+    SIZE_FIELD_NUMBER: _ClassVar[int]
+    TARGET_FIELD_NUMBER: _ClassVar[int]
+    executable: bool
+    kind: TaskFile.Kind
+    modified_micros: int
+    path: str
+    problem: str
+    size: int
+    target: str
+    def __init__(self, path: _Optional[str] = ..., kind: _Optional[_Union[TaskFile.Kind, str]] = ..., size: _Optional[int] = ..., modified_micros: _Optional[int] = ..., executable: bool = ..., target: _Optional[str] = ..., problem: _Optional[str] = ...) -> None: ...
 
 class TaskKind(_message.Message):
-    __slots__ = ["constraints", "inputs", "job", "labels", "memory_max", "outputs", "placement", "resources", "submitted_micros", "time_limit_micros"]
+    __slots__ = ["begin_micros", "constraints", "inputs", "job", "labels", "memory_max", "output_files", "outputs", "placement", "resources", "submitted_micros", "time_limit_micros"]
+    BEGIN_MICROS_FIELD_NUMBER: _ClassVar[int]
     CONSTRAINTS_FIELD_NUMBER: _ClassVar[int]
     INPUTS_FIELD_NUMBER: _ClassVar[int]
     JOB_FIELD_NUMBER: _ClassVar[int]
     LABELS_FIELD_NUMBER: _ClassVar[int]
     MEMORY_MAX_FIELD_NUMBER: _ClassVar[int]
     OUTPUTS_FIELD_NUMBER: _ClassVar[int]
+    OUTPUT_FILES_FIELD_NUMBER: _ClassVar[int]
     PLACEMENT_FIELD_NUMBER: _ClassVar[int]
     RESOURCES_FIELD_NUMBER: _ClassVar[int]
     SUBMITTED_MICROS_FIELD_NUMBER: _ClassVar[int]
     TIME_LIMIT_MICROS_FIELD_NUMBER: _ClassVar[int]
+    begin_micros: int
     constraints: _containers.RepeatedCompositeFieldContainer[_job_pb2.AttributeConstraint]
     inputs: _containers.RepeatedScalarFieldContainer[str]
     job: str
     labels: _containers.RepeatedCompositeFieldContainer[_job_pb2.Variable]
     memory_max: int
+    output_files: _job_pb2.OutputFiles
     outputs: _containers.RepeatedScalarFieldContainer[str]
     placement: _job_pb2.PlacementRequest
     resources: _job_pb2.Resources
     submitted_micros: int
     time_limit_micros: int
-    def __init__(self, job: _Optional[str] = ..., submitted_micros: _Optional[int] = ..., resources: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., time_limit_micros: _Optional[int] = ..., labels: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., inputs: _Optional[_Iterable[str]] = ..., outputs: _Optional[_Iterable[str]] = ..., constraints: _Optional[_Iterable[_Union[_job_pb2.AttributeConstraint, _Mapping]]] = ..., placement: _Optional[_Union[_job_pb2.PlacementRequest, _Mapping]] = ..., memory_max: _Optional[int] = ...) -> None: ...
+    def __init__(self, job: _Optional[str] = ..., submitted_micros: _Optional[int] = ..., resources: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., time_limit_micros: _Optional[int] = ..., labels: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., inputs: _Optional[_Iterable[str]] = ..., outputs: _Optional[_Iterable[str]] = ..., constraints: _Optional[_Iterable[_Union[_job_pb2.AttributeConstraint, _Mapping]]] = ..., placement: _Optional[_Union[_job_pb2.PlacementRequest, _Mapping]] = ..., memory_max: _Optional[int] = ..., output_files: _Optional[_Union[_job_pb2.OutputFiles, _Mapping]] = ..., begin_micros: _Optional[int] = ...) -> None: ...
 
 class TaskSelector(_message.Message):
     __slots__ = ["job", "label", "state", "task", "user"]
@@ -881,6 +980,14 @@ class TasksQuery(_message.Message):
     what: TaskSelector
     def __init__(self, what: _Optional[_Union[TaskSelector, _Mapping]] = ..., after: _Optional[int] = ..., limit: _Optional[int] = ..., details: bool = ..., node: _Optional[str] = ...) -> None: ...
 
+class Upload(_message.Message):
+    __slots__ = ["checksum", "size"]
+    CHECKSUM_FIELD_NUMBER: _ClassVar[int]
+    SIZE_FIELD_NUMBER: _ClassVar[int]
+    checksum: bytes
+    size: int
+    def __init__(self, checksum: _Optional[bytes] = ..., size: _Optional[int] = ...) -> None: ...
+
 class UserView(_message.Message):
     __slots__ = ["fair_share", "history", "name", "share", "used"]
     FAIR_SHARE_FIELD_NUMBER: _ClassVar[int]
@@ -904,3 +1011,35 @@ class WatchRequest(_message.Message):
     JOBS_FIELD_NUMBER: _ClassVar[int]
     jobs: _containers.RepeatedScalarFieldContainer[str]
     def __init__(self, jobs: _Optional[_Iterable[str]] = ...) -> None: ...
+
+class WriteInputReply(_message.Message):
+    __slots__ = ["attempt", "closed", "problem", "stored", "taken"]
+    ATTEMPT_FIELD_NUMBER: _ClassVar[int]
+    CLOSED_FIELD_NUMBER: _ClassVar[int]
+    PROBLEM_FIELD_NUMBER: _ClassVar[int]
+    STORED_FIELD_NUMBER: _ClassVar[int]
+    TAKEN_FIELD_NUMBER: _ClassVar[int]
+    attempt: int
+    closed: bool
+    problem: Problem
+    stored: bool
+    taken: int
+    def __init__(self, problem: _Optional[_Union[Problem, _Mapping]] = ..., attempt: _Optional[int] = ..., taken: _Optional[int] = ..., closed: bool = ..., stored: bool = ...) -> None: ...
+
+class WriteInputRequest(_message.Message):
+    __slots__ = ["attempt", "data", "ends", "job", "offset", "task", "upload"]
+    ATTEMPT_FIELD_NUMBER: _ClassVar[int]
+    DATA_FIELD_NUMBER: _ClassVar[int]
+    ENDS_FIELD_NUMBER: _ClassVar[int]
+    JOB_FIELD_NUMBER: _ClassVar[int]
+    OFFSET_FIELD_NUMBER: _ClassVar[int]
+    TASK_FIELD_NUMBER: _ClassVar[int]
+    UPLOAD_FIELD_NUMBER: _ClassVar[int]
+    attempt: int
+    data: bytes
+    ends: bool
+    job: str
+    offset: int
+    task: str
+    upload: Upload
+    def __init__(self, job: _Optional[str] = ..., task: _Optional[str] = ..., attempt: _Optional[int] = ..., offset: _Optional[int] = ..., data: _Optional[bytes] = ..., ends: bool = ..., upload: _Optional[_Union[Upload, _Mapping]] = ...) -> None: ...

@@ -1,0 +1,27 @@
+import ReeveCore
+import ReeveModel
+import ReeveNode
+import ReeveWire
+
+// Keeps files that users have sent for their tasks.
+extension NodeFilesService {
+  /// Takes a part of an archive.
+  @concurrent func keep(_ request: Reeve_V1_WriteInputRequest) async -> Reeve_V1_WriteInputReply {
+    do {
+      let archive = try UploadedArchive(wire: request.upload)
+      let offset = Int64(clamping: request.offset)
+      // Hashing a whole file must not block the few threads that serve streams.
+      let (taken, new) = try await withTaskExecutorPreference(FileThreads.shared) {
+        try store.upload([UInt8](request.data), at: offset, of: archive.item)
+      }
+      if let new { post(.stored([new])) }
+      var reply = Reeve_V1_WriteInputReply()
+      (reply.taken, reply.stored) = (UInt64(taken), taken == archive.size)
+      return reply
+    } catch let error as DataError {
+      return Reeve_V1_WriteInputReply(problem: Refusal(.unavailable, field: "upload", "\(error)"))
+    } catch {
+      return Reeve_V1_WriteInputReply(problem: Refusal(ofRequest: error))
+    }
+  }
+}

@@ -1,0 +1,238 @@
+import Foundation
+import GRPCCore
+import Logging
+import ReeveCore
+import ReeveModel
+import ReeveNode
+import ReeveRuntime
+import ReeveWire
+
+/// Removes the files of finished jobs when they expire, and earlier if the disk is nearly full.
+///
+/// The master knows when a job has ended, and which data unfinished tasks need. Without its answer, files are
+/// only removed to make room.
+struct FileCleaner: Sendable {
+  private let sandboxes: Sandboxes
+  private let store: DataStore
+  private let membership: AgentMembership
+  /// The node's number. `nil`: no master of its cluster has answered yet.
+  private let node: LatestValue<NodeNumber>
+  /// The node's directory.
+  private let directory: NodeDirectory
+  private let minFreeDisk: Int64?
+  private let log: Logger
+  private let post: @Sendable (AgentEvent) -> Void
+
+  /// The interval between two looks at the free space.
+  private static let interval = TimeSpan.seconds(10)
+  /// The interval between two questions to the master, if no files expire.
+  private static let questionInterval = TimeSpan.seconds(3_600)
+  /// Files stay at least for this time, even if space is low. Otherwise users couldn't fetch their results.
+  private static let shortestStay = TimeSpan.seconds(600)
+  /// Uploaded files stay for this time after their last use, or for the shorter one if space is low. Sending
+  /// many files may take long, and the job is submitted after that.
+  private static let uploadStay = (usual: TimeSpan.seconds(30 * 86_400), shortest: TimeSpan.seconds(3_600))
+  /// The maximum number of jobs per question.
+  private static let jobsMax = 5_000
+
+  init(
+    _ sandboxes: Sandboxes,
+    _ store: DataStore,
+    _ options: AgentOptions,
+    node: LatestValue<NodeNumber>,
+    log: Logger,
+    post: @escaping @Sendable (AgentEvent) -> Void
+  ) {
+    self.sandboxes = sandboxes
+    self.store = store
+    membership = options.membership
+    self.node = node
+    directory = NodeDirectory(options.data)
+    minFreeDisk = options.health.minFreeDisk
+    self.log = log
+    self.post = post
+  }
+
+  private var archive: AttemptArchive { sandboxes.archive }
+
+  /// Unlike a `BootClock`, this follows a clock that is set back. Otherwise all files would stay old.
+  private var now: Now { Now(boot: BootClock.boot(), wall: WallTime(Date())) }
+
+  /// Removes files until cancelled.
+  @concurrent func keep() async {
+    await withTaskExecutorPreference(FileThreads.shared) { await clean() }
+  }
+
+  @concurrent private func clean() async {
+    var retention = FileRetention()
+    var nextQuestion = now.boot
+    var isAnswered = true
+    while !Task.isCancelled {
+      let now = now
+      let span = retention.groupSpan
+      archive.closeGroups(after: isNearlyFull ? min(Self.shortestStay, span) : span)
+      await makeRoom()
+      do {
+        if node.value != nil, nextQuestion <= now.boot {
+          let needs = try await removeExpiredData()
+          try await removeUploads(unusedFor: Self.uploadStay.usual)
+          store.removeOldParts()
+          retention.keep(for: needs.keptFor)
+          nextQuestion = now.boot + min(Self.questionInterval, .microseconds(needs.keptFor.microseconds / 2))
+        }
+        for group in retention.expired(archive.groups, at: now) {
+          if try await !remove(group, &retention) { retention.retain(group, at: now.boot) }
+        }
+        isAnswered = true
+      } catch {
+        if isAnswered { log.info("no master says which files are needed", metadata: ["reason": "\(error)"]) }
+        isAnswered = false
+      }
+      archive.emptyTrash()
+      let pause = retention.keptFor == nil ? .seconds(1) : min(Self.interval, retention.groupSpan)
+      do { try await Task.sleep(for: .microseconds(pause.microseconds)) } catch { return }
+    }
+  }
+
+  /// Removes an expired group, except the files of jobs that ended later.
+  /// - Returns: Whether nothing is left.
+  private func remove(_ group: FileGroup, _ retention: inout FileRetention) async throws -> Bool {
+    let jobs = archive.jobs(in: group)
+    let needs = try await ask(Array(jobs), withInputs: false)
+    retention.keep(for: needs.keptFor)
+    let needed = Set(needs.unfinished + needs.recent)
+    log.info(
+      "expired files removed",
+      metadata: ["jobs": "\(jobs.count - needed.count)", "kept_jobs": "\(needed.count)"]
+    )
+    return archive.remove(group, except: needed)
+  }
+
+  // MARK: Free space
+
+  /// Whether the disk will soon be too full for tasks.
+  private var isNearlyFull: Bool {
+    guard let room = try? directory.room() else { return false }
+    let least = minFreeDisk.map { UInt64($0) } ?? HealthOptions.usualMinFreeDisk(of: room.total)
+    return room.available < 2 * least || least > 0 && room.hasFewInodes
+  }
+
+  /// Removes the oldest files until enough space is free. Files of failed tasks go last.
+  private func makeRoom() async {
+    guard isNearlyFull else { return }
+    removeOldest(hasFailed: false)
+    // Without an answer, no data is removed.
+    try? await removeOldestData()
+    removeOldest(hasFailed: true)
+  }
+
+  /// Files that have changed later stay, even if space is low.
+  private var latestRemoval: WallTime {
+    WallTime(microseconds: now.wall.microseconds - Self.shortestStay.microseconds)
+  }
+
+  private func removeOldest(hasFailed: Bool) {
+    let latest = latestRemoval
+    for group in archive.groups where !group.isOpen && group.hasFailed == hasFailed && group.end <= latest {
+      guard isNearlyFull else { return }
+      log.notice("files removed early", metadata: ["reason": "the disk is nearly full"])
+      archive.remove(group)
+      archive.emptyTrash()
+    }
+  }
+
+  // MARK: Data
+
+  /// Removes the published data of jobs whose files have expired.
+  /// - Returns: The master's answer.
+  /// - Throws: An error if no master answers.
+  private func removeExpiredData() async throws -> FileNeeds {
+    let sets = store.writtenSets
+    let needs = try await ask(sets.map(\.job), withInputs: true)
+    // The age of unknown jobs isn't known either. Their data is only removed to make room.
+    let needed = Set(needs.unfinished + needs.recent + needs.inputs + needs.unknown)
+    remove(sets.filter { !needed.contains($0.job) }.flatMap(\.names))
+    return needs
+  }
+
+  /// Removes the oldest published data until enough space is free.
+  private func removeOldestData() async throws {
+    guard isNearlyFull else { return }
+    try await removeUploads(unusedFor: Self.uploadStay.shortest)
+    let latest = latestRemoval
+    let sets = store.writtenSets.filter { $0.modified <= latest }
+    guard !sets.isEmpty else { return }
+    let needs = try await ask(sets.map(\.job), withInputs: true)
+    let needed = Set(needs.unfinished + needs.inputs)
+    for set in sets where !needed.contains(set.job) {
+      guard isNearlyFull else { return }
+      remove(set.names)
+    }
+  }
+
+  /// Removes uploaded files that nobody has used for a time, unless unfinished tasks need them.
+  private func removeUploads(unusedFor time: TimeSpan) async throws {
+    let old = Set(store.uploads(unusedFor: time))
+    guard !old.isEmpty else { return }
+    let needed = Set(try await ask(old.map { JobID($0.set) }, withInputs: true).inputs)
+    // A client may have sent the same files again meanwhile.
+    let unused = store.uploads(unusedFor: time).filter(old.contains)
+    remove(unused.filter { !needed.contains(JobID($0.set)) })
+  }
+
+  private func remove(_ names: [DataName]) {
+    guard !names.isEmpty else { return }
+    log.info("data removed", metadata: ["files": "\(names.count)"])
+    store.drop(names)
+    post(.dataLost(names))
+  }
+
+  /// Asks the master which jobs need their files, in several parts if there are many.
+  private func ask(_ jobs: [JobID], withInputs: Bool) async throws -> FileNeeds {
+    // The master of another cluster would know none of the jobs.
+    guard node.value != nil else {
+      throw RPCError(code: .unavailable, message: "The node isn't registered yet.")
+    }
+    // Directories with other names belong to no job.
+    var rest = jobs.filter { (try? $0.validate(field: "")) != nil }[...]
+    var needs = FileNeeds(keptFor: .zero)
+    repeat {
+      let part = try await ask(.fileNeeds(Array(rest.prefix(Self.jobsMax)), withInputs: withInputs))
+      needs.keptFor = part.keptFor
+      needs.unfinished += part.unfinished
+      needs.recent += part.recent
+      needs.inputs += part.inputs
+      needs.unknown += part.unknown
+      rest = rest.dropFirst(Self.jobsMax)
+    } while !rest.isEmpty
+    sandboxes.keptFor.value = needs.keptFor
+    return needs
+  }
+
+  private func ask(_ query: Query) async throws -> FileNeeds {
+    try await membership.masters.withChannel(token: membership.token) { channel in
+      var options = callOptions
+      options.timeout = .seconds(10)
+      let answer = try await Reeve_V1_Scheduler.Client(wrapping: channel).ask(
+        Reeve_V1_Query(query),
+        options: options
+      )
+      switch try Answer(wire: answer, to: query) {
+      case .fileNeeds(let needs): return needs
+      case .refused(let refusal): throw refusal
+      default: throw RPCError(code: .internalError, message: "The master has answered another question.")
+      }
+    }
+  }
+}
+
+// Deletes files at once, for users.
+extension FileCleaner {
+  /// Deletes the output, the files and the data of a job.
+  /// - Returns: Whether there was anything.
+  func delete(_ job: JobID) -> Bool {
+    let data = store.writtenSets.first { $0.job == job }?.names ?? []
+    remove(data)
+    return archive.remove(job) || !data.isEmpty
+  }
+}

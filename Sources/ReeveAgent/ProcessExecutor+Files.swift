@@ -1,0 +1,112 @@
+import Foundation
+import ReeveCore
+import ReeveModel
+import ReeveNode
+import ReeveRuntime
+import Synchronization
+
+// Puts large files into sandboxes before the start of their attempts.
+extension ProcessExecutor {
+  /// Unpacks uploaded files and the checkpoint of an earlier attempt, and then starts the new one.
+  func fillSandbox(of spawn: AgentEffect.Spawn, on node: NodeNumber, for request: SpawnRequest) {
+    restoring.withLock { $0[spawn.attempt] = FailureReason.none }
+    guard spawn.inputs.contains(where: \.isUpload) else { return restore(spawn, on: node, for: request) }
+    data.queue.async { [self] in
+      do {
+        let work = sandboxes.workDirectory(of: spawn.attempt, name: spawn.keptAs)
+        try data.unpackUploads(of: spawn, into: work, as: rights.account)
+        var request = request
+        if request.input == .pipe, try live.inputs.takeUpload(of: spawn.attempt, from: work) {
+          request.input = .file
+        }
+        restore(spawn, on: node, for: request)
+      } catch { start(spawn, on: node, request, problem: "Its uploaded files cannot be unpacked: \(error).") }
+    }
+  }
+
+  private func restore(_ spawn: AgentEffect.Spawn, on node: NodeNumber, for request: SpawnRequest) {
+    guard let rule = spawn.template.checkpoint else { return start(spawn, on: node, request, problem: nil) }
+    let (attempt, name) = (spawn.attempt, spawn.keptAs)
+    live.checkpoints.prepare(attempt, spawn.task, called: name) { [self] found in
+      let directory = "\(sandboxes.workDirectory(of: attempt, name: name))/\(rule.directory)"
+      do {
+        try found.get()
+        try live.checkpoints.restore(attempt, into: directory)
+        start(spawn, on: node, request, problem: nil)
+      } catch { start(spawn, on: node, request, problem: "Its checkpoint cannot be read: \(error).") }
+    }
+  }
+
+  /// Starts an attempt whose sandbox is ready, unless it was killed meanwhile.
+  ///
+  /// `problem` says why its files are missing. `nil`: they are complete.
+  private func start(
+    _ spawn: AgentEffect.Spawn,
+    on node: NodeNumber,
+    _ request: SpawnRequest,
+    problem: String?
+  ) {
+    // The lock makes sure that a kill command is handled either before or after the start.
+    let order = restoring.withLock { restoring in
+      let order = restoring.removeValue(forKey: spawn.attempt) ?? .none
+      if order == .none, problem == nil { supervisor.spawn([request]) }
+      return order
+    }
+    if order != .none {
+      abandon(spawn, on: node, order, "")
+    } else if let problem {
+      abandon(spawn, on: node, .couldNotStart, problem)
+    }
+  }
+
+  /// Reports the end of an attempt that was never sent to the supervisor.
+  func abandon(
+    _ spawn: AgentEffect.Spawn,
+    on node: NodeNumber,
+    _ reason: FailureReason,
+    _ message: String
+  ) {
+    let name = spawn.keptAs
+    live.running.remove(spawn.attempt)
+    live.inputs.ended(spawn.attempt)
+    let work = sandboxes.workDirectory(of: spawn.attempt, name: name)
+    _ = data.collect(spawn.attempt, in: work, publishing: false)
+    UploadMark.removeUploads(from: work)
+    sandboxes.giveBack(spawn.attempt, .all, name: name, hasFailed: true)
+    let now = WallTime(Date())
+    let end = TaskEnd(
+      attempt: spawn.attempt,
+      task: spawn.task,
+      node: node,
+      reason: reason,
+      started: now,
+      ended: now,
+      detail: TaskEnd.Detail(message: message)
+    )
+    post([.ended(end)])
+  }
+}
+
+extension TaskData {
+  /// Unpacks uploaded archives, which are linked into the sandbox like other inputs.
+  fileprivate func unpackUploads(
+    of spawn: AgentEffect.Spawn,
+    into sandbox: String,
+    as account: Account?
+  ) throws {
+    let archive = CheckpointArchive(of: account)
+    let uploads = spawn.inputs.filter(\.isUpload)
+    for name in uploads { try archive.unpack(upload: "\(sandbox)/\(name.path)", into: sandbox) }
+    store.noteUse(ofUploads: uploads)
+    unlinkUploads(of: spawn.attempt, from: sandbox)
+    try UploadMark.set(on: sandbox)
+  }
+}
+
+extension AgentEffect.Spawn {
+  /// The name `JOB/TASK`, under which the attempt's files are kept.
+  var keptAs: String { "\(job)/\(name)" }
+
+  /// Whether files must be unpacked before the start.
+  var needsFiles: Bool { template.checkpoint != nil || inputs.contains(where: \.isUpload) }
+}

@@ -1,0 +1,131 @@
+import Foundation
+import ReeveNode
+import ReeveModel
+import ReeveRuntime
+
+/// An output stream of an attempt.
+struct AttemptStream {
+  var attempt: AttemptID
+  /// The name `JOB/TASK`, under which the attempt's files are kept.
+  var name: String
+  var stream: OutputLog.Stream
+  /// The file that the task has chosen. Relative paths start at the sandbox. `nil`: the output is in the slot.
+  var file: String?
+  /// When the attempt ended. `.none`: it is running, or unknown.
+  var ended = WallTime.none
+  var hasFailed = false
+}
+
+/// Output was moved, deleted or removed. The description continues a sentence.
+struct MissingOutput: Error, CustomStringConvertible {
+  let description: String
+}
+
+// Reads the output of tasks, during and after their run.
+extension Sandboxes {
+  /// Reads up to `count` bytes.
+  func read(_ source: AttemptStream, from offset: UInt64, count: Int) throws -> OutputLog.Piece {
+    guard let file = source.file else {
+      // The slot can't be given to another attempt meanwhile.
+      return try withLocation(of: source.attempt, name: source.name) { location, isRunning in
+        let piece = try output.read(source.stream, at: location, from: offset, atMost: count)
+        // It may also have been removed since the last piece was read.
+        let isMissing = piece.bytes.isEmpty && !isRunning && output.size(of: source.stream, at: location) == 0
+        if isMissing, let reason = absence(ofOutput: source) { throw MissingOutput(description: reason) }
+        return piece
+      }
+    }
+    // The lock isn't held for other file systems, which may not answer.
+    if file.hasPrefix("/") {
+      let isRunning = withLocation(of: source.attempt, name: source.name) { _, isRunning in isRunning }
+      return try read(file, from: offset, count: count, isRunning: isRunning)
+    }
+    return try withLocation(of: source.attempt, name: source.name) { location, isRunning in
+      let path = "\(output.workDirectory(at: location))/\(file)"
+      do { return try read(path, from: offset, count: count, isRunning: isRunning) } catch is MissingOutput {
+        throw MissingOutput(description: absence(ofOutput: source) ?? "\(file) isn't there any more")
+      }
+    }
+  }
+
+  private func read(
+    _ path: String,
+    from offset: UInt64,
+    count: Int,
+    isRunning: Bool
+  ) throws -> OutputLog.Piece {
+    if let piece = try OutputLog.read(file: path, owner: owner, from: offset, atMost: count) { return piece }
+    // A task that has just started may not have made the file.
+    guard isRunning else { throw MissingOutput(description: "\(path) isn't there any more") }
+    return OutputLog.Piece(offset: offset, bytes: [])
+  }
+
+  /// Says why an ended attempt has no files. `nil`: it hasn't left any.
+  func absence(of source: AttemptStream) -> String? {
+    let attempt = ArchivedAttempt(source.attempt, of: source.name, hasFailed: source.hasFailed)
+    switch archive.absence(of: attempt, ended: source.ended) {
+    case .deleted: return "it was deleted with its job's files"
+    case .removed:
+      let time = keptFor.value ?? Limits.defaultFileRetention
+      let age = WallTime(Date()).microseconds - source.ended.microseconds
+      return age >= time.microseconds
+        ? "it was removed after \(time.inWords)"
+        : "it was removed early, because the disk of its node was nearly full"
+    case nil: return nil
+    }
+  }
+
+  /// Like `absence(of:)`, but also explains why users still see the last lines of a failed task.
+  private func absence(ofOutput source: AttemptStream) -> String? {
+    guard let reason = absence(of: source) else { return nil }
+    return source.hasFailed ? "\(reason), and the master keeps only the last lines of failed tasks" : reason
+  }
+
+  /// The current size in bytes.
+  func size(of source: AttemptStream) -> UInt64 {
+    if let file = source.file, file.hasPrefix("/") { return OutputLog.size(ofFile: file) }
+    return withLocation(of: source.attempt, name: source.name) { location, _ in
+      source.file.map { OutputLog.size(ofFile: "\(output.workDirectory(at: location))/\($0)") }
+        ?? output.size(of: source.stream, at: location)
+    }
+  }
+
+  /// The position at which the last lines begin.
+  func start(ofLast lines: Int, in source: AttemptStream) throws -> UInt64 {
+    var search = LineSearch(lines: lines, size: size(of: source))
+    while let range = search.next {
+      let piece = try read(source, from: range.lowerBound, count: range.count)
+      search.look(at: piece.bytes, from: piece.offset)
+    }
+    return search.start
+  }
+
+  /// The last bytes of each stream of an ended attempt.
+  func tails(of attempt: AttemptID, _ tag: AttemptMetadata) -> (stdout: [UInt8], stderr: [UInt8]) {
+    func tail(_ stream: OutputLog.Stream, _ file: String?) -> [UInt8] {
+      guard file != nil else {
+        return
+          (try? withLocation(of: attempt, name: tag.name) { location, _ in
+            let tail = try output.tail(stream, at: location)
+            guard tail.isEmpty, case .slot = location else { return tail }
+            // An agent that was killed since may have moved the output already.
+            return try output.tail(stream, at: .kept(task: tag.name, attempt: attempt))
+          }) ?? []
+      }
+      let source = AttemptStream(attempt: attempt, name: tag.name, stream: stream, file: file)
+      let size = size(of: source)
+      let length = min(size, UInt64(OutputLog.tailBytes))
+      return (try? read(source, from: size - length, count: Int(length)).bytes) ?? []
+    }
+    return (tail(.stdout, tag.outputFiles.stdout), tail(.stderr, tag.outputFiles.stderr))
+  }
+}
+
+extension TimeSpan {
+  /// Whole days as words, such as `30 days`. Other times have units.
+  fileprivate var inWords: String {
+    let day: Int64 = 86_400_000_000
+    guard microseconds >= day, microseconds % day == 0 else { return Quantity.text(self) }
+    return microseconds == day ? "1 day" : "\(microseconds / day) days"
+  }
+}

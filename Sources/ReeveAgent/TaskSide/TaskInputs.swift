@@ -1,0 +1,85 @@
+import ReeveCore
+import ReeveModel
+import ReeveNode
+
+/// A standard input that is uploaded, because masters keep jobs in memory.
+///
+/// It is the only file of its archive, and the task's template says `TaskInput.stream`.
+package enum UploadedInput {
+  /// The path in the archive.
+  package static let path = ".reeve-stdin"
+}
+
+/// Passes standard input on to tasks.
+struct TaskInputs: Sendable {
+  private let directory: InputDirectory
+  private let supervisor: Supervisor
+  /// The user that runs the tasks. `nil`: the agent's user.
+  private let account: Account?
+  /// Whether the supervisor supports standard input. One that an older agent has started doesn't.
+  private let isSupported: Bool
+
+  /// The maximum time that a client waits for a task that doesn't read.
+  private static let patience = Duration.seconds(1)
+  private static let pauses = Duration.milliseconds(1)...Duration.milliseconds(50)
+
+  /// - Throws: an error if the directory for inputs can't be created.
+  init(_ supervisor: Supervisor, _ found: SupervisorState, in node: String, account: Account?) throws {
+    directory = try InputDirectory(node: node, running: Set(found.running.map(\.attempt)))
+    isSupported = found.controls.contains(.input)
+    (self.supervisor, self.account) = (supervisor, account)
+  }
+
+  /// Prepares the input of an attempt that is about to start.
+  func prepare(_ input: TaskInput, for attempt: AttemptID) throws -> SpawnRequest.InputKind {
+    guard input != .empty else { return .none }
+    guard isSupported else {
+      throw Refusal(
+        .unavailable,
+        "The reeve-spawn of an older version still runs on its node, and can't pass on standard input. It is "
+          + "replaced as soon as no task runs there: drain the node."
+      )
+    }
+    if case .bytes(let bytes) = input {
+      try directory.create(bytes, for: attempt.rawValue, owner: account)
+      return .file
+    }
+    try directory.createPipe(for: attempt.rawValue, owner: account)
+    return .pipe
+  }
+
+  /// Moves an uploaded input out of the sandbox of an attempt that is about to start, in place of its pipe.
+  /// - Returns: `false` if no input was uploaded.
+  func takeUpload(of attempt: AttemptID, from sandbox: String) throws -> Bool {
+    try directory.replacePipe(of: attempt.rawValue, with: "\(sandbox)/\(UploadedInput.path)")
+  }
+
+  /// Writes a piece, and waits for a while if the task doesn't read.
+  func write(_ piece: InputPiece) async -> InputBuffer.Progress {
+    let (attempt, end) = (piece.attempt.rawValue, piece.offset + UInt64(piece.bytes.count))
+    let deadline = ContinuousClock.now + Self.patience
+    var pause = Self.pauses.lowerBound
+    while true {
+      let progress = directory.write(piece.bytes, at: piece.offset, to: attempt)
+      let isComplete = progress.taken >= end
+      if isComplete, piece.isLast, !progress.isClosed {
+        supervisor.endInput(attempt)
+        directory.remove(attempt)
+      }
+      guard !isComplete, !progress.isClosed, ContinuousClock.now < deadline,
+        (try? await Task.sleep(for: pause)) != nil
+      else {
+        return InputBuffer.Progress(
+          attempt: piece.attempt,
+          taken: progress.taken,
+          isClosed: progress.isClosed || isComplete && piece.isLast
+        )
+      }
+      pause = min(pause * 2, Self.pauses.upperBound)
+    }
+  }
+
+  func started(_ attempt: AttemptID) { directory.hold(attempt.rawValue) }
+
+  func ended(_ attempt: AttemptID) { directory.remove(attempt.rawValue) }
+}

@@ -1,0 +1,140 @@
+import ReeveClient
+import ReeveModel
+import ReeveOutput
+import Synchronization
+
+/// The files that a command has fetched.
+struct FetchResult: Sendable {
+  var files = 0
+  var bytes: Int64 = 0
+  /// Files that the user had already.
+  var unchanged = 0
+  var unreadable: [FetchPlan.OmittedFile] = []
+  /// The number of tasks without files, and the reason of the first one. `nil`: all have some.
+  var empty: (tasks: Int, reason: Refusal)?
+
+  mutating func add(_ other: FetchResult) {
+    files += other.files
+    bytes += other.bytes
+    unchanged += other.unchanged
+    unreadable += other.unreadable
+  }
+
+  mutating func addEmptyTask(_ reason: Refusal) {
+    empty = ((empty?.tasks ?? 0) + 1, empty?.reason ?? reason)
+  }
+
+  var sentence: String {
+    guard files > 0 else {
+      let known = Amounts.count(unchanged, "file")
+      return "nothing to copy: " + (unchanged == 1 ? "\(known) is already here" : "\(known) are already here")
+    }
+    let known = unchanged > 0 ? ", \(Amounts.count(unchanged)) already here" : ""
+    return "copied \(Amounts.count(files, "file")) (\(Amounts.size(bytes)))\(known)"
+  }
+}
+
+/// Copies the files of tasks to the user's machine.
+final class SandboxFetch: Sendable {
+  let client: ReeveClient
+  /// `nil`: all files.
+  let path: String?
+  /// `nil`: the latest attempt.
+  let attempt: AttemptChoice?
+  let overwrites: Bool
+  let outagePolicy: OutagePolicy
+  private let state = Mutex(State())
+
+  private struct State {
+    var result = FetchResult()
+    /// The first reason why the files of a task can't be fetched.
+    var failure: Refusal?
+    var failures = 0
+  }
+
+  init(
+    _ client: ReeveClient,
+    path: String?,
+    attempt: AttemptChoice?,
+    overwrites: Bool,
+    outagePolicy: OutagePolicy
+  ) {
+    self.client = client
+    (self.path, self.attempt, self.overwrites) = (path, attempt, overwrites)
+    self.outagePolicy = outagePolicy
+  }
+
+  /// Fetches the files of a task. Other tasks can continue after a failure, unless a file can't be written.
+  func fetch(_ task: TaskView, into directory: String) async throws {
+    do {
+      try await copy(task, into: directory)
+    } catch let refusal as Refusal {
+      state.withLock { state in
+        if refusal.code == .notFound { return state.result.addEmptyTask(refusal) }
+        state.failure = state.failure ?? refusal
+        state.failures += 1
+      }
+    }
+  }
+
+  private func copy(_ task: TaskView, into directory: String) async throws {
+    let sandbox = try await client.sandbox(of: task, attempt)
+    let found = try await client.files(in: sandbox, path: path)
+    guard !found.isEmpty else { throw task.emptySandbox }
+    let plan = FetchPlan(found, overwrites: overwrites) { TargetDirectory.find($0, in: directory) }
+    if let first = plan.conflicts.first {
+      let path = TargetDirectory.path(of: first, in: directory).quoted
+      let count = plan.conflicts.count - 1
+      let others = count > 0 ? " and \(Amounts.count(count, "other file"))" : ""
+      throw Refusal(
+        .conflict,
+        "\(path)\(others) would be replaced. Use --overwrite, or --to for another directory."
+      )
+    }
+    notice(plan.omitted.filter { !$0.isFailure }, of: task)
+    let target = TargetDirectory(directory, for: plan.files)
+    defer { add(target.result, plan, of: task) }
+    if plan.bytes > 0 { try target.checkSpace(for: plan.bytes) }
+    for name in plan.directories { try target.makeDirectory(name) }
+    for link in plan.links { try target.makeLink(link) }
+    try await client.read(plan.files.map(\.path), in: sandbox, outagePolicy: outagePolicy) {
+      try target.write($0)
+    }
+  }
+
+  private func add(_ result: FetchResult, _ plan: FetchPlan, of task: TaskView) {
+    var result = result
+    result.unchanged = plan.unchanged
+    result.unreadable += plan.omitted.filter(\.isFailure)
+    for i in result.unreadable.indices {
+      result.unreadable[i].path = "\(task.fullName): \(result.unreadable[i].path)"
+    }
+    state.withLock { $0.result.add(result) }
+  }
+
+  private func notice(_ omitted: [FetchPlan.OmittedFile], of task: TaskView) {
+    guard let first = omitted.first else { return }
+    let others = omitted.count > 1 ? ", and \(Amounts.count(omitted.count - 1, "other file"))" : ""
+    StandardError.write("reeve: \(task.fullName): left out \(first.path.quoted), \(first.reason)\(others)\n")
+  }
+
+  /// - Returns: All files that were fetched.
+  /// - Throws: If there was nothing to fetch, or the files of a task can't be fetched.
+  func end() throws(Refusal) -> FetchResult {
+    let state = state.withLock { $0 }
+    if var failure = state.failure {
+      if state.failures > 1 {
+        failure.message += " The same is true of \(Amounts.count(state.failures - 1, "other task"))."
+      }
+      if state.result.files > 0 {
+        failure.message += " \(Amounts.count(state.result.files, "file")) of other tasks were fetched."
+      }
+      throw failure
+    }
+    guard state.result.files + state.result.unchanged + state.result.unreadable.count > 0 else {
+      throw state.result.empty?.reason
+        ?? Refusal(.notFound, "the selected tasks have no files that can be fetched.")
+    }
+    return state.result
+  }
+}

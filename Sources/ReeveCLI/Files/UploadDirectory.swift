@@ -1,0 +1,149 @@
+import Foundation
+import ReeveAgent
+import ReeveModel
+import ReeveOutput
+
+/// A directory whose files are sent with a job.
+struct UploadDirectory {
+  /// An absolute path without links.
+  let path: String
+  /// Whether Git chooses the files.
+  private let hasGit: Bool
+
+  /// More files would take longer to unpack than to share in another way.
+  private static let filesMax = 100_000
+
+  /// - Throws: `UsageError` if it isn't a directory, or contains a home directory.
+  init(_ text: String) throws {
+    guard let real = realpath(text, nil) else {
+      throw UsageError("--upload \(text.quoted): \(String(cString: strerror(errno)))")
+    }
+    defer { free(real) }
+    let path = try pathText(real)
+    guard Self.status(of: path).map({ $0.st_mode & S_IFMT == S_IFDIR }) == true else {
+      throw UsageError(
+        "\(text.quoted) is no directory. To send the current one, write: --upload . \(text.shellWord)"
+      )
+    }
+    let inside = path == "/" ? "/" : "\(path)/"
+    if path == "/" || Self.homes.contains(where: { $0 == path || $0.hasPrefix(inside) }) {
+      throw UsageError(
+        "--upload would send \(path.quoted), which contains your home directory. Change to the directory of "
+          + "your project, or name it: --upload DIR"
+      )
+    }
+    var parent = path[...]
+    while !parent.isEmpty, access("\(parent)/.git", F_OK) != 0 {
+      parent = parent[..<(parent.lastIndex(of: "/") ?? parent.startIndex)]
+    }
+    (self.path, hasGit) = (path, !parent.isEmpty)
+  }
+
+  private static var homes: [String] {
+    let entry = getpwuid(getuid())?.pointee.pw_dir.map { String(cString: $0) }
+    return [ProcessInfo.processInfo.environment["HOME"], entry].compactMap(\.self).compactMap { home in
+      guard let real = realpath(home, nil) else { return nil }
+      defer { free(real) }
+      return String(cString: real)
+    }
+  }
+
+  /// Links are not followed. `nil`: nothing is there.
+  private static func status(of path: String) -> stat? {
+    var found = stat()
+    return lstat(path, &found) == 0 ? found : nil
+  }
+
+  // MARK: Files
+
+  /// Returns the files, sorted by path.
+  /// - Throws: `UsageError` if there are none or too many.
+  func files() throws -> [UploadedFile] {
+    var files: [String: UploadedFile] = [:]
+    try collect("", into: &files)
+    let largest = files.values.max { ($0.size, $1.path) < ($1.size, $0.path) }
+    guard let largest else {
+      throw UsageError("--upload: \(path.quoted) has no files\(hasGit ? " that Git doesn't ignore" : "").")
+    }
+    if files[UploadedInput.path] != nil {
+      throw UsageError("--upload: tasks can't have a file named \(UploadedInput.path.quoted). Rename it.")
+    }
+    let bytes = files.values.reduce(0) { $0 + $1.size }
+    if bytes > Limits.uploadBytes {
+      throw UsageError(
+        "--upload: the files of \(path.quoted) have \(Amounts.size(bytes)), and at most "
+          + "\(Amounts.size(Limits.uploadBytes)) can be sent. The largest is \(largest.path.quoted) "
+          + "(\(Amounts.size(largest.size))). \(advice), and keep large data where all nodes can read it."
+      )
+    }
+    return files.values.sorted { $0.path < $1.path }
+  }
+
+  private var advice: String {
+    hasGit ? "Add it to .gitignore" : "Choose a smaller directory with --upload DIR"
+  }
+
+  /// Adds the files below a directory. Repositories in it have their own rules.
+  private func collect(_ prefix: String, into files: inout [String: UploadedFile]) throws {
+    for name in try hasGit ? namesFromGit(in: prefix) : names(in: prefix) {
+      let name = prefix + (name.hasSuffix("/") ? String(name.dropLast()) : name)
+      // Git also names files that were deleted.
+      guard let found = Self.status(of: "\(path)/\(name)") else { continue }
+      let modified = Int64(found.st_mtim.tv_sec)
+      switch found.st_mode & S_IFMT {
+      case S_IFREG:
+        let isExecutable = found.st_mode & S_IXUSR != 0
+        files[name] = UploadedFile(
+          path: name,
+          size: Int64(found.st_size),
+          modified: modified,
+          isExecutable: isExecutable
+        )
+      case S_IFLNK:
+        let target = try FileManager.default.destinationOfSymbolicLink(atPath: "\(path)/\(name)")
+        files[name] = UploadedFile(path: name, size: 0, modified: modified, target: target)
+      case S_IFDIR:
+        // A submodule that wasn't checked out is empty.
+        if !hasGit || access("\(path)/\(name)/.git", F_OK) == 0 { try collect("\(name)/", into: &files) }
+      default: break
+      }
+      guard files.count <= Self.filesMax else {
+        throw UsageError(
+          "--upload: \(path.quoted) has more than \(Amounts.count(Self.filesMax)) files. Choose a smaller "
+            + "directory with --upload DIR."
+        )
+      }
+    }
+  }
+
+  private func names(in directory: String) throws -> [String] {
+    do { return try FileManager.default.contentsOfDirectory(atPath: "\(path)/\(directory)") } catch {
+      let name = "\(path)/\(directory)".quoted
+      throw UsageError("--upload: can't read the directory \(name). Change its rights, or choose another.")
+    }
+  }
+
+  /// Lists the tracked files, and the new ones that aren't ignored.
+  private func namesFromGit(in directory: String) throws -> [String] {
+    let place = "\(path)/\(directory)".shellWord
+    let line = "git -C \(place) ls-files --cached --others --exclude-standard -z"
+    guard let output = popen(line, "re") else {
+      throw UsageError("--upload: can't start git: \(String(cString: strerror(errno)))")
+    }
+    var bytes: [UInt8] = []
+    var chunk = [UInt8](repeating: 0, count: 64 << 10)
+    while true {
+      let count = fread(&chunk, 1, chunk.count, output)
+      if count == 0 { break }
+      bytes += chunk[..<count]
+    }
+    guard pclose(output) == 0 else {
+      throw UsageError("--upload: git can't list the files of \(path.quoted), which belong to a repository.")
+    }
+    return try bytes.split(separator: 0).map { name in
+      let name = ForeignText(name)
+      if let text = name.text { return text }
+      throw UsageError("--upload: the name \(name.quoted) isn't UTF-8. Rename the file, or ignore it in Git.")
+    }
+  }
+}

@@ -1,0 +1,58 @@
+import Glibc
+import ReeveModel
+
+/// The variables that tasks take over from this process, besides those of `--env`.
+enum VariableChoice {
+  /// Those that programs need to find their parts, and the locale.
+  case usual
+  case all
+  /// All but those of Slurm, because a script for Slurm gets its own.
+  case allButSlurm
+  case none
+
+  private static let usualNames: Set = [
+    "CONDA_PREFIX", "LANG", "LANGUAGE", "LD_LIBRARY_PATH", "PATH", "PYTHONPATH", "VIRTUAL_ENV",
+  ]
+
+  func includes(_ name: String) -> Bool {
+    switch self {
+    case .usual: Self.usualNames.contains(name) || name.hasPrefix("LC_")
+    // A task has its own variables of Reeve.
+    case .all: !name.hasPrefix("REEVE_")
+    case .allButSlurm: !name.hasPrefix("REEVE_") && !name.hasPrefix("SLURM_")
+    case .none: false
+    }
+  }
+}
+
+extension TaskOptions {
+  /// The directory and the variables that tasks take over from this process.
+  ///
+  /// `choice` applies unless `--env-all` is given.
+  func submitterContext(_ choice: VariableChoice = .usual) throws -> SubmitterContext {
+    if sandbox, directory != nil { throw UsageError("either --sandbox or --directory, not both.") }
+    let choice = envAll ? .all : choice
+    let own = Set(environment.map { String($0.prefix { $0 != "=" }) })
+    let variables = try ProcessEnvironment.all { choice.includes($0) && !own.contains($0) }
+    // Tasks that start elsewhere can do without the current directory.
+    let needsDirectory = !sandbox && directory?.hasPrefix("/") != true
+    return SubmitterContext(
+      directory: needsDirectory ? try Self.currentDirectory() : try? Self.currentDirectory(),
+      prefersSandbox: sandbox,
+      environment: variables.map { TaskTemplate.Variable(name: $0.key, value: $0.value) }.sorted {
+        $0.name < $1.name
+      }
+    )
+  }
+
+  /// The current directory of this process.
+  static func currentDirectory() throws -> String {
+    guard let path = getcwd(nil, 0) else {
+      throw UsageError(
+        "the current directory can't be used: \(String(cString: strerror(errno))). Change to another one."
+      )
+    }
+    defer { free(path) }
+    return try pathText(path)
+  }
+}

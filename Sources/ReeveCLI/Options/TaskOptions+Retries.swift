@@ -1,0 +1,24 @@
+import ReeveModel
+
+extension TaskOptions {
+  /// Creates the retry rule from `--retries` and its companions.
+  func retryRule() throws -> RetryRule {
+    var rule = RetryRule(limit: retries ?? 0, delay: retryDelay ?? RetryRule.defaultDelay)
+    for word in (retryOn ?? "").split(separator: ",") {
+      if let code = UInt8(word), code > 0 {
+        rule.exitCodes.append(code)
+      } else if let reason = FailureReason(code: String(word)), reason.mayBeRetried {
+        rule.reasons.append(reason)
+      } else {
+        let known = FailureReason.allCases.filter(\.mayBeRetried).map(\.code).joined(separator: ", ")
+        throw UsageError(
+          "--retry-on \(String(word).quoted) is neither an exit code from 1 to 255 nor a reason. Reasons: \(known)."
+        )
+      }
+    }
+    if retries == nil, retryDelay != nil || retryOn != nil {
+      throw UsageError("--retry-delay and --retry-on need --retries: how many times?")
+    }
+    return rule
+  }
+}

@@ -1,0 +1,30 @@
+import ArgumentParser
+import ReeveModel
+
+/// The option that sends files with a job.
+struct UploadOptions: ParsableArguments {
+  @Option(
+    defaultAsFlag: ".",
+    parsing: .next,
+    help: ArgumentHelp(
+      "Start in a copy of this directory, without files that Git ignores (at most 100 MiB)",
+      valueName: "dir"
+    ),
+    completion: .directory
+  )
+  var upload: String? = nil
+
+  /// `--upload`, if it is given.
+  var given: [String] { upload == nil ? [] : ["--upload"] }
+
+  /// Reads the files, and lets tasks start in their sandboxes.
+  /// - Returns: `nil` if the option isn't given.
+  func read(for task: inout TaskOptions) throws -> Upload? {
+    guard let upload else { return nil }
+    if task.directory != nil {
+      throw UsageError("either --upload or --directory, not both. The command starts in the copy.")
+    }
+    task.sandbox = true
+    return try Upload(of: try UploadDirectory(upload))
+  }
+}

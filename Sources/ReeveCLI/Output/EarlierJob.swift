@@ -1,0 +1,36 @@
+import ReeveClient
+import ReeveModel
+import ReeveOutput
+
+/// An unfinished job that a submission found under its ID, so that nothing was submitted.
+struct EarlierJob: Sendable {
+  fileprivate let job: JobProgress
+
+  var line: String { "nothing submitted: job \(job.id) exists already (\(job.shown))" }
+
+  /// The error if the job has ended, with the way to run it again. `nil`: it hasn't ended.
+  fileprivate var refusal: Refusal? {
+    let advice: String
+    switch job.shown {
+    case "completed": advice = "To run it again, submit it with another ID or without one."
+    case "failed": advice = "Run its failed tasks again with `reeve retry --failed \(job.id)`."
+    case "cancelled": advice = "Run it again with `reeve retry --cancelled \(job.id)`."
+    default: return nil
+    }
+    return Refusal(.conflict, "\(line). \(advice)")
+  }
+}
+
+extension ReeveClient {
+  /// Finds the job that a submission found under its ID.
+  ///
+  /// `nil`: the submission created a job or extended an open one. That is also true if this client has
+  /// repeated its call, because the answer was lost.
+  /// - Throws: `conflict` if the job has ended, because nothing runs then.
+  @concurrent func earlierJob(_ submitted: Submitted, _ spec: JobSpec) async throws -> EarlierJob? {
+    guard submitted.known, spec.addition.isEmpty else { return nil }
+    let earlier = EarlierJob(job: try await job(submitted.id))
+    if let refusal = earlier.refusal { throw refusal }
+    return earlier
+  }
+}

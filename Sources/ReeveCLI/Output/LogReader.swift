@@ -1,0 +1,202 @@
+import ReeveClient
+import ReeveModel
+import ReeveOutput
+import ReeveRuntime
+import Synchronization
+
+/// Prints the output of the selected tasks.
+struct LogReader: Sendable {
+  let client: ReeveClient
+  let what: TaskSelector
+  var format: LogLines.Format
+  let outagePolicy: OutagePolicy
+  var streams = LogStreams.both
+  var follows = false
+  var isOnlyFailed = false
+  /// `nil`: the latest attempt.
+  var attempt: AttemptChoice?
+  /// Whether each line begins with the name of its task, if there are several.
+  var withNames = true
+  private let summary = LogSummary()
+  private let sharedFiles = SharedOutputFiles()
+
+  /// Tasks whose output is read at the same time, before their turn to be printed.
+  private static let readAhead = 16
+  /// Tasks that are followed at the same time.
+  private static let followedMax = 100
+  /// The shortest time between two searches for new tasks.
+  private static let pause = Duration.milliseconds(300)
+  /// Tasks per page.
+  private static let page = 1_000
+
+  init(client: ReeveClient, what: TaskSelector, format: LogLines.Format, outagePolicy: OutagePolicy) {
+    self.client = client
+    self.what = what
+    self.format = format
+    self.outagePolicy = outagePolicy
+  }
+
+  /// - Returns: The exit status.
+  /// - Throws: If there is no output to show, or some of it is missing.
+  @concurrent func read() async throws -> Int32 {
+    let first = try await client.firstTasks(2, of: what)
+    let canGrow = follows ? try await isOpen : false
+    let hasSeveral = first.count > 1 || canGrow
+    if hasSeveral, case .id(let id) = attempt {
+      throw UsageError("--attempt \(id) is an attempt of one task. Select that task, or use a number like 1.")
+    }
+    var reader = self
+    reader.withNames = withNames && hasSeveral
+    reader.format.isShared = follows && hasSeveral
+    if !hasSeveral, !isOnlyFailed {
+      try await reader.read(first[0], into: reader.log(of: first[0], after: nil), outagePolicy)
+    } else if follows {
+      try await reader.followAll()
+    } else {
+      try await reader.readAll()
+    }
+    StandardOutput.flush()
+    let hasMatches = try summary.end(isOnlyFailed ? "failed task" : "task", of: what)
+    return format.pattern == nil || hasMatches ? ExitStatus.done : ExitStatus.someFailed
+  }
+
+  /// Whether tasks can be added to the selection.
+  private var isOpen: Bool {
+    get async throws {
+      guard what.isWholeJob, TaskSelector.indexed(what.job) == nil else { return false }
+      return try await client.job(JobID(what.job)).isOpen
+    }
+  }
+
+  private func log(of task: TaskView, after previous: Promise<Void>?) -> TaskLog {
+    var format = format
+    if withNames { format.prefix = "\(task.fullName): " }
+    return TaskLog(task.fullName, format, streams, follows: follows, after: previous)
+  }
+
+  /// Prints the tasks in their order. The next ones are read meanwhile.
+  private func readAll() async throws {
+    // Otherwise each reader would announce an outage.
+    let silentPolicy = OutagePolicy(limit: outagePolicy.limit)
+    var selected = what
+    if isOnlyFailed { selected.state = TaskState.failed.shown }
+    try await withThrowingTaskGroup(of: Void.self) { group in
+      var next: Query.TaskFilter? = Query.TaskFilter(what: selected, limit: Self.page)
+      var running = 0
+      var previous: Promise<Void>?
+      while let filter = next {
+        let page = try await client.page(filter, outagePolicy: outagePolicy)
+        next = page.next
+        for task in page.tasks {
+          guard hasOutput(task) else {
+            summary.skip(task)
+            continue
+          }
+          if running < Self.readAhead { running += 1 } else { _ = try await group.next() }
+          let log = log(of: task, after: previous)
+          previous = log.isOver
+          group.addTask { try await read(task, into: log, silentPolicy) }
+        }
+      }
+      try await group.waitForAll()
+    }
+  }
+
+  /// Prints lines of all tasks as they come, until all have ended.
+  private func followAll() async throws {
+    let silentPolicy = OutagePolicy(limit: outagePolicy.limit)
+    let followed = FollowedCount()
+    var reader = self
+    try await withThrowingDiscardingTaskGroup { group in
+      var search = LogSearch()
+      while true {
+        let start = ContinuousClock.now
+        search.begin()
+        var next: Query.TaskFilter? = Query.TaskFilter(
+          what: what,
+          after: search.settledUpTo,
+          limit: Self.page
+        )
+        while let filter = next {
+          let page = try await client.page(filter, outagePolicy: outagePolicy)
+          next = page.next
+          for task in page.tasks {
+            let hasRoom = followed.count < Self.followedMax
+            guard search.take(task, hasOutput: hasOutput(task), hasRoom: hasRoom) else { continue }
+            followed.add(1)
+            group.addTask { [reader] in
+              defer { followed.add(-1) }
+              try await reader.read(task, into: reader.log(of: task, after: nil), silentPolicy)
+            }
+          }
+        }
+        // Tasks that start from now on are shown from their beginning.
+        reader.format.tail = nil
+        if search.isFull { summary.noticeLimit(Self.followedMax) }
+        if search.isComplete, try await !isOpen { return }
+        // Searching takes at most a tenth of the time.
+        try await Task.sleep(for: max(Self.pause, (ContinuousClock.now - start) * 9))
+      }
+    }
+  }
+
+  private func hasOutput(_ task: TaskView) -> Bool {
+    if isOnlyFailed, task.state != .failed { return false }
+    return task.hasRun && attempt?.exists(in: task) ?? true && sharedFiles.isFirst(task, streams)
+  }
+
+  private func read(_ task: TaskView, into log: TaskLog, _ outagePolicy: OutagePolicy) async throws {
+    // Otherwise the next task would wait forever after an error.
+    defer { log.isOver.give(()) }
+    var wanted = LogsWanted(
+      job: task.job,
+      task: task.name,
+      stdout: streams != .stderr,
+      stderr: streams != .stdout,
+      follow: follows
+    )
+    // All lines are needed to find the last ones that match.
+    if let tail = format.tail { wanted.lastLines = format.pattern == nil ? max(1, tail) : .max }
+    if let attempt { wanted.attempt = try await find(attempt, of: task) }
+    let end = try await client.logs(wanted, outagePolicy: outagePolicy) { await log.show($0) }
+    let matches = await log.end()
+    let last = end.task ?? task
+    // Without a chosen attempt, it is enough if other tasks have output.
+    let couldNotStart = last.reason == .couldNotStart && attempt == nil && end.missing != nil
+    if last.hasRun, !couldNotStart {
+      summary.add(end, matches: matches)
+    } else {
+      summary.skip(last, because: end.missing)
+    }
+  }
+
+  private func find(_ attempt: AttemptChoice, of task: TaskView) async throws -> AttemptID {
+    let task = try await client.task(TaskSelector(job: task.job, task: task.name), details: true)
+    return try attempt.view(in: task).attempt
+  }
+}
+
+/// Finds tasks that append to the same files, so that their output is shown once.
+private final class SharedOutputFiles: Sendable {
+  private let first = Mutex<[[String]: TaskNumber]>([:])
+
+  /// Whether no earlier task has the same files for the selected streams.
+  func isFirst(_ task: TaskView, _ streams: LogStreams) -> Bool {
+    guard task.outputFiles.appends else { return true }
+    let selected = streams == .both ? [false, true] : [streams == .stderr]
+    let files = selected.compactMap { task.outputFile(isStderr: $0, of: task.attempt, on: task.node) }
+    guard files.count == selected.count, files.allSatisfy({ $0.hasPrefix("/") }) else { return true }
+    return first.withLock { first in
+      let key = [task.node] + files
+      first[key] = first[key] ?? task.number
+      return first[key] == task.number
+    }
+  }
+}
+
+/// Counts the tasks that are followed.
+private final class FollowedCount: Sendable {
+  private let value = Atomic<Int>(0)
+  var count: Int { value.load(ordering: .relaxed) }
+  func add(_ number: Int) { value.add(number, ordering: .relaxed) }
+}

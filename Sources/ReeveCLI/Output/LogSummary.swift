@@ -1,0 +1,69 @@
+import ReeveClient
+import ReeveModel
+import ReeveOutput
+import Synchronization
+
+/// Collects the reasons why output isn't shown.
+final class LogSummary: Sendable {
+  private struct State {
+    var shown = 0
+    /// Lines that matched a pattern.
+    var matches = 0
+    /// Why the first task without output has none.
+    var skipped: Refusal?
+    /// The first reason for missing output, and the number of tasks that have one.
+    var missing: (reason: Refusal, count: Int)?
+    var isLimitKnown = false
+  }
+
+  private let state = Mutex(State())
+
+  func add(_ end: LogsEnd, matches: Int) {
+    state.withLock { state in
+      state.shown += 1
+      state.matches += matches
+      guard let reason = end.missing else { return }
+      state.missing = (state.missing?.reason ?? reason, (state.missing?.count ?? 0) + 1)
+    }
+  }
+
+  /// - Parameters:
+  ///   - task: a task without output.
+  ///   - reason: why it has none. `nil`: it never ran.
+  func skip(_ task: TaskView, because reason: Refusal? = nil) {
+    state.withLock { $0.skipped = $0.skipped ?? reason ?? task.reasonForNoOutput }
+  }
+
+  /// Tells the user once that the output of some tasks comes later.
+  func noticeLimit(_ most: Int) {
+    let isKnown = state.withLock { state in
+      defer { state.isLimitKnown = true }
+      return state.isLimitKnown
+    }
+    guard !isKnown else { return }
+    StandardError.write("reeve: following \(most) tasks at a time; others are shown when these have ended\n")
+  }
+
+  /// - Returns: Whether a line matched the pattern.
+  /// - Throws: If no task had output to show, or some of it is missing.
+  func end(_ wanted: String, of what: TaskSelector) throws(Refusal) -> Bool {
+    let state = state.withLock { $0 }
+    if let (first, count) = state.missing {
+      var reason = first
+      if count > 1 { reason.message += " The same is true of \(Amounts.count(count - 1, "other task"))." }
+      throw reason
+    }
+    guard state.shown == 0 else { return state.matches > 0 }
+    if let reason = state.skipped { throw reason }
+    throw Refusal(.notFound, "no \(wanted) of \(what.description.quoted) has output.")
+  }
+}
+
+extension TaskView {
+  fileprivate var reasonForNoOutput: Refusal {
+    guard state.isTerminal else {
+      return Refusal(.unavailable, "\(fullName) hasn't started yet. `reeve logs -f` waits for its output.")
+    }
+    return Refusal(.notFound, "\(fullName) never ran, so it has no output. `reeve explain` says why.")
+  }
+}

@@ -1,0 +1,89 @@
+import Glibc
+import ReeveAgent
+import ReeveClient
+import ReeveModel
+import ReeveOutput
+import ReeveRuntime
+
+extension LocalCluster {
+  /// Says how to use the cluster once each node has been up. Virtual nodes may go down before the last one
+  /// is up.
+  func announce(_ cluster: ClusterAddress, _ roles: RoleSupervisor) async throws {
+    try await ReeveClient.with(cluster, outagePolicy: OutagePolicy(limit: .zero)) { client in
+      var notice = WaitNotice()
+      var seen: Set<String> = []
+      while !roles.isEnding {
+        let up =
+          (try? await client.nodes())?.filter {
+            $0.status.state == .up && $0.status.name.hasPrefix("node-")
+          } ?? []
+        seen.formUnion(up.lazy.map(\.status.name))
+        if seen.count >= nodes {
+          greet(up, page: (try? await client.masters().first?.http) ?? "")
+          return try tell(cluster)
+        }
+        notice.tell("\(nodes - seen.count) of \(Amounts.count(nodes, "node"))\(reason(besides: seen))")
+        try await Task.sleep(for: .milliseconds(20))
+      }
+    }
+  }
+
+  /// The last line in the log of the first missing node.
+  private func reason(besides seen: Set<String>) -> String {
+    guard virtual == nil,
+      let missing = (0..<nodes).lazy.map({ "node-\($0)" }).first(where: { !seen.contains($0) }),
+      let line = directory.tail(ofLog: missing).split(separator: "\n").last
+    else { return "" }
+    return ". The log of \(missing) ends with:\n\(line)"
+  }
+
+  /// Tells people on standard error. Scripts read the variables on standard output.
+  private func greet(_ up: [NodeView], page: String) {
+    let lines =
+      LocalClusterNotice.ready(
+        nodes: nodes,
+        racks: racks,
+        resources: share * nodes,
+        page: page,
+        isVirtual: virtual != nil,
+        stopsTasks: stopsTasks
+      )
+      + LocalClusterNotice.missingLimits(
+        of: up,
+        reason: localNodes.first?.limitsProblem,
+        isRoot: geteuid() == 0
+      ) + LocalClusterNotice.unhealthy(up)
+    StandardError.write(lines.joined(separator: "\n") + "\n")
+  }
+
+  /// Prints the variables of the cluster.
+  /// - Throws: `LostOutput` if that fails, because a script would wait for the text forever.
+  private func tell(_ cluster: ClusterAddress) throws {
+    // The first line is a comment, so that a shell can read the whole text.
+    let text = """
+      # Set these variables if a command doesn't find the cluster:
+      export REEVE_ADDRESS=\(cluster.addresses.list)
+      export REEVE_TOKEN_FILE=\(directory.token.shellWord)
+
+      """
+    try StandardOutput.announce(text)
+  }
+
+  /// Says which tasks keep running, or stops them. Call this after the end of the agents.
+  func leaveTasks(stopping: Bool) async throws {
+    let tasks = try localNodes.flatMap { try $0.runningTasks() }
+    let lines = LocalClusterNotice.end(runningTasks: tasks, stopsTasks: stopping)
+    StandardError.write(lines.map { $0 + "\n" }.joined())
+    guard stopping, !tasks.isEmpty else { return }
+    // Each node may need its whole grace period.
+    try await withThrowingTaskGroup(of: Void.self) { group in
+      for node in localNodes { group.addTask { try node.stopTasks() } }
+      try await group.waitForAll()
+    }
+  }
+
+  /// Empty if the nodes are virtual.
+  private var localNodes: [LocalNode] {
+    virtual == nil ? (0..<nodes).map { LocalNode(in: "\(directory.path)/agent/node-\($0)") } : []
+  }
+}

@@ -1,0 +1,106 @@
+import ArgumentParser
+import ReeveClient
+import ReeveModel
+import ReeveOutput
+
+struct GetFiles: Verb {
+  static let configuration = CommandConfiguration(
+    commandName: "get",
+    abstract: "Copy files from the sandboxes of tasks to this machine",
+    discussion: """
+      reeve get JOB/TASK              all files, to the current directory
+      reeve get JOB/TASK results.csv  one file, directory or pattern
+      reeve get JOB --to DIR          all tasks of a job, each in a directory with its name
+
+      Files that you have already aren't copied again.
+      """
+  )
+
+  @Argument(help: ArgumentHelp(Selector.help, valueName: "tasks"))
+  var what: Selector
+
+  @Argument(help: SandboxPath.help, transform: SandboxPath.init(parsing:))
+  var path: SandboxPath?
+
+  @Option(
+    help: ArgumentHelp("Copy to this directory", valueName: "dir"),
+    completion: .directory
+  )
+  var to = "."
+
+  @Flag(help: "Replace files that differ")
+  var overwrite = false
+
+  @Option(help: AttemptChoice.help)
+  var attempt: AttemptChoice?
+
+  @OptionGroup var output: JSONOption
+  @OptionGroup var connection: ConnectionOptions
+
+  /// Tasks whose files are copied at the same time.
+  private static let parallelMax = 8
+  /// Tasks per page.
+  private static let page = 1_000
+
+  func validate() throws {
+    try what.check()
+    if to.isEmpty { throw ValidationError("--to \"\" is no directory. Use --to results, for example.") }
+  }
+
+  @concurrent func perform() async throws -> Int32 {
+    try await connection.with { client in
+      let fetch = SandboxFetch(
+        client,
+        path: path?.text,
+        attempt: attempt,
+        overwrites: overwrite,
+        outagePolicy: try connection.outagePolicy
+      )
+      let selector = try await what.resolve(client)
+      let first = try await client.firstTasks(2, of: selector)
+      if first.count == 1 {
+        try await fetch.fetch(first[0], into: to)
+      } else {
+        try await fetchAll(selector, with: fetch, client)
+      }
+      return report(try fetch.end())
+    }
+  }
+
+  private func fetchAll(_ what: TaskSelector, with fetch: SandboxFetch, _ client: ReeveClient) async throws {
+    try await client.tasks(Query.TaskFilter(what: what, limit: Self.page)) { tasks in
+      try await withThrowingTaskGroup(of: Void.self) { group in
+        for (i, task) in tasks.enumerated() {
+          if i >= Self.parallelMax { try await group.next() }
+          // A label can select tasks of several jobs.
+          let name = what.job.isEmpty ? task.fullName : task.name
+          group.addTask { try await fetch.fetch(task, into: "\(to)/\(name)") }
+        }
+        try await group.waitForAll()
+      }
+    }
+  }
+
+  private func report(_ result: FetchResult) -> Int32 {
+    let fields = [
+      Field("files", .integer(result.files)), Field("bytes", .integer(result.bytes)),
+      Field("unchanged", .integer(result.unchanged)),
+      Field("unreadable", .strings(result.unreadable.map(\.path))),
+      Field("emptyTasks", .integer(result.empty?.tasks ?? 0)),
+    ]
+    output.report(fields, line: result.sentence)
+    if !output.json {
+      if let (tasks, reason) = result.empty {
+        StandardError.write("reeve: nothing copied from \(Amounts.count(tasks, "task")): \(reason.message)\n")
+      }
+      for file in result.unreadable.prefix(Self.shownMax) {
+        StandardError.write("reeve: can't read \(file.path): \(file.reason)\n")
+      }
+      let more = result.unreadable.count - Self.shownMax
+      if more > 0 { StandardError.write("reeve: can't read \(Amounts.count(more, "other file"))\n") }
+    }
+    return result.unreadable.isEmpty ? ExitStatus.done : ExitStatus.someFailed
+  }
+
+  private static let shownMax = 10
+}

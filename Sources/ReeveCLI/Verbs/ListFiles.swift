@@ -1,0 +1,62 @@
+import ArgumentParser
+import ReeveClient
+import ReeveModel
+import ReeveOutput
+
+struct ListFiles: Verb {
+  static let configuration = CommandConfiguration(
+    commandName: "ls",
+    abstract: "List the files in a task's sandbox",
+    discussion: """
+      reeve ls JOB/TASK          all files, also while the task runs
+      reeve ls JOB/TASK results  one directory
+      reeve ls JOB.17 '*.csv'    files that match a pattern
+      """
+  )
+
+  @Argument(
+    help: ArgumentHelp("JOB/TASK, or a job with one task; `last` is your newest job", valueName: "task")
+  )
+  var what: Selector
+
+  @Argument(help: SandboxPath.help, transform: SandboxPath.init(parsing:))
+  var path: SandboxPath?
+
+  @Option(help: AttemptChoice.help)
+  var attempt: AttemptChoice?
+
+  @OptionGroup var list: ListOptions
+  @OptionGroup var connection: ConnectionOptions
+
+  func validate() throws { try what.check() }
+
+  @concurrent func perform() async throws -> Int32 {
+    try await connection.with { client in
+      // `sandbox` asks for the details if it needs them. For running tasks, they cost a call to the node.
+      let task = try await client.task(try await what.resolve(client), details: attempt != nil)
+      let files = try await client.files(in: try await client.sandbox(of: task, attempt), path: path?.text)
+      guard !files.isEmpty else { throw task.emptySandbox }
+      let output = ListOutput<TaskFileRow>(list.format)
+      output.page(files.map { TaskFileRow($0) })
+      output.end()
+      return ExitStatus.done
+    }
+  }
+}
+
+/// A path in a sandbox on the command line.
+struct SandboxPath: Sendable {
+  static let help = ArgumentHelp("A file, directory or pattern in the sandbox", valueName: "path")
+
+  /// `nil`: the whole sandbox.
+  let text: String?
+
+  /// Accepts `./` and a slash at the end, because shells complete paths like that.
+  init(parsing argument: String) throws {
+    let parts = argument.split(separator: "/").filter { $0 != "." }
+    guard !argument.isEmpty, !argument.hasPrefix("/"), !parts.contains("..") else {
+      throw UsageError("\(argument.quoted) is no path in a sandbox. Write one such as results/a.csv.")
+    }
+    text = parts.isEmpty ? nil : parts.joined(separator: "/")
+  }
+}

@@ -1,0 +1,234 @@
+import Glibc
+import ReeveClient
+import ReeveModel
+import ReeveOutput
+import ReeveRuntime
+
+/// The reason why `reeve run` ends before its task.
+enum RunInterruption {
+  case signal(Int32)
+  case outputLost(LostOutput)
+  /// Standard input can't be sent. The text is the reason.
+  case inputLost(String)
+
+  var status: Int32 {
+    switch self {
+    case .signal(let number): 128 + number
+    case .outputLost(let loss): loss.status
+    case .inputLost: ExitStatus.reeveFailed
+    }
+  }
+
+  /// Whether the exit status of the task doesn't matter any more.
+  fileprivate func replaces(_ end: TaskView) -> Bool {
+    switch self {
+    case .signal: end.state == .cancelled
+    case .outputLost, .inputLost: true
+    }
+  }
+
+  /// Prints the reason of a loss.
+  fileprivate func report() {
+    switch self {
+    case .signal: break
+    case .outputLost(let loss): loss.report()
+    case .inputLost(let reason): StandardError.write("reeve: \(reason)\n")
+    }
+  }
+}
+
+/// Submits the job of `reeve run` and shows its output.
+///
+/// If this process is told to end, or can't write the output, it cancels the job first.
+struct RunSession: Sendable {
+  private enum Event: Sendable {
+    case submitted(Submitted)
+    case interrupted(RunInterruption)
+    case ended(LogsEnd)
+    case failed(any Error)
+    /// The submission isn't answered in time after an interruption.
+    case unanswered
+  }
+
+  private let job: JobSpec
+  private let input: StandardInput.InputHead
+  /// Whether the job continues after an interruption.
+  private let keeps: Bool
+  private let client: ReeveClient
+  private let events = Outbox<Event>()
+
+  /// How long an interrupted process waits for the answer to its submission. The job may run already.
+  private static let submissionTimeout = Duration.seconds(2)
+  /// How long a job can wait for its start without a notice.
+  private static let silentQueueTime = Duration.seconds(1)
+
+  /// - Parameters:
+  ///   - job: the job, with the kind of its standard input.
+  ///   - input: the beginning of standard input.
+  ///   - keeps: whether the job continues after an interruption.
+  ///   - client: the connection to the cluster.
+  init(_ job: JobSpec, _ input: StandardInput.InputHead, keeps: Bool, _ client: ReeveClient) {
+    (self.job, self.input, self.keeps, self.client) = (job, input, keeps, client)
+  }
+
+  /// - Returns: the exit status.
+  @concurrent func perform() async throws -> Int32 {
+    if !keeps { watchSignals() }
+    start { .submitted(try await client.submit(job)) }
+    var (id, interruption): (JobID?, RunInterruption?) = (nil, nil)
+    while let events = await events.next() {
+      for event in events {
+        switch event {
+        case .submitted(let submitted):
+          id = submitted.id
+          if let earlier = try await client.earlierJob(submitted, job) {
+            StandardError.write("reeve: \(earlier.line)\n")
+          }
+          if job.givesPriorities { await client.noticeIgnoredPriorities() }
+          if keeps { Interruption.explain("the job goes on. Follow with: reeve logs -f \(submitted.id)") }
+          start { .ended(try await follow(submitted.id)) }
+          if StandardError.isTerminal { noticeQueue(submitted.id) }
+          // The stored job may expect its input from a client.
+          if !input.isWhole || submitted.known { pump(to: submitted.id) }
+          if interruption != nil { cancel(submitted.id) }
+        case .interrupted(let reason):
+          guard !keeps, interruption == nil else { return leave(id, reason) }
+          interruption = reason
+          if let id { cancel(id) } else { limitSubmission() }
+          if case .signal = reason {
+            StandardError.write("\nreeve: cancelling the job; interrupt again to stop waiting for its end\n")
+          }
+        case .ended(let end): return try status(of: end, interruption)
+        case .failed(let error):
+          guard let interruption else { throw error }
+          StandardError.write("reeve: \(Refusal(error)?.message ?? "\(error)")\n")
+          return leave(id, interruption)
+        case .unanswered: if let interruption, id == nil { return leave(id, interruption) }
+        }
+      }
+    }
+    throw CancellationError()
+  }
+
+  private func start(_ body: @escaping @concurrent @Sendable () async throws -> Event) {
+    Task {
+      do { events.post(try await body()) } catch { events.post(.failed(error)) }
+    }
+  }
+
+  /// SIGHUP stays ignored if it is, as with `nohup`.
+  private func watchSignals() {
+    let isHangupIgnored = unsafeBitCast(signal(SIGHUP, SIG_IGN), to: Int.self) == 1
+    let pipe = SignalPipe.open([SIGINT, SIGTERM] + (isHangupIgnored ? [] : [SIGHUP]))
+    Task {
+      while true {
+        for number in await onOwnThread({ SignalPipe.wait(pipe, until: nil) }) {
+          events.post(.interrupted(.signal(number)))
+        }
+      }
+    }
+  }
+
+  private func pump(to id: JobID) {
+    Task {
+      do {
+        try await InputPump(client: client, job: id, task: job.taskNames[0]).run(after: input)
+      } catch {
+        let reason = (error as? UsageError)?.message ?? Refusal(error)?.message ?? "\(error)"
+        events.post(.interrupted(.inputLost(reason)))
+      }
+    }
+  }
+
+  private func limitSubmission() {
+    start {
+      try await Task.sleep(for: Self.submissionTimeout)
+      return .unanswered
+    }
+  }
+
+  /// Cancels the job. Its output ends when all of its processes have ended.
+  private func cancel(_ id: JobID) {
+    Task {
+      do { _ = try await client.order(.cancel, [TaskSelector(job: id.text)]) } catch {
+        events.post(.failed(error))
+      }
+    }
+  }
+
+  /// Tells people at a terminal that the job is queued, if it doesn't start soon.
+  private func noticeQueue(_ id: JobID) {
+    Task {
+      try? await Task.sleep(for: Self.silentQueueTime)
+      let task = try? await client.task(TaskSelector(job: id, task: job.taskNames[0]), details: false)
+      guard let task, let notice = RunNotice.queue(task) else { return }
+      StandardError.write("reeve: \(notice)\n")
+    }
+  }
+
+  private func follow(_ id: JobID) async throws -> LogsEnd {
+    let wanted = LogsWanted(job: id, task: job.taskNames[0], stdout: true, stderr: true, follow: true)
+    let outagePolicy = OutagePolicy.announced { StandardError.write($0 + "\n") }
+    let isLost = LatestValue<Bool>()
+    return try await client.logs(wanted, outagePolicy: outagePolicy) { piece in
+      guard isLost.value == nil else { return }
+      if let notice = piece.cutNotice(of: id.text) {
+        StandardOutput.flush()
+        StandardError.write(notice)
+      }
+      do throws(LostOutput) { try TaskOutput.write(piece.bytes, isStderr: piece.isStderr) } catch {
+        isLost.value = true
+        events.post(.interrupted(.outputLost(error)))
+      }
+    }
+  }
+
+  /// Ends this process before its job.
+  private func leave(_ id: JobID?, _ interruption: RunInterruption) -> Int32 {
+    interruption.report()
+    if !keeps {
+      let name = id ?? job.id
+      StandardError.write(
+        name.text.isEmpty
+          ? "reeve: the job may have been submitted. To find it: reeve ps\n"
+          : "reeve: job \(name) may still run. To end it: reeve cancel \(name)\n"
+      )
+    }
+    return interruption.status
+  }
+
+  private func status(of end: LogsEnd, _ interruption: RunInterruption?) throws -> Int32 {
+    // `explain` says why a task couldn't start.
+    if let missing = end.missing, end.task?.reason != .couldNotStart {
+      StandardError.write("reeve: \(missing)\n")
+    }
+    guard let task = end.task else {
+      throw Refusal(.unavailable, "The master didn't say how the job ended.")
+    }
+    if let interruption, interruption.replaces(task) {
+      interruption.report()
+      return interruption.status
+    }
+    explain(task)
+    return ExitStatus.of(task: task.state, reason: task.reason, status: task.status)
+  }
+
+  /// Prints the reason of an end that the exit code alone doesn't explain.
+  private func explain(_ task: TaskView) {
+    guard ![.none, .exitCode].contains(task.reason) else { return }
+    let file = RunNotice.failedProgram(of: task).flatMap { programFile($0) }
+    StandardError.write("reeve: \(RunNotice.end(of: task, file: file))\n")
+  }
+
+  /// Looks for a program in the directory of the task. `nil`: no file has that name here.
+  private func programFile(_ program: String) -> RunNotice.ProgramFile? {
+    var path = program
+    if !program.hasPrefix("/") {
+      guard let directory = job.templates[0].directory else { return nil }
+      path = "\(directory)/\(program)"
+    }
+    var info = stat()
+    guard stat(path, &info) == 0, info.st_mode & S_IFMT == S_IFREG else { return nil }
+    return access(path, X_OK) == 0 ? .executable : .notExecutable
+  }
+}

@@ -1,0 +1,110 @@
+import ArgumentParser
+import ReeveClient
+import ReeveModel
+import ReeveOutput
+import ReeveRuntime
+
+/// The processes of a cluster that schedule. Agents on this and other machines join it.
+struct ServerRole: Verb {
+  static let configuration = CommandConfiguration(
+    commandName: "server",
+    abstract: "Run a master and a rack scheduler for agents on any machine",
+    discussion: """
+      On the server, and on each node with a copy of the server's token file:
+
+        reeve server --address 10.0.0.1:7070 --insecure
+        reeve agent --name n1 --master 10.0.0.1:7070 --token-file token --address 10.0.0.2:0 --insecure
+
+      Both processes restart when they die, and log to standard error. The rack scheduler uses the port \
+      after that of --address. The web page uses the tenth port after it, if that is free.
+      """
+  )
+
+  @Option(
+    help: ArgumentHelp("Address for commands and agents (default: 127.0.0.1:7070)", valueName: "host:port"),
+    transform: { try Address(parsing: $0) }
+  )
+  var address = Address(host: "127.0.0.1", port: 7070)
+
+  @Flag(help: "Allow connections from other machines, without TLS. Use it only on networks that you trust")
+  var insecure = false
+
+  @Option(help: "Data directory (default: REEVE_DATA, or ~/.local/state/reeve)")
+  var data: String?
+
+  @OptionGroup var store: StoreOption
+  @OptionGroup var snapshots: SnapshotOptions
+  @OptionGroup var losses: NodeLossOptions
+  @OptionGroup var retention: RetentionOptions
+  @OptionGroup var locality: LocalityOptions
+  @OptionGroup var log: LogOption
+
+  /// The last port must still exist after the tenth one.
+  private static let ports = 1...65_525
+
+  func validate() throws {
+    guard Self.ports.contains(address.port) else {
+      throw ValidationError(
+        "--address: port \(address.port) is out of range. Use 1 to \(Self.ports.upperBound), such as 7070."
+      )
+    }
+    guard !address.isAnywhere else {
+      throw ValidationError(
+        "--address: agents can't connect to \(address.host). "
+          + "Use an address of this machine, such as 10.0.0.1:7070."
+      )
+    }
+  }
+
+  @concurrent func perform() async throws -> Int32 {
+    try checkBindAddress(address, insecure: insecure)
+    store.pass()
+    let given = data ?? ClusterAddress.dataDirectory()
+    try makeDirectory(given)
+    let data = try wholePath(given)
+    let cluster = ClusterAddress(addresses: [address], token: try Token.readOrCreate("\(data)/token"))
+    let roles = RoleSupervisor(logs: nil, parentDeathPipe: try ParentDeathPipe())
+    roles.add("master", masterArguments(data))
+    roles.add("rack", rackArguments(data))
+    do {
+      try await waitForMaster(of: cluster, roles)
+      if !roles.isEnding {
+        try StandardOutput.announce("server is up at \(address), its token is in \(data)/token\n")
+      }
+    } catch {
+      roles.end()
+      await roles.waitForEnd()
+      throw error
+    }
+    await roles.waitForEnd()
+    return ExitStatus.done
+  }
+
+  private func masterArguments(_ data: String) -> [String] {
+    ["master", "--data", data, "--snapshot-every", "\(snapshots.every)B"] + losses.arguments
+      + retention.arguments + common(address)
+  }
+
+  private func rackArguments(_ data: String) -> [String] {
+    ["rack", "--master", "\(address)", "--token-file", "\(data)/token"] + locality.arguments
+      + common(Address(host: address.host, port: address.port + 1))
+  }
+
+  private func common(_ address: Address) -> [String] {
+    ["--address", "\(address)", "--exit-with-parent"] + log.arguments + (insecure ? ["--insecure"] : [])
+  }
+
+  /// Returns when the master answers, or when a signal ends the server.
+  private func waitForMaster(of cluster: ClusterAddress, _ roles: RoleSupervisor) async throws {
+    while !roles.isEnding {
+      let answer = try? await ReeveClient.with(cluster, outagePolicy: OutagePolicy(limit: .zero)) {
+        try await $0.masters()
+      }
+      if answer != nil { return }
+      guard roles.deaths(of: "master") < LocalCluster.startsMax else {
+        throw Refusal(.unavailable, "The master doesn't start. Its messages above say why.")
+      }
+      try await Task.sleep(for: .milliseconds(20))
+    }
+  }
+}

@@ -1,0 +1,40 @@
+import ReeveModel
+
+/// Looks up details of the tasks in one answer. Values that neighbouring tasks share are looked up once.
+struct DetailLookup {
+  private var referred = ReferredValues()
+  private var origins = FailureOrigins()
+
+  /// Replaces placeholders, and finds out why the task never ran. All other values must be there.
+  ///
+  /// The core doesn't know the attempts of ended tasks. Their `%{attempt}` is replaced by the runtime.
+  mutating func complete(
+    _ view: inout TaskView,
+    _ place: Int,
+    of number: JobNumber,
+    in state: ClusterState
+  ) {
+    guard var details = view.details else { return }
+    let (spec, layout) = (state.jobs[number].spec, state.jobs[number].layout)
+    if let array = layout.array(at: place), !spec.arrays[array].values.isEmpty {
+      details.value = spec.arrays[array].values[place - layout.arrays[array].start]
+    }
+    let placeholders = Placeholders(
+      job: spec.id,
+      task: view.name,
+      attempt: view.attempt,
+      index: view.index,
+      value: details.value,
+      // Values that aren't set yet, or no longer kept, have a problem instead.
+      outputs: referred.values(of: place, in: number, state).filter(\.problem.isEmpty)
+    )
+    details.command = details.command.map(placeholders.expand)
+    for i in details.environment.indices {
+      details.environment[i].value = placeholders.expand(details.environment[i].value)
+    }
+    if view.isSkipped, view.state == .failed {
+      details.failedDependency = origins.origin(of: place, in: number, state)
+    }
+    view.details = details
+  }
+}

@@ -1,0 +1,111 @@
+import ReeveModel
+
+/// Finds the tasks because of which others never ran. Neighbouring tasks of an array mostly share the answer.
+struct FailureOrigins {
+  private var job = JobNumber(0)
+  private var entry = 0
+  private var shared: TaskView.FailedDependency?
+  /// Ranges and edges that may still be examined. It keeps long chains and large arrays from delaying others.
+  private var looks = Self.looksMax
+
+  private static let looksMax = 10_000
+
+  /// A task by its index in a job.
+  private struct Member {
+    var job: JobNumber
+    var place: Int
+  }
+
+  /// Follows the dependencies of a task that never ran to the first one that ended by itself.
+  /// - Returns: `nil` if the search takes too long.
+  mutating func origin(of place: Int, in job: JobNumber, _ state: ClusterState) -> TaskView.FailedDependency?
+  {
+    let entry = state.jobs[job].layout.entry(at: place)
+    if job == self.job, entry == self.entry { return shared }
+    var found: Member?
+    var next: Member? = Member(job: job, place: place)
+    while let member = next {
+      next = failure(before: member, state)
+      found = next ?? found
+      guard let next, state.jobs[next.job].unstartedEnds[next.place]?.reason == .dependencyFailed else {
+        break
+      }
+    }
+    let origin = found.map { Self.describe($0, for: job, state) }
+    let hasEach = state.targets(of: place, in: job).contains { $0.isEach }
+    if !hasEach { (self.job, self.entry, shared) = (job, entry, origin) }
+    return origin
+  }
+
+  /// The first failed or cancelled task that a task depends on. `nil`: none, or the search takes too long.
+  private mutating func failure(before member: Member, _ state: ClusterState) -> Member? {
+    for dependency in state.targets(of: member.place, in: member.job) {
+      looks -= 1
+      guard looks > 0 else { return nil }
+      guard state.verdict(dependency.condition, by: dependency.target) == .dependencyFailed else { continue }
+      if let failure = failure(in: dependency.target, state) { return failure }
+    }
+    return nil
+  }
+
+  private mutating func failure(in target: ExternalTarget, _ state: ClusterState) -> Member? {
+    let parts = target.isWhole ? state.jobs.parts(of: target.job) : [target.job]
+    for part in parts {
+      var rest = target.isWhole ? 0..<state.jobs[part].count : target.indices
+      while !rest.isEmpty {
+        looks -= 1
+        guard looks > 0 else { return nil }
+        let run = state.jobs[part].states.run(in: rest)
+        if run.state == .failed || run.state == .cancelled {
+          return Member(job: part, place: run.indices.lowerBound)
+        }
+        rest = run.indices.upperBound..<rest.upperBound
+      }
+    }
+    return nil
+  }
+
+  private static func describe(
+    _ member: Member,
+    for job: JobNumber,
+    _ state: ClusterState
+  ) -> TaskView.FailedDependency {
+    let name = state.jobs[member.job].name(at: member.place)
+    let isOwn = state.jobs[member.job].head == state.jobs[job].head
+    return TaskView.FailedDependency(
+      number: state.jobs[member.job].task(member.place),
+      name: isOwn ? name : "\(state.jobs[member.job].spec.id)/\(name)",
+      state: state.jobs[member.job].states[member.place],
+      reason: state.jobs[member.job].unstartedEnds[member.place]?.reason ?? .none
+    )
+  }
+}
+
+extension ClusterState {
+  /// All tasks, arrays and jobs that a task depends on.
+  fileprivate func targets(of place: Int, in job: JobNumber) -> [(
+    target: ExternalTarget, condition: DependencyKind.Condition, isEach: Bool
+  )] {
+    let (spec, layout) = (jobs[job].spec, jobs[job].layout)
+    let entry = layout.entry(at: place)
+    let inner = spec.dependencyRange(entry).filter { !spec.dependencyKind($0).isEach }.map { edge in
+      (
+        target: ExternalTarget(layout.indices(ofEntry: Int(spec.dependencies[edge])), of: job),
+        condition: spec.dependencyKind(edge).condition, isEach: false
+      )
+    }
+    let innerEach = jobs[job].eachTargets(of: place, entry).map {
+      (target: ExternalTarget($0.place..<$0.place + 1, of: job), condition: $0.condition, isEach: true)
+    }
+    let outer = spec.outerRange(entry).filter { !spec.externalDependencies[$0].kind.isEach }.map {
+      (
+        target: jobs[job].externalTargets[$0], condition: spec.externalDependencies[$0].kind.condition,
+        isEach: false
+      )
+    }
+    let outerEach = externalEachTargets(of: place, in: job).map {
+      (target: $0.target, condition: $0.condition, isEach: true)
+    }
+    return inner + innerEach + outer + outerEach
+  }
+}

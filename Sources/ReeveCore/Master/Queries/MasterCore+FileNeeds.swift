@@ -1,0 +1,87 @@
+import ReeveModel
+
+// Agents ask before they remove files of jobs.
+extension MasterCore {
+  /// - Parameters:
+  ///   - jobs: the jobs whose files an agent wants to remove.
+  ///   - withInputs: whether the agent wants to remove their data, too.
+  ///   - now: the current time.
+  /// - Returns: the jobs that need their files, with the reasons.
+  func fileNeeds(of jobs: [JobID], withInputs: Bool, at now: WallTime) -> FileNeeds {
+    var needs = FileNeeds(keptFor: settings.keepFinished)
+    let inputs = withInputs && !jobs.isEmpty ? inputSets() : []
+    for id in jobs {
+      let isInput = inputs?.contains(id.text) ?? true
+      guard let job = cluster.state.jobs[id] else {
+        // Uploaded files belong to no job.
+        if isInput { needs.inputs.append(id) } else { needs.unknown.append(id) }
+        continue
+      }
+      let ended = cluster.state.jobs.ended(job)
+      if ended == .none {
+        needs.unfinished.append(id)
+      } else if isInput {
+        needs.inputs.append(id)
+      } else if ended.microseconds + settings.keepFinished.microseconds > now.microseconds {
+        needs.recent.append(id)
+      }
+    }
+    return needs
+  }
+
+  /// Rejects the deletion of files that tasks may still need. The runtime deletes the others.
+  /// - Returns: the number of tasks in the jobs.
+  func checkDeletion(of what: [TaskSelector], at now: WallTime) throws(Refusal) -> Int {
+    var count = 0
+    let needs = fileNeeds(of: what.map { JobID($0.job) }, withInputs: true, at: now)
+    for selector in what {
+      let id = JobID(selector.job)
+      guard let job = cluster.state.jobs[id] else { throw noJob(selector.job) }
+      guard selector.isWholeJob else {
+        throw Refusal(
+          .invalid,
+          field: "job",
+          "\(selector.description.quoted) is not a whole job. Files are deleted for all tasks of a job: name the job alone."
+        )
+      }
+      guard !needs.unfinished.contains(id) else {
+        throw Refusal(
+          .conflict,
+          field: "job",
+          "Job \"\(id)\" hasn't ended, so its files can't be deleted. Wait for it, or run `reeve cancel \(id)` first."
+        )
+      }
+      guard !needs.inputs.contains(id) else {
+        throw Refusal(
+          .conflict,
+          field: "job",
+          "Data of job \"\(id)\" is an input of tasks that haven't ended. Wait for them, or cancel them first."
+        )
+      }
+      count += cluster.state.jobs.counts(of: job).total
+    }
+    return count
+  }
+
+  /// The data sets that unfinished tasks read. `nil`: any, because some names aren't known before the start.
+  private func inputSets() -> Set<String>? {
+    var sets: Set<String> = []
+    var unfinished = cluster.state.jobs.counts.unfinished
+    // Most unfinished jobs are the newest ones.
+    for i in cluster.state.jobs.jobs.indices.reversed() {
+      guard unfinished > 0 else { break }
+      let count = cluster.state.jobs.jobs[i].counts.unfinished
+      guard count > 0 else { continue }
+      unfinished -= count
+      let id = cluster.state.jobs.jobs[i].spec.id
+      for template in cluster.state.jobs.jobs[i].spec.templates {
+        for input in template.inputs {
+          let set = DataName.set(of: input, in: id)
+          if set.contains("%") { return nil }
+          sets.insert(set)
+        }
+      }
+    }
+    return sets
+  }
+}

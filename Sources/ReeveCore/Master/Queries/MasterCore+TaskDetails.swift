@@ -1,0 +1,41 @@
+import ReeveModel
+
+// Details of a task, such as its command and its attempts.
+extension MasterCore {
+  func details(of job: Job, _ place: Int) -> TaskView.Details {
+    let entry = job.layout.entry(at: place)
+    let inner = job.spec.dependencyRange(entry).map { job.spec.taskNames[Int(job.spec.dependencies[$0])] }
+    let external = job.spec.externalDependencies[job.spec.outerRange(entry)].map(\.description)
+    var details = TaskView.Details(
+      command: job.spec.command(entry),
+      environment: cluster.state.templates[job.template(at: place).index].environment,
+      after: inner + external,
+      end: nil,
+      attempts: attempts(of: job.task(place))
+    )
+    details.queued = queue.enqueueTimes.time(of: job.task(place))
+    details.prioritySource = prioritySource(at: place, of: job)
+    return details
+  }
+
+  /// The attempts of an unfinished task. The history has those of ended tasks.
+  private func attempts(of task: TaskNumber) -> [AttemptView] {
+    func name(_ node: NodeNumber) -> String {
+      cluster.state.registry.has(node) ? cluster.state.registry[node].name : ""
+    }
+    let past = (cluster.state.retryStates[task]?.past ?? []).map {
+      AttemptView($0, node: name($0.node), rack: cluster.state.registry[$0.rack].name)
+    }
+    guard let active = cluster.state.active[task] else { return past }
+    return past + [
+      AttemptView(
+        attempt: active.attempt,
+        node: name(active.node),
+        rack: cluster.state.registry[active.rack].name,
+        placement: active.placement,
+        started: active.started,
+        isOver: false
+      )
+    ]
+  }
+}

@@ -1,0 +1,179 @@
+import ReeveModel
+
+// Values of options that describe nodes and resources.
+extension SlurmGiven {
+  /// The largest number of processes, and of CPUs or GPUs for each. Products of three stay in range.
+  private static let countMax: Int64 = 1_000_000
+
+  static func whole(_ text: some StringProtocol) -> Int64? {
+    text.utf8.allSatisfy { (0x30...0x39).contains($0) } ? Int64(text) : nil
+  }
+
+  /// Reads a whole number from 1.
+  func count() throws(Refusal) -> Int64 {
+    guard let count = Self.whole(value), (1...Self.countMax).contains(count) else {
+      throw refusal("\(value.quoted) is out of range. Use a whole number from 1 to \(Self.countMax).")
+    }
+    return count
+  }
+
+  /// Reads the smallest number of nodes, from `2`, `2-4` or `2-4:2`.
+  func nodes() throws(Refusal) -> Int64 {
+    guard let first = value.split(separator: "-", omittingEmptySubsequences: false).first,
+      let least = Self.whole(first), least > 0
+    else { throw refusal("\(value.quoted) is no number of nodes. Use 1.") }
+    return least
+  }
+
+  /// Reads a size and converts it to bytes. Without a unit, it is in MiB.
+  func memory() throws(Refusal) -> Int64 {
+    let digits = value.prefix { $0.isASCII && $0.isNumber }
+    let scale: Int64? =
+      switch value.dropFirst(digits.count).lowercased() {
+      case "k", "kb": 1 << 10
+      case "", "m", "mb": 1 << 20
+      case "g", "gb": 1 << 30
+      case "t", "tb": 1 << 40
+      default: nil
+      }
+    guard let scale, let amount = Self.whole(digits), !digits.isEmpty else {
+      throw refusal("\(value.quoted) is no size. Write it as Slurm does, such as 512M or 4G.")
+    }
+    let (bytes, overflow) = amount.multipliedReportingOverflow(by: scale)
+    guard !overflow, bytes <= Limits.bytes else { throw refusal("\(value.quoted) is more than 1EiB.") }
+    return bytes
+  }
+
+  /// Reads resources such as `gpu:2`, `gpu:a100:1,nvme:100` or `gres/gpu:2`.
+  func genericResources() throws(Refusal) -> NodeDemand {
+    var demand = NodeDemand()
+    for part in value.split(separator: ",") where part != "none" {
+      let parts = (part.hasPrefix("gres/") ? part.dropFirst(5) : part).split(separator: ":", maxSplits: 1)
+      try add(parts.dropFirst().first ?? "1", of: String(parts.first ?? ""), to: &demand)
+    }
+    return demand
+  }
+
+  /// Reads a number of GPUs such as `2` or `a100:2`.
+  func gpus() throws(Refusal) -> NodeDemand {
+    var demand = NodeDemand()
+    for part in value.split(separator: ",") { try add(part, of: "gpu", to: &demand) }
+    guard !demand.units.isEmpty else { throw refusal("how many? Write a number, such as 2.") }
+    return demand
+  }
+
+  /// Reads licences such as `matlab` or `matlab:2,ansys`.
+  ///
+  /// They are custom resources of nodes. As each node has its own part of them, no more than all are in use.
+  func licenses() throws(Refusal) -> NodeDemand {
+    guard !value.contains("|") else {
+      throw refusal("Reeve can't choose between licences in \(value.quoted). Name one.")
+    }
+    var demand = NodeDemand()
+    for part in value.split(separator: ",") {
+      let parts = part.split(separator: ":", maxSplits: 1)
+      try add(parts.dropFirst().first ?? "1", of: String(parts.first ?? ""), to: &demand)
+    }
+    return demand
+  }
+
+  /// Adds a resource, whose amount is `2`, `a100` or `a100:2`. The type becomes a constraint.
+  private func add(_ amount: Substring, of name: String, to demand: inout NodeDemand) throws(Refusal) {
+    let parts = amount.split(separator: ":")
+    let counts = parts.compactMap { Self.whole($0) }
+    let types = parts.filter { Self.whole($0) == nil }
+    guard counts.count < 2, types.count < 2, !parts.isEmpty else {
+      throw refusal("\(value.quoted) is no number of resources. Write it as Slurm does, such as gpu:a100:2.")
+    }
+    let count = counts.first ?? 1
+    // Slurm ignores a number of 0.
+    guard count > 0 else { return }
+    let unit = try parsed { () throws(Refusal) in
+      try CustomResourceAmount(parsing: "\(name)=\(count)", field: "")
+    }
+    demand.units[name] = (demand.units[name] ?? 0) + unit.count
+    guard let type = types.first.map(String.init) else { return }
+    // Slurm ignores the case of types.
+    demand.constraints.append(AttributeConstraint(name, in: [type, type.lowercased()]))
+  }
+
+  /// Adds the option to a refusal of `read`.
+  func parsed<Value>(_ read: () throws(Refusal) -> Value) throws(Refusal) -> Value {
+    do throws(Refusal) { return try read() } catch { throw refusal(error.message) }
+  }
+}
+
+// Values of options that choose nodes.
+extension SlurmGiven {
+  /// Reads features such as `haswell` or `haswell&infiniband`. A node has a feature if it has an attribute
+  /// with this name and the value `yes`.
+  func features() throws(Refusal) -> NodeDemand {
+    guard !value.contains(where: { "|[](){}*".contains($0) }) else {
+      throw refusal(
+        """
+        Reeve can't choose between the features in \(value.quoted). Give the nodes an attribute, such as cpu=haswell, and \
+        write #REEVE --constraint cpu=haswell,skylake instead.
+        """
+      )
+    }
+    let words = value.split { $0 == "&" || $0 == "," }.map { $0.contains("=") ? String($0) : "\($0)=yes" }
+    let constraints = try words.map { word throws(Refusal) in
+      try parsed { () throws(Refusal) in try AttributeConstraint(parsing: word, field: "") }
+    }
+    return NodeDemand(constraints: constraints)
+  }
+
+  /// Reads the name of the node that the script wants.
+  func oneNode() throws(Refusal) -> NodeDemand {
+    let names = try hosts()
+    guard names.count == 1 else {
+      throw refusal("the script needs \(names.count) nodes. \(SlurmAllocation.oneNode)")
+    }
+    return NodeDemand(constraints: [AttributeConstraint("node", in: names)])
+  }
+
+  func excludedNodes() throws(Refusal) -> AttributeConstraint {
+    AttributeConstraint("node", in: try hosts(), isNegated: true)
+  }
+
+  /// Reads a list of nodes such as `n1,gpu[01-03,7]`.
+  private func hosts() throws(Refusal) -> [String] {
+    var names: [String] = []
+    var rest = value[...]
+    while !rest.isEmpty {
+      let prefix = rest.prefix { $0 != "," && $0 != "[" }
+      rest = rest.dropFirst(prefix.count)
+      if rest.first == "[", let close = rest.firstIndex(of: "]") {
+        let numbers = rest[..<close].dropFirst().split(separator: ",")
+        rest = rest[close...].dropFirst()
+        let suffix = rest.prefix { $0 != "," && $0 != "[" }
+        rest = rest.dropFirst(suffix.count)
+        for part in numbers { names += try Self.numbers(part, self).map { "\(prefix)\($0)\(suffix)" } }
+      } else {
+        names.append(String(prefix))
+      }
+      guard rest.isEmpty || rest.first == ",", names.count <= Limits.constraintValues, names.last != "" else {
+        throw noHosts()
+      }
+      rest = rest.dropFirst()
+    }
+    guard !names.isEmpty else { throw noHosts() }
+    return names
+  }
+
+  /// Expands a range such as `08-11`. Leading zeros stay.
+  private static func numbers(_ text: Substring, _ given: SlurmGiven) throws(Refusal) -> [String] {
+    let ends = text.split(separator: "-", omittingEmptySubsequences: false)
+    guard let first = ends.first, let last = ends.last, ends.count < 3, !first.isEmpty,
+      let from = whole(first), let to = whole(last), from <= to, to - from < Limits.constraintValues
+    else { throw given.noHosts() }
+    return (from...to).map { number in
+      let digits = String(number)
+      return String(repeating: "0", count: max(0, first.count - digits.count)) + digits
+    }
+  }
+
+  private func noHosts() -> Refusal {
+    refusal("\(value.quoted) is no list of nodes. Write it as Slurm does, such as n1,n[3-5].")
+  }
+}

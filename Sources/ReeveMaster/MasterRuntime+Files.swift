@@ -1,0 +1,62 @@
+import GRPCCore
+import ReeveModel
+import ReeveRuntime
+import ReeveWire
+
+// Deletes the files of jobs on their nodes.
+extension MasterRuntime {
+  /// The maximum number of nodes that delete files at the same time.
+  private static let deletionsMax = 100
+  /// A node only moves the files. It deletes them later.
+  private static let deletionTimeout = Duration.seconds(10)
+
+  /// Deletes output, files and data of ended jobs.
+  /// - Throws: `Refusal` if there was nothing to delete, or a node can't be reached.
+  @concurrent func deleteFiles(of jobs: [JobID]) async throws(Refusal) {
+    let known = await nodeAddresses()
+    // Virtual nodes share an address.
+    let addresses = Dictionary(known.filter { !$1.isEmpty }.map { ($1, $0) }, uniquingKeysWith: min)
+    var found: Set<JobID> = []
+    // A new master doesn't know the address of a node before its rack has reported.
+    var silent = Set(known.filter { $1.isEmpty }.keys)
+    await withTaskGroup(of: (String, JobID, Bool?).self) { group in
+      var running = 0
+      func take(_ answer: (node: String, job: JobID, found: Bool?)?) {
+        guard let answer else { return }
+        if answer.found == true { found.insert(answer.job) }
+        if answer.found == nil { silent.insert(answer.node) }
+      }
+      for job in jobs {
+        for (address, node) in addresses {
+          if running < Self.deletionsMax { running += 1 } else { take(await group.next()) }
+          group.addTask { (node, job, await self.deleteFiles(of: job, at: address)) }
+        }
+      }
+      for await answer in group { take(answer) }
+    }
+    guard silent.isEmpty else {
+      throw Refusal(
+        .unavailable,
+        "Files may be left on \(silent.sorted().joined(separator: ", ")), which can't be reached. Run the command again when "
+          + "the nodes are back."
+      )
+    }
+    guard let missing = jobs.first(where: { !found.contains($0) }) else { return }
+    throw Refusal(
+      .notFound,
+      field: "job",
+      "No files of job \"\(missing)\" were found on any node that is up."
+    )
+  }
+
+  /// - Returns: Whether the node had files of the job. `nil`: it can't be reached.
+  @concurrent private func deleteFiles(of job: JobID, at address: String) async -> Bool? {
+    var options = callOptions
+    options.timeout = Self.deletionTimeout
+    var request = Reeve_V1_DeleteFilesRequest()
+    request.job = job.text
+    return try? await nodes.call(address) { [request, options] in
+      try await $0.deleteFiles(request, options: options).found
+    }
+  }
+}

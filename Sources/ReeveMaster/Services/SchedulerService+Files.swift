@@ -1,0 +1,90 @@
+import GRPCCore
+import ReeveCore
+import ReeveModel
+import ReeveRuntime
+import ReeveWire
+
+// Passes on the files of a sandbox from its node.
+extension SchedulerService {
+  /// How long an agent may take to restart.
+  private static let patience = Duration.seconds(5)
+  private static let pause = Duration.milliseconds(200)
+
+  @concurrent func files(
+    _ request: Reeve_V1_LogsRequest,
+    to response: RPCWriter<Reeve_V1_LogsReply>
+  ) async throws {
+    let replies = LatestValue<Bool>()
+    let end = ContinuousClock.now + Self.patience
+    while true {
+      do {
+        return try await relay(request, to: response, replies)
+      } catch let error as Refusal {
+        return try await response.write(Reeve_V1_LogsReply(problem: error))
+      } catch {
+        // The client continues after its last file.
+        if replies.value != nil { throw Refusal(.unavailable, "node \(request.files.node) has disconnected") }
+      }
+      guard ContinuousClock.now < end else {
+        let refusal = request.unreachable("doesn't answer. Repeat the command later")
+        return try await response.write(Reeve_V1_LogsReply(problem: refusal))
+      }
+      try await Task.sleep(for: Self.pause)
+    }
+  }
+
+  /// - Throws: `Refusal` if another try doesn't help.
+  private func relay(
+    _ request: Reeve_V1_LogsRequest,
+    to response: RPCWriter<Reeve_V1_LogsReply>,
+    _ replies: LatestValue<Bool>
+  ) async throws {
+    let task = try await task(of: request)
+    let node = request.files.node
+    let address = await cluster.runtime.address(ofNode: node)
+    if address.isEmpty {
+      if await cluster.runtime.isGone(node: node) {
+        throw request.unreachable("is lost. Start its agent again, and repeat the command")
+      }
+      throw RPCError(code: .unavailable, message: "its address isn't known yet")
+    }
+    // The agent needs the end of the attempt to say whether its files were removed.
+    let attempt = AttemptID(request.attempt)
+    var read = Reeve_V1_ReadLogRequest(task, attempt, on: node, isStderr: false, from: 0)
+    read.files = request.files
+    do {
+      try await cluster.runtime.nodes.call(address) { [read] node in
+        try await node.readLog(read, options: callOptions) { answer in
+          // Agents of older versions send output instead.
+          for try await chunk in answer.messages where chunk.hasFiles {
+            var reply = Reeve_V1_LogsReply()
+            reply.files = chunk.files
+            try await response.write(reply)
+            replies.value = true
+          }
+        }
+      }
+    } catch let error as RPCError where error.code == .notFound {
+      throw Refusal(.notFound, "\(request.job)/\(request.task): \(error.message).")
+    }
+    if replies.value == nil { throw request.unreachable("has an agent of an older version. Restart it") }
+  }
+
+  private func task(of request: Reeve_V1_LogsRequest) async throws(Refusal) -> TaskView {
+    let selector = TaskSelector(job: request.job, task: request.task)
+    try selector.validateNamed()
+    let query = Query.tasks(Query.TaskFilter(what: selector, limit: 1, details: true))
+    let runtime = cluster.runtime
+    switch runtime.complete(await runtime.look(runtime.answers) { .asked($0, query) }.value) {
+    case .tasks(let tasks, _) where !tasks.isEmpty: return tasks[0]
+    case .refused(let refusal): throw refusal
+    default: throw Refusal(.notFound, field: "task", "task \(selector.description) not found.")
+    }
+  }
+}
+
+extension Reeve_V1_LogsRequest {
+  fileprivate func unreachable(_ reason: String) -> Refusal {
+    Refusal(.unavailable, "The files of \(job)/\(task) are on node \(files.node.quoted), which \(reason).")
+  }
+}

@@ -1,0 +1,69 @@
+/// A file in the sandbox of a task.
+package struct TaskFile: Hashable, Sendable {
+  package enum Kind: String, Sendable, CaseIterable {
+    case file, directory, link
+    /// A pipe, a socket or a device.
+    case other
+  }
+
+  /// Relative to the sandbox.
+  package var path: String
+  package var kind: Kind
+  /// Bytes. Only files have a size.
+  package var size: Int64
+  package var modified: WallTime
+  package var isExecutable: Bool
+  /// The target of a link.
+  package var target: String
+  /// The reason why the file can't be read. Empty: there is none.
+  package var problem: String
+
+  package init(
+    path: String,
+    kind: Kind,
+    size: Int64 = 0,
+    modified: WallTime = .none,
+    isExecutable: Bool = false,
+    target: String = "",
+    problem: String = ""
+  ) {
+    (self.path, self.kind, self.size, self.modified) = (path, kind, size, modified)
+    (self.isExecutable, self.target, self.problem) = (isExecutable, target, problem)
+  }
+
+  /// Whether the path stays below the sandbox. Nodes send no other paths, unless they are malicious.
+  package var isPathValid: Bool {
+    !path.isEmpty && !path.utf8.contains(0)
+      && path.split(separator: "/", omittingEmptySubsequences: false).allSatisfy {
+        !$0.isEmpty && $0 != "." && $0 != ".."
+      }
+  }
+
+  /// The paths of all directories above the file, except the sandbox.
+  var parents: some Sequence<String> {
+    path.indices.lazy.filter { path[$0] == "/" }.map { String(path[..<$0]) }
+  }
+
+  /// Whether a link stays below the sandbox, wherever that is.
+  ///
+  /// `..` is only allowed at the start of the target. After a name, it could follow another link.
+  package var isTargetInside: Bool {
+    guard !target.isEmpty, !target.hasPrefix("/"), !target.utf8.contains(0) else { return false }
+    let parts = target.split(separator: "/").filter { $0 != "." }
+    let upwards = parts.prefix { $0 == ".." }.count
+    return upwards < path.split(separator: "/").count && !parts.dropFirst(upwards).contains("..")
+  }
+}
+
+/// The sandbox of an attempt.
+package struct AttemptSandbox: Hashable, Sendable {
+  package var job: JobID
+  package var task: String
+  package var attempt: AttemptID
+  /// The node on which the attempt ran.
+  package var node: String
+
+  package init(job: JobID, task: String, attempt: AttemptID, node: String) {
+    (self.job, self.task, self.attempt, self.node) = (job, task, attempt, node)
+  }
+}

@@ -1,0 +1,39 @@
+/// An archive with files that a user sends before submitting a job.
+package struct UploadedArchive: Hashable, Sendable {
+  package var checksum: DataChecksum
+  /// Bytes.
+  package var size: Int64
+
+  package init(checksum: DataChecksum, size: Int64) { (self.checksum, self.size) = (checksum, size) }
+
+  package var item: DataItem { DataItem(name: DataName(upload: checksum), size: size, checksum: checksum) }
+}
+
+// Uploaded archives are inputs of tasks, so that agents fetch them like other data.
+extension DataName {
+  private static let uploadSet = "upload-"
+  private static let uploadEnding = ".tar"
+
+  /// Names an uploaded archive by its content. Then nobody has to send the same files twice.
+  ///
+  /// Each archive is a data set of its own, because the master sends tasks to the racks that have most of
+  /// their sets.
+  package init(upload checksum: DataChecksum) {
+    let text = checksum.description
+    set = Self.uploadSet + text.prefix(16)
+    path = text + Self.uploadEnding
+  }
+
+  /// Whether the file is an uploaded archive, which tasks get unpacked.
+  package var isUpload: Bool {
+    guard set.hasPrefix(Self.uploadSet), path.hasSuffix(Self.uploadEnding),
+      let checksum = DataChecksum(hexadecimal: path.dropLast(Self.uploadEnding.count))
+    else { return false }
+    return self == DataName(upload: checksum)
+  }
+
+  /// Whether an input of a task, as it is in a template, is an uploaded archive.
+  package static func isUpload(_ input: String) -> Bool {
+    input.hasPrefix(uploadSet) && (try? DataName(parsing: input))?.isUpload == true
+  }
+}

@@ -1,0 +1,57 @@
+/// The reason why a process of a task was killed: its memory limit, or a node without free memory.
+package struct MemoryShortage: Hashable, Sendable {
+  /// The killed process, such as `python3 (process 4711)`. Empty: unknown.
+  package var process: String
+  /// Peak of the task in bytes.
+  package var used: Int64
+  /// Bytes that the task has requested, or to which it has grown.
+  package var requested: Int64
+  /// Whether the user has limited the growth by `--memory-max`.
+  package var mayGrow: Bool
+  /// Whether the task has a limit, because its user has requested memory.
+  package var hasLimit: Bool
+  /// Whether the task was below its limit, but its node or container had no memory left.
+  package var isNodeFull: Bool
+
+  package init(
+    process: String,
+    used: Int64,
+    requested: Int64,
+    mayGrow: Bool,
+    hasLimit: Bool = true,
+    isNodeFull: Bool
+  ) {
+    self.process = process
+    self.used = used
+    self.requested = requested
+    self.mayGrow = mayGrow
+    self.hasLimit = hasLimit
+    self.isNodeFull = isNodeFull
+  }
+
+  /// The message for users, with both amounts and the option to change.
+  package var message: String {
+    let victim = process.isEmpty ? "One of its processes" : "Its process \(process)"
+    let asked = Quantity.text(bytes: requested)
+    guard isNodeFull else {
+      // Some kernels report a lower peak, although the task has reached its limit.
+      let used = Self.text(max(used, requested))
+      let option = mayGrow ? "--memory-max" : "--memory"
+      return "\(victim) was killed, as the task used \(used) of the \(asked) that it may use. "
+        + "Allow more with \(option)."
+    }
+    let start = "\(victim) was killed, as its node or container had no memory left."
+    let used = Self.text(self.used)
+    guard hasLimit else {
+      return "\(start) The task used \(used), and \(asked) were reserved for it. "
+        + "Tasks without --memory are killed first: request what it needs."
+    }
+    let advice = self.used > requested ? " Request what it needs with --memory." : ""
+    return "\(start) The task used \(used) and had requested \(asked).\(advice)"
+  }
+
+  /// Rounds to whole MiB, because exact peaks have many digits.
+  private static func text(_ bytes: Int64) -> String {
+    Quantity.text(bytes: bytes < 1 << 20 ? bytes : ((bytes + (1 << 19)) >> 20) << 20)
+  }
+}

@@ -1,0 +1,121 @@
+/// Files on the node to which a task writes its output while it runs.
+package struct OutputFiles: Hashable, Sendable {
+  /// A path, relative to the working directory of the task. `nil`: Reeve keeps the output.
+  package var stdout: String?
+  package var stderr: String?
+  /// Whether the task appends to existing files. Otherwise it empties them when it starts.
+  package var appends = false
+
+  package static let none = OutputFiles()
+
+  package init(stdout: String? = nil, stderr: String? = nil, appends: Bool = false) {
+    self.stdout = stdout
+    self.stderr = stderr
+    self.appends = appends
+  }
+
+  /// The placeholders that file names may contain. Values of tasks aren't among them, because they may contain
+  /// slashes.
+  private static let placeholders = ["job", "task", "index", "attempt", "node"]
+  /// Those that differ between tasks of a job.
+  private static let distinctPlaceholders = ["%{task}", "%{index}", "%{attempt}"]
+
+  private var named: [(key: String, file: String)] {
+    [("stdout", stdout), ("stderr", stderr)].compactMap { key, file in file.map { (key, $0) } }
+  }
+
+  /// The paths, for messages.
+  package var description: String {
+    stdout == stderr ? stdout ?? "" : named.map(\.file).joined(separator: " or ")
+  }
+
+  /// Returns the files with each name replaced.
+  package func map(_ change: (String) -> String) -> OutputFiles {
+    OutputFiles(stdout: stdout.map(change), stderr: stderr.map(change), appends: appends)
+  }
+
+  /// Returns the paths from a working directory on. `nil`: the task runs in its sandbox.
+  package func relative(to directory: String?) -> OutputFiles {
+    guard let directory else { return self }
+    return map { $0.utf8.first == UInt8(ascii: "/") ? $0 : "\(directory)/\($0)" }
+  }
+
+  package func validate(at path: String) throws(Refusal) {
+    for (key, file) in named {
+      let field = "\(path).\(key)"
+      if file.isEmpty || file.utf8.last == UInt8(ascii: "/") {
+        throw Refusal(.invalid, field: field, "\(file.quoted) names no file. Use a path such as out.txt.")
+      }
+      if file.utf8.count > Limits.pathBytes {
+        throw Refusal(
+          .invalid,
+          field: field,
+          "the path has \(file.utf8.count) bytes; the system takes at most \(Limits.pathBytes)."
+        )
+      }
+      try refuseNUL(file, what: "path", field: field)
+      if let unknown = Self.unknownPlaceholder(in: file) {
+        let known = Self.placeholders.map { "%{\($0)}" }.joined(separator: ", ")
+        throw Refusal(.invalid, field: field, "unknown placeholder \(unknown) in a file name. Use \(known).")
+      }
+    }
+    if appends, named.isEmpty {
+      throw Refusal(
+        .invalid,
+        field: "\(path).appendOutput",
+        "there is no file to append to. Name one with stdout or stderr."
+      )
+    }
+  }
+
+  private static func unknownPlaceholder(in file: String) -> String? {
+    for part in file.split(separator: "%", omittingEmptySubsequences: false).dropFirst() {
+      guard part.first == "{", let end = part.firstIndex(of: "}") else { continue }
+      let name = String(part[part.index(after: part.startIndex)..<end])
+      if !placeholders.contains(name) { return "%{\(name)}" }
+    }
+    return nil
+  }
+
+  /// A file that each task of a job would empty when it starts. `nil`: there is none.
+  fileprivate var contested: (key: String, file: String)? {
+    guard !appends else { return nil }
+    return named.first { _, file in
+      // Devices such as /dev/null have nothing to lose.
+      !file.hasPrefix("/dev/") && !Self.distinctPlaceholders.contains { file.contains($0) }
+    }
+  }
+}
+
+extension JobSpec {
+  /// Rejects files that several tasks would empty, so that only the output of the last one would be left.
+  func validateOutputFiles() throws(Refusal) {
+    let contested = templates.map(\.outputFiles.contested)
+    guard contested.contains(where: { $0 != nil }) else { return }
+    var counts = [Int](repeating: 0, count: templates.count)
+    var arrays = arrays[...]
+    for entry in 0..<entryCount {
+      let array = arrays.first?.entry == UInt32(entry) ? arrays.popFirst() : nil
+      let template = Int(taskTemplates[entry])
+      counts[template] += array.map { $0.runs.reduce(0) { $0 + Int($1.count) } } ?? 1
+      guard counts[template] > 1, let (key, file) = contested[template] else { continue }
+      throw Refusal(
+        .invalid,
+        field: "tasks[\(entry)].\(key)",
+        "several tasks would write to \(file.quoted), and each would empty it. Add %{index} or %{task} to the name, "
+          + "or append to the file."
+      )
+    }
+  }
+}
+
+extension TaskView {
+  /// The file to which an attempt writes a stream. Relative paths start at its sandbox. `nil`: Reeve keeps the
+  /// output.
+  package func outputFile(isStderr: Bool, of attempt: AttemptID, on node: String) -> String? {
+    guard let file = isStderr ? outputFiles.stderr : outputFiles.stdout else { return nil }
+    return Placeholders(job: job, task: name, attempt: attempt, index: index, value: nil, node: node).expand(
+      file
+    )
+  }
+}

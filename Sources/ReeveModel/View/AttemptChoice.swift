@@ -1,0 +1,40 @@
+/// An attempt of a task, as users name it.
+package enum AttemptChoice: Hashable, Sendable {
+  /// Counted from 1.
+  case number(Int)
+  /// The ID that `reeve show` prints, such as `1.17`.
+  case id(AttemptID)
+
+  /// Parses a number or an ID. `nil`: neither.
+  package init?(text: String) {
+    if let id = AttemptID(text: text) {
+      self = .id(id)
+    } else if let number = Int(text), number > 0 {
+      self = .number(number)
+    } else {
+      return nil
+    }
+  }
+
+  /// Whether the task has had such an attempt. An ID may still belong to another task.
+  package func exists(in task: TaskView) -> Bool {
+    guard case .number(let number) = self else { return task.hasRun }
+    return number <= task.attempts
+  }
+
+  /// Finds the attempt in the details of a task. `nil`: it isn't known, or not known any more.
+  package func find(in task: TaskView) -> AttemptID? {
+    let known = task.details?.attempts ?? []
+    switch self {
+    case .id(let id): return known.first { $0.attempt == id }?.attempt
+    case .number(let number):
+      let index = number - 1 - max(0, task.attempts - known.count)
+      return known.indices.contains(index) ? known[index].attempt : nil
+    }
+  }
+}
+
+extension TaskView {
+  /// Whether an attempt has started since the task was submitted or retried by a user.
+  package var hasRun: Bool { started != .none || attempts > (state == .assigned ? 1 : 0) }
+}

@@ -1,0 +1,45 @@
+// Words for users about why tasks failed or never ran.
+
+extension FailureReason {
+  /// The reason in words: `exit code 3`, `signal 9`, `out of memory`.
+  package func words(status: Int32) -> String {
+    switch self {
+    case .exitCode: "exit code \(status)"
+    case .signal: "signal \(-status)"
+    default: String(code.map { $0 == "-" ? " " : $0 })
+    }
+  }
+}
+
+extension TaskView {
+  /// Whether the task never ran because of how another one ended.
+  package var isSkipped: Bool {
+    state == .skipped || state == .failed && reason == .dependencyFailed && attempts == 0
+  }
+
+  /// How the task ended, after its name: `failed (exit code 3)`, `was cancelled`.
+  package var outcome: String {
+    switch state {
+    case .failed: "failed (\(reason.words(status: status)))"
+    case .cancelled: "was cancelled"
+    case .skipped: "wasn't needed"
+    case .succeeded: "completed"
+    case .blocked, .queued, .assigned, .running: "is \(state.shown)"
+    }
+  }
+
+  /// The next step if the program is missing because a whole shell command was passed as one word.
+  ///
+  /// `nil`: the failure has another reason.
+  package var shellHint: String? {
+    guard reason == .couldNotStart, status == 127, let command = details?.command, command.count == 1,
+      command[0].unicodeScalars.contains(where: Self.shellSyntax.contains)
+    else { return nil }
+    // A script in one word would fill the screen.
+    let isShort = command[0].utf8.count <= 200 && !command[0].contains { $0.isNewline }
+    return "The command is a single word. To run it in a shell, use: sh -c "
+      + (isShort ? command[0].shellWord : "'…'")
+  }
+
+  private static let shellSyntax = Set(" \t\n|&;<>()$`*?\"'".unicodeScalars)
+}

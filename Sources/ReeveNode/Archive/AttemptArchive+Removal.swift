@@ -1,0 +1,138 @@
+import Glibc
+package import ReeveModel
+import Synchronization
+
+// Removes files. They disappear at once, and are deleted later by `emptyTrash`, which may take minutes.
+extension AttemptArchive {
+  private var trash: String { "\(root)/trash" }
+
+  /// The jobs with files in a group. Their number can be large.
+  package func jobs(in group: FileGroup) -> Set<JobID> {
+    let path = "\(root)/\(group.directoryName)"
+    let names = ["output", "files"].flatMap { (try? Files.list("\(path)/\($0)")) ?? [] }
+    return Set(names.map { JobID(KeptAttempt.name(ofDirectory: $0)) })
+  }
+
+  /// Removes a closed group, except the files of some jobs.
+  /// - Returns: whether the whole group is removed.
+  @discardableResult package func remove(_ group: FileGroup, except kept: Set<JobID> = []) -> Bool {
+    let path = "\(root)/\(group.directoryName)"
+    guard kept.isEmpty else {
+      for job in jobs(in: group).subtracting(kept) {
+        state.withLock { state in _ = discard(KeptAttempt.directoryName(job.text), in: path, &state) }
+      }
+      state.withLock { note(group, in: &$0) }
+      return false
+    }
+    return state.withLock { state in
+      guard let index = state.groups.firstIndex(of: group) else { return true }
+      guard moveToTrash(path, &state) || access(path, F_OK) != 0 else { return false }
+      state.groups.remove(at: index)
+      state.indexes = state.indexes.filter { !$0.key.hasPrefix("\(path)/") }
+      state.lastJob = nil
+      note(group, in: &state)
+      return true
+    }
+  }
+
+  /// Removes all files of a job. An empty pack shows that later.
+  /// - Returns: whether there were any.
+  package func remove(_ job: JobID) -> Bool {
+    let name = KeptAttempt.directoryName(job.text)
+    return state.withLock { state in
+      var wereAny = false
+      for group in paths(with: name, in: &state) {
+        let found = discard(name, in: group, &state)
+        guard found != .nothing else { continue }
+        if found == .files { wereAny = true }
+        mkdir("\(group)/output", 0o755)
+        try? Files.makeEmptyFile("\(group)/output/\(name)")
+      }
+      return wereAny
+    }
+  }
+
+  /// Why there is no output of an attempt.
+  package enum Absence: Sendable {
+    /// Its job's files were deleted.
+    case deleted
+    /// Files from that time were removed, because they were old or space was low.
+    case removed
+  }
+
+  /// - Parameters:
+  ///   - attempt: the attempt.
+  ///   - ended: when it ended. `.none`: unknown.
+  /// - Returns: `nil` if the attempt hasn't written anything, or that is unknown.
+  package func absence(of attempt: ArchivedAttempt, ended: WallTime) -> Absence? {
+    guard ended != .none else { return nil }
+    return state.withLock { state in
+      let job = Self.job(of: attempt.task)
+      for group in paths(with: job, in: &state) {
+        if let deleted = timeOfDeletion("\(group)/output/\(job)"), ended <= deleted { return .deleted }
+      }
+      guard let removed = state.removed[attempt.hasFailed], ended <= removed else {
+        return nil
+      }
+      return .removed
+    }
+  }
+
+  /// - Returns: `nil` unless the pack is empty.
+  private func timeOfDeletion(_ pack: String) -> WallTime? {
+    var found = stat()
+    guard lstat(pack, &found) == 0, found.st_size == 0 else { return nil }
+    return WallTime(found.st_mtim)
+  }
+
+  /// Deletes removed files from the disk.
+  package func emptyTrash() {
+    for name in (try? Files.list(trash)) ?? [] { DirectoryRemoval.remove("\(trash)/\(name)", in: trash) }
+  }
+
+  /// The part of a group that belongs to a job.
+  private enum DiscardedFiles {
+    case nothing, files
+    /// An empty pack. It shows that the files were deleted.
+    case marker
+  }
+
+  /// Moves everything of a job to the trash.
+  @discardableResult
+  private func discard(_ job: String, in group: String, _ state: inout State) -> DiscardedFiles {
+    let pack = "\(group)/output/\(job)"
+    if state.pack?.path == pack { state.closePack() }
+    state.indexes[pack] = nil
+    let isMarked = Files.size(pack) == 0 && unlink(pack) == 0
+    let hadOutput = moveToTrash(pack, &state)
+    let hadFiles = moveToTrash("\(group)/files/\(job)", &state)
+    return hadOutput || hadFiles ? .files : isMarked ? .marker : .nothing
+  }
+
+  /// - Returns: whether there was such a file.
+  @discardableResult
+  private func moveToTrash(_ path: String, _ state: inout State) -> Bool {
+    mkdir(trash, 0o700)
+    while true {
+      state.trashed += 1
+      let target = "\(trash)/\(state.trashed)"
+      // An earlier agent may have left files with this name.
+      if access(target, F_OK) == 0 { continue }
+      return rename(path, target) == 0
+    }
+  }
+
+  /// Notes that files of a group were removed.
+  private func note(_ group: FileGroup, in state: inout State) {
+    let last = state.removed[group.hasFailed]
+    guard group.end > last ?? .none else { return }
+    let marker = FileGroup(start: group.end, end: group.end, hasFailed: group.hasFailed)
+    state.removed[group.hasFailed] = group.end
+    let path = "\(root)/\(marker.markerName)"
+    if let last {
+      let old = FileGroup(start: last, end: last, hasFailed: group.hasFailed)
+      if rename("\(root)/\(old.markerName)", path) == 0 { return }
+    }
+    try? Files.makeEmptyFile(path)
+  }
+}

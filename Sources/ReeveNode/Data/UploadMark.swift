@@ -1,0 +1,60 @@
+import Glibc
+
+/// The time at which a sandbox had got its uploaded files.
+///
+/// Files that have changed since then are the task's own. The change time can't be set by programs, unlike
+/// the modification time. The mark is a file beside the sandbox.
+package struct UploadMark: Sendable {
+  private let time: timespec
+
+  private static func path(of sandbox: String) -> String { "\(sandbox)/../uploaded" }
+
+  /// `nil`: the sandbox has no uploaded files.
+  init?(of sandbox: String) {
+    var found = stat()
+    guard lstat(Self.path(of: sandbox), &found) == 0 else { return nil }
+    time = found.st_ctim
+  }
+
+  /// Marks a sandbox whose uploaded files are complete.
+  package static func set(on sandbox: String) throws(FileError) {
+    // File systems count time in steps of up to 10 ms. Otherwise the last files would count as changed.
+    usleep(20_000)
+    try Files.makeEmptyFile(path(of: sandbox))
+  }
+
+  /// Whether a file is an uploaded one. An unchanged directory can still contain changed files.
+  func isUnchanged(_ found: stat) -> Bool {
+    (found.st_ctim.tv_sec, found.st_ctim.tv_nsec) < (time.tv_sec, time.tv_nsec)
+  }
+
+  /// Deletes the unchanged files of an ended task, because each task has a copy of them.
+  package static func removeUploads(from sandbox: String) {
+    guard let mark = UploadMark(of: sandbox) else { return }
+    let directory = open(sandbox, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+    if directory >= 0 { mark.clean(directory, depth: 0) }
+    // All other files are the task's own. With the mark, the slot couldn't be used again.
+    unlink(path(of: sandbox))
+  }
+
+  /// Deeper directories stay, because each level needs an open descriptor.
+  private static let depthMax = 500
+
+  /// Closes `directory`.
+  private func clean(_ directory: Int32, depth: Int) {
+    Files.visit(directory) { name in
+      var found = stat()
+      guard fstatat(directory, name, &found, AT_SYMLINK_NOFOLLOW) == 0 else { return }
+      guard found.st_mode & S_IFMT == S_IFDIR else {
+        if isUnchanged(found) { unlinkat(directory, name, 0) }
+        return
+      }
+      guard depth < Self.depthMax else { return }
+      let next = openat(directory, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+      guard next >= 0 else { return }
+      clean(next, depth: depth + 1)
+      // Fails if the directory has other files. An empty one that the task has made stays.
+      if isUnchanged(found) { unlinkat(directory, name, AT_REMOVEDIR) }
+    }
+  }
+}

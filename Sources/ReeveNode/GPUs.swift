@@ -1,0 +1,85 @@
+import Glibc
+
+/// The GPUs of a machine, as their runtime numbers them.
+package struct GPUs: Equatable, Sendable {
+  /// The software through which programs use the GPUs.
+  package enum Platform: Sendable {
+    /// NVIDIA.
+    case cuda
+    /// AMD.
+    case rocm
+
+    /// The variable that selects GPUs. The agent may have been started with only some of them.
+    fileprivate var selection: String { self == .cuda ? "CUDA_VISIBLE_DEVICES" : "ROCR_VISIBLE_DEVICES" }
+  }
+
+  package var platform: Platform
+  /// The IDs for the variables of the platform.
+  package var ids: [String]
+
+  package init(_ platform: Platform, ids: [String] = []) {
+    self.platform = platform
+    self.ids = ids
+  }
+
+  /// Finds the GPUs of this machine. `nil`: there are none.
+  package static func discover() -> GPUs? {
+    discover(root: "") { name in getenv(name).map { String(cString: $0) } }
+  }
+
+  /// Finds the GPUs of a machine.
+  ///
+  /// If there are some of NVIDIA, those of AMD don't count. They are usually part of the processor.
+  /// - Parameters:
+  ///   - root: the directory that contains `proc`, `dev` and `sys`.
+  ///   - environment: returns the value of a variable of this process.
+  /// - Returns: `nil` if there are none.
+  package static func discover(root: String, environment: (String) -> String?) -> GPUs? {
+    let nvidia = nvidiaCount(root)
+    let (platform, count) = nvidia > 0 ? (Platform.cuda, nvidia) : (.rocm, amdCount(root))
+    guard count > 0 else { return nil }
+    let selected = environment(platform.selection).map(parse)
+    return GPUs(platform, ids: selected ?? (0..<count).map(String.init))
+  }
+
+  /// In some containers, only the devices are visible.
+  private static func nvidiaCount(_ root: String) -> Int {
+    let found = (try? Files.list("\(root)/proc/driver/nvidia/gpus")) ?? []
+    if !found.isEmpty { return found.count }
+    let devices = (try? Files.list("\(root)/dev")) ?? []
+    return devices.count { $0.hasPrefix("nvidia") && Int($0.dropFirst("nvidia".count)) != nil }
+  }
+
+  /// Processors are listed, too, but have no SIMD units.
+  private static func amdCount(_ root: String) -> Int {
+    let nodes = "\(root)/sys/class/kfd/kfd/topology/nodes"
+    return ((try? Files.list(nodes)) ?? []).count { node in
+      let lines = (Files.text("\(nodes)/\(node)/properties") ?? "").split(separator: "\n")
+      let units = lines.first { $0.hasPrefix("simd_count ") }?.split(separator: " ").last
+      return units.flatMap { Int($0) } ?? 0 > 0
+    }
+  }
+
+  /// Like the runtimes, stops at the first entry that can't be a GPU, such as `-1`.
+  private static func parse(_ list: String) -> [String] {
+    let entries = list.split(separator: ",", omittingEmptySubsequences: false)
+    let ids = entries.map { entry in String(entry.filter { !$0.isWhitespace }) }
+    return Array(ids.prefix { UInt($0) != nil || $0.hasPrefix("GPU-") || $0.hasPrefix("MIG-") })
+  }
+
+  /// The variables that show a task only these GPUs. Without IDs, it sees none.
+  package func variables(showing ids: [String]) -> [String] {
+    let list = ids.joined(separator: ",")
+    switch platform {
+    case .cuda:
+      // Many scripts treat an empty value like an unset one.
+      if ids.isEmpty { return ["CUDA_VISIBLE_DEVICES=-1"] }
+      // By default, CUDA puts the fastest GPU first, unlike `nvidia-smi`.
+      return ["CUDA_DEVICE_ORDER=PCI_BUS_ID", "CUDA_VISIBLE_DEVICES=\(list)"]
+    case .rocm:
+      // HIP ignores an empty value. It numbers the GPUs that the layer below shows it, beginning with 0.
+      let visible = ids.isEmpty ? "-1" : ids.indices.map(String.init).joined(separator: ",")
+      return ["ROCR_VISIBLE_DEVICES=\(list)", "HIP_VISIBLE_DEVICES=\(visible)"]
+    }
+  }
+}

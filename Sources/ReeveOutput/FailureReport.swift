@@ -1,0 +1,76 @@
+package import ReeveModel
+
+/// Names the first failed tasks after waiting for jobs, and the command that shows more.
+package struct FailureReport: Sendable {
+  /// More tasks would push the summary off a small terminal.
+  package static let tasksMax = 3
+
+  /// With details.
+  private let tasks: [TaskView]
+  private let longer: JobID?
+
+  /// - Parameters:
+  ///   - tasks: the first failed tasks, with details.
+  ///   - longer: a job with more failed tasks than these. `nil`: these are all.
+  package init(_ tasks: [TaskView], longer: JobID? = nil) {
+    self.tasks = tasks
+    self.longer = longer
+  }
+
+  /// A line for each task and one for the hint. Empty: no task has failed.
+  package var lines: [String] {
+    guard let first = tasks.first else { return [] }
+    var hint = "hint: see more with `\(Self.command(showing: first))`"
+    if let longer { hint += ", list all with `reeve ps \(longer.text.shellWord) --state failed`" }
+    return tasks.map { "reeve: \($0.fullName) \(Self.end($0))" } + [hint]
+  }
+
+  /// How a task ended, and the reason in the words of Reeve or of the task itself.
+  private static func end(_ task: TaskView) -> String {
+    let message = task.messageOfEnd
+    if task.isSkipped { return message.isEmpty ? "not run: a dependency failed" : message }
+    let lastLine = TailText.lastLine(of: task.details?.end?.stderrTail ?? [])
+    // The message about a command that ended by itself is mostly about its checkpoint.
+    let hasOwnWords = task.reason == .exitCode || task.reason == .signal
+    let words = (hasOwnWords ? [lastLine, message] : [message, lastLine]).first { !$0.isEmpty }
+    return task.outcome + (words.map { ": \($0)" } ?? "")
+  }
+
+  private static func command(showing task: TaskView) -> String {
+    let name = task.fullName.shellWord
+    let end = task.details?.end
+    if end?.stderrTail.isEmpty == false { return "reeve logs --stderr \(name)" }
+    return end?.stdoutTail.isEmpty == false ? "reeve logs \(name)" : "reeve show \(name)"
+  }
+}
+
+/// The last output of a task, as text for terminals.
+package enum TailText {
+  private static let charactersMax = 200
+
+  /// The last line that isn't blank, without escape sequences. Empty: there is none.
+  package static func lastLine(of tail: [UInt8]) -> String {
+    // Progress bars separate their lines by carriage returns.
+    let lines = String(decoding: tail, as: UTF8.self).split(whereSeparator: \.isNewline)
+    let shown = lines.reversed().lazy.map(plain).first { !$0.isEmpty } ?? ""
+    return shown.count > charactersMax ? shown.prefix(charactersMax) + "…" : shown
+  }
+
+  /// Drops colours and other characters that would control the terminal.
+  private static func plain(_ line: Substring) -> String {
+    var text = ""
+    var scalars = line.unicodeScalars[...]
+    while let scalar = scalars.popFirst() {
+      if scalar == "\u{1b}" {
+        // A control sequence ends with a letter or a similar character.
+        guard scalars.popFirst() == "[" else { continue }
+        while let next = scalars.popFirst(), !(0x40...0x7e).contains(next.value) {}
+      } else if scalar.isPrintable {
+        text.unicodeScalars.append(scalar)
+      } else if !text.isEmpty, text.last != " " {
+        text.append(" ")
+      }
+    }
+    return text.last == " " ? String(text.dropLast()) : text
+  }
+}

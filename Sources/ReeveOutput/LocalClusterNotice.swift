@@ -1,0 +1,73 @@
+package import ReeveModel
+
+/// The messages of `reeve up` for people, as lines.
+package enum LocalClusterNotice {
+  /// More names would hide the hint below them.
+  private static let namesMax = 5
+
+  /// Says that the cluster is ready, and how to use and stop it.
+  /// - Parameters:
+  ///   - nodes: the number of nodes.
+  ///   - racks: the number of racks.
+  ///   - resources: the resources of all nodes together.
+  ///   - page: the address of the web page. Empty: unknown.
+  ///   - isVirtual: whether the nodes only simulate tasks.
+  ///   - stopsTasks: whether running tasks stop with the cluster.
+  /// - Returns: a summary, and a line for each next step.
+  package static func ready(
+    nodes: Int,
+    racks: Int,
+    resources: Resources,
+    page: String,
+    isVirtual: Bool = false,
+    stopsTasks: Bool = false
+  ) -> [String] {
+    let place = Amounts.count(nodes, "node") + (racks > 1 ? " in \(Amounts.count(racks, "rack"))" : "")
+    let cpus = "\(Amounts.cpus(resources.cpuMillis)) CPU\(resources.cpuMillis == 1_000 ? "" : "s")"
+    let memory = "\(Amounts.size(resources.memory)) memory"
+    let disk = "\(Amounts.size(resources.disk)) disk"
+    let tasks = isVirtual ? "" : stopsTasks ? " (running tasks stop, too)" : " (running tasks continue)"
+    return ["reeve: the cluster is ready: \(place) with \(cpus), \(memory), \(disk)"]
+      + (isVirtual ? [] : ["  Run a command:      reeve run -- echo hello"])
+      + ["  Open the web page:  reeve ui" + (page.isEmpty ? "" : " (http://\(page))")]
+      + ["  Stop the cluster:   Ctrl-C\(tasks)"]
+  }
+
+  /// Says which limits of tasks the nodes can't enforce, and the reason in their words. Empty: none.
+  package static func missingLimits(of nodes: [NodeView], reason: String?, isRoot: Bool) -> [String] {
+    let missing = nodes.lazy.compactMap { node in
+      node.status.attributes.first { $0.name == "unlimited" }?.value
+    }.first
+    guard let missing else { return [] }
+    let names = missing.split(separator: "-").map { $0 == "cores" ? "CPUs" : String($0) }
+    let first = names.dropLast().joined(separator: ", ")
+    let list = (first.isEmpty ? "" : "\(first) and ") + (names.last ?? "")
+    let why = reason.map { ": \($0)" } ?? ""
+    return ["reeve: can't limit the \(list) of tasks\(why)"]
+      + (isRoot ? [] : ["hint: nodes can limit tasks if Reeve runs as root, for example as a service"])
+  }
+
+  /// Names the nodes that are up and take no tasks, with the reason.
+  package static func unhealthy(_ nodes: [NodeView]) -> [String] {
+    nodes.filter { !$0.status.health.isWell }.prefix(namesMax).map {
+      "reeve: \($0.status.name) gets no tasks: \($0.status.health.problem)"
+    }
+  }
+
+  /// Says which tasks outlive the cluster, or that they are stopped now. Empty: no task is running.
+  package static func end(runningTasks tasks: [String], stopsTasks: Bool) -> [String] {
+    guard !tasks.isEmpty else { return [] }
+    let more = tasks.count > namesMax ? " and \(Amounts.count(tasks.count - namesMax)) more" : ""
+    let names = tasks.prefix(namesMax).joined(separator: ", ") + more
+    let count = Amounts.count(tasks.count, "task")
+    guard !stopsTasks else {
+      return ["reeve: stopping \(count): \(names)", "hint: the next `reeve up` runs \(them(tasks)) again"]
+    }
+    return [
+      "reeve: the cluster has stopped, and \(count) continue\(tasks.count == 1 ? "s" : ""): \(names)",
+      "hint: the next `reeve up` takes \(them(tasks)) over. With --stop-tasks, Ctrl-C also stops tasks",
+    ]
+  }
+
+  private static func them(_ tasks: [String]) -> String { tasks.count == 1 ? "it" : "them" }
+}

@@ -1,0 +1,106 @@
+/// The output of one stream of a task, divided into lines to select and to mark them.
+package struct LogLines: Sendable {
+  /// Selects and marks the lines.
+  package struct Format: Sendable {
+    /// Precedes each line.
+    package var prefix = ""
+    /// `nil`: all lines.
+    package var pattern: LinePattern?
+    /// The number of selected lines to keep of the existing output. `nil`: all lines.
+    package var tail: Int?
+    /// Whether other output can come between two calls, so that only complete lines may be printed.
+    package var isShared = false
+
+    package init() {}
+  }
+
+  private let format: Format
+  private let prefix: [UInt8]
+  private var kept: LastLines?
+  /// The beginning of an incomplete line.
+  private var rest: [UInt8] = []
+  /// Number of lines that the pattern has selected.
+  package private(set) var count = 0
+
+  /// Longer lines are divided, so that binary output doesn't fill the memory.
+  private static let lineMax = 1 << 20
+
+  package init(_ format: Format) {
+    self.format = format
+    prefix = Array(format.prefix.utf8)
+    kept = format.tail.map { LastLines($0) }
+  }
+
+  /// Whether bytes can be printed as they come.
+  private var isPlain: Bool { prefix.isEmpty && format.pattern == nil && !format.isShared }
+
+  /// Takes the next part of the stream.
+  /// - Returns: the text to print now.
+  package mutating func take(_ bytes: [UInt8]) -> [UInt8] {
+    if isPlain, kept == nil { return bytes }
+    var shown: [UInt8] = []
+    var start = bytes.startIndex
+    while let end = bytes[start...].firstIndex(of: UInt8(ascii: "\n")) {
+      select(rest + bytes[start...end], into: &shown)
+      rest.removeAll(keepingCapacity: true)
+      start = end + 1
+    }
+    rest += bytes[start...]
+    if rest.count > Self.lineMax { end(into: &shown) }
+    return shown
+  }
+
+  /// Returns the last lines of the existing output. All later ones are printed at once.
+  package mutating func release() -> [UInt8] {
+    guard var lines = kept.take() else { return [] }
+    if isPlain, !rest.isEmpty {
+      lines.append(rest)
+      rest = []
+    }
+    return lines.inOrder
+  }
+
+  /// Returns what is left at the end of the stream.
+  package mutating func end() -> [UInt8] {
+    var shown: [UInt8] = []
+    if !isPlain { end(into: &shown) }
+    return shown + release()
+  }
+
+  /// Ends an incomplete line.
+  private mutating func end(into shown: inout [UInt8]) {
+    guard !rest.isEmpty else { return }
+    select(rest + [UInt8(ascii: "\n")], into: &shown)
+    rest = []
+  }
+
+  private mutating func select(_ line: [UInt8], into shown: inout [UInt8]) {
+    if let pattern = format.pattern, !pattern.matches(line: line) { return }
+    count += 1
+    guard kept == nil else {
+      kept?.append(prefix + line)
+      return
+    }
+    shown += prefix
+    shown += line
+  }
+}
+
+/// The last lines of a longer text.
+private struct LastLines {
+  private let most: Int
+  private var lines: [[UInt8]] = []
+  /// The place of the oldest line.
+  private var oldest = 0
+
+  init(_ most: Int) { self.most = most }
+
+  mutating func append(_ line: [UInt8]) {
+    guard most > 0 else { return }
+    guard lines.count == most else { return lines.append(line) }
+    lines[oldest] = line
+    oldest = (oldest + 1) % most
+  }
+
+  var inOrder: [UInt8] { Array((lines[oldest...] + lines[..<oldest]).joined()) }
+}

@@ -1,0 +1,58 @@
+package import ReeveModel
+
+/// The messages of `reeve run` about its task.
+package enum RunNotice {
+  /// A file on this machine that has the name of a program.
+  package enum ProgramFile: Sendable {
+    case executable, notExecutable
+  }
+
+  /// Says that the task is queued, and how to find out why. `nil`: it has started.
+  package static func queue(_ task: TaskView) -> String? {
+    guard !task.hasRun, !task.state.isTerminal else { return nil }
+    return "job \(task.job) is queued. To see why: reeve explain \(task.job.text.shellWord)"
+  }
+
+  /// The program that couldn't be started. `nil`: the task has another problem.
+  package static func failedProgram(of task: TaskView) -> String? {
+    guard task.reason == .couldNotStart, [126, 127].contains(task.status) else { return nil }
+    return task.details?.command.first
+  }
+
+  /// Says why the task didn't end by itself.
+  /// - Parameters:
+  ///   - task: the ended task, with details.
+  ///   - file: the file with the program's name in the task's directory. `nil`: none, or unknown.
+  /// - Returns: one line without its end.
+  package static func end(of task: TaskView, file: ProgramFile? = nil) -> String {
+    var parts = ["job \(task.job)", task.reason.code]
+    var message = task.messageOfEnd
+    if let program = failedProgram(of: task), let file, let advice = hint(program, file) {
+      message += " \(advice)"
+    }
+    if !message.isEmpty { parts.append(message) }
+    return parts.joined(separator: ": ")
+  }
+
+  private static func hint(_ program: String, _ file: ProgramFile) -> String? {
+    let isPath = program.contains("/")
+    let name = program.shellWord
+    switch file {
+    case .executable: return isPath ? nil : "A file of that name is in its directory: use ./\(name)"
+    case .notExecutable:
+      return isPath
+        ? "To make the file executable: chmod +x \(name)"
+        : "A file of that name is in its directory: use chmod +x \(name), and then ./\(name)"
+    }
+  }
+}
+
+extension TaskView {
+  /// Why the task ended, with the name of a program that couldn't be started. Empty: there is no message.
+  var messageOfEnd: String {
+    let message = details?.end?.message ?? ""
+    let start = "Its program "
+    guard let program = RunNotice.failedProgram(of: self), message.hasPrefix(start) else { return message }
+    return "The program \(program.quoted) \(message.dropFirst(start.count))"
+  }
+}

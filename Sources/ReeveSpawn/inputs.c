@@ -1,0 +1,42 @@
+#define _GNU_SOURCE
+#include "inputs.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <unistd.h>
+
+struct path {
+  char text[40];
+};
+
+static struct path path_of(uint64_t attempt) {
+  struct path path;
+  snprintf(path.text, sizeof path.text, "input/%" PRIu64, attempt);
+  return path;
+}
+
+int input_hold(uint64_t attempt) {
+  // This fails if the pipe has no reader.
+  return open(path_of(attempt).text, O_WRONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC);
+}
+
+int input_open(uint64_t attempt, enum input kind, int *hold) {
+  struct path path = path_of(attempt);
+  // A pipe without a writer would make this process wait.
+  int file = open(path.text, O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC);
+  if (file < 0) return -1;
+  // The task expects a file that waits.
+  fcntl(file, F_SETFL, 0);
+  if (kind == INPUT_FILE) {
+    unlink(path.text);
+    return file;
+  }
+  *hold = input_hold(attempt);
+  if (*hold >= 0) return file;
+  int error = errno;
+  close(file);
+  errno = error;
+  return -1;
+}

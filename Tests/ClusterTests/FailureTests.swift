@@ -1,0 +1,54 @@
+import Testing
+
+extension ClusterTests.ParallelTests {
+  @Suite("Explained failures", .timeLimit(.minutes(2))) struct FailureTests {
+    @Test func `wait names the failed task, and show says why others never ran`() async throws {
+      try await TemporaryCluster.run { cluster in
+        let job = JobFile([
+          .init(id: "prepare", command: "echo no such sample >&2; exit 3"),
+          .init(id: "train", command: "true", after: ["prepare"]),
+          .init(id: "report", command: "true", after: ["train"]),
+        ])
+        try await cluster.submit(job, id: "study")
+        let waited = try await cluster.reeve("wait", "study")
+        #expect(waited.status == 1 && waited.stderr.contains("1 failed, 2 skipped"), "\(waited)")
+        #expect(
+          waited.stderr.hasSuffix(
+            """
+            reeve: study/prepare failed (exit code 3): no such sample
+            hint: see more with `reeve logs --stderr study/prepare`
+
+            """
+          ),
+          "\(waited)"
+        )
+        let shown = try await cluster.reeve("show", "study/report", "--json")
+        #expect(shown.stdout.contains(#""message": "not run: prepare failed (exit code 3)""#), "\(shown)")
+        let explained = try await cluster.reeve("explain", "study/report")
+        #expect(explained.stdout.contains("It was not run: prepare failed (exit code 3)."), "\(explained)")
+      }
+    }
+
+    @Test func `show has the command as it ran, and the value of an array task`() async throws {
+      try await TemporaryCluster.run { cluster in
+        let script = "printf 'a b\\nc\\n' | reeve submit --id lines --each-line - --wait -- "
+        let waited = try await cluster.shell(script + "sh -c 'test \"%{value}\" != c # %{attempt}'")
+        #expect(waited.status == 1 && waited.stderr.contains("reeve: lines/sh.1 failed"), "\(waited)")
+        let shown = try await cluster.reeve("show", "lines.1", "--json").stdout
+        #expect(shown.contains(#""value": "c""#) && shown.contains(#"test \"c\" != c # "#), "\(shown)")
+        #expect(!shown.contains("%{"), "\(shown)")
+      }
+    }
+
+    @Test func `a shell command in one word gets the hint to use sh -c`() async throws {
+      try await TemporaryCluster.run { cluster in
+        let run = try await cluster.reeve("run", "--", "echo hello world")
+        #expect(run.status == 127 && run.stderr.contains("sh -c 'echo hello world'"), "\(run)")
+        for script in ["echo " + String(repeating: "x", count: 300), "echo a\necho b"] {
+          let long = try await cluster.reeve("run", "--", script)
+          #expect(long.status == 127 && long.stderr.contains("sh -c '…'"), "\(long)")
+        }
+      }
+    }
+  }
+}

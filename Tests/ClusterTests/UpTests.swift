@@ -1,0 +1,49 @@
+import Foundation
+import Glibc
+import Testing
+
+extension ClusterTests {
+  @Suite("Start and end of reeve up", .timeLimit(.minutes(2))) struct UpTests {
+    private func start(_ cluster: TemporaryCluster, _ more: String...) async throws -> Program {
+      let up = try cluster.begin(["up", "--data", cluster.data] + more)
+      try await up.says("export REEVE_TOKEN_FILE=", within: .seconds(60))
+      return up
+    }
+
+    private func stop(_ up: Program) async throws -> String {
+      up.send(SIGINT)
+      let ended = try await up.end(within: .seconds(30))
+      #expect(ended.status == 0, "\(ended)")
+      return ended.stderr
+    }
+
+    @Test func `running tasks outlive the cluster, unless it is told to stop them`() async throws {
+      try await TemporaryCluster.prepare { cluster in
+        let environment = ["REEVE_DATA": cluster.data]
+        let first = try await start(cluster)
+        #expect(first.stderr.contains("reeve: the cluster is ready: 1 node with "), "\(first.stderr)")
+        let page = try #require(first.stderr.firstMatch(of: /reeve ui \((http:[^)]+)\)/)).1
+        let link = try await cluster.reeve("ui", "--print", environment: environment)
+        #expect(link.stdout.hasPrefix("\(page)/login"), "\(link)")
+        let submitted = try await cluster.reeve(
+          ["submit", "--id", "long", "--", "sh", "-c", "echo $$ >> pids; exec sleep 1000"],
+          environment: environment
+        )
+        #expect(submitted.status == 0, "\(submitted)")
+        try await waitUntil("the task runs") { cluster.lines("pids").count == 1 }
+        let pid = try #require(pid_t(cluster.lines("pids")[0]))
+        let continues = try await stop(first)
+        #expect(continues.contains("and 1 task continues: long/sh\n"), "\(continues)")
+        #expect(Processes.isAlive(pid))
+
+        let stopped = try await stop(try await start(cluster, "--stop-tasks"))
+        #expect(stopped.contains("reeve: stopping 1 task: long/sh\n"), "\(stopped)")
+        #expect(!Processes.isAlive(pid))
+
+        let last = try await start(cluster, "--stop-tasks")
+        try await waitUntil("the task runs again") { cluster.lines("pids").count == 2 }
+        _ = try await stop(last)
+      }
+    }
+  }
+}

@@ -1,0 +1,54 @@
+import Foundation
+import Testing
+
+extension ClusterTests.ParallelTests {
+  /// The examples of the manual show the usual cases.
+  @Suite("Uploaded files", .timeLimit(.minutes(2))) struct UploadTests {
+    @Test func `each task has its own copy on any node, and only changes are sent again`() async throws {
+      try await TemporaryCluster.run(nodes: 2) { cluster in
+        let project = "\(cluster.directory)/project"
+        try FileManager.default.createDirectory(atPath: project, withIntermediateDirectories: true)
+        for i in 0..<5 {
+          let bytes = Data(repeating: UInt8(i), count: 3 << 20)
+          try bytes.write(to: URL(filePath: "\(project)/\(i).dat"))
+        }
+        func archives() throws -> Int {
+          try (0...1).reduce(0) { sum, node in
+            let store = "\(cluster.data)/agent/node-\(node)/store/objects"
+            return try sum + FileManager.default.contentsOfDirectory(atPath: store).count
+          }
+        }
+        let script = "cat text *.dat | wc -c; echo %{index} >> text; cat text"
+        func run(_ id: String) async throws -> String {
+          let words = ["submit", "-q", "--id", id, "--upload", project, "--array", "0-1", "--wait"]
+          let ended = try await cluster.reeve(words + ["--", "sh", "-c", script])
+          #expect(ended.status == 0, "\(ended)")
+          return try await cluster.reeve("logs", "--no-prefix", id).stdout
+        }
+        _ = try cluster.write("one\n", to: "project/text")
+        #expect(try await run("first") == "15728644\none\n0\n15728644\none\n1\n")
+        let before = try archives()
+        _ = try cluster.write("two\n", to: "project/text")
+        #expect(try await run("second") == "15728644\ntwo\n0\n15728644\ntwo\n1\n")
+        // Both nodes have one more.
+        #expect(try archives() == before + 2)
+        let files = try await cluster.reeve("ls", "second.1", "-o", "name")
+        #expect(files.stdout == "text\n", "\(files)")
+      }
+    }
+
+    @Test func `files that can't be sent are named before anything is submitted`() async throws {
+      try await TemporaryCluster.run(nodes: 1) { cluster in
+        let script = """
+          mkdir large home; truncate -s 101M large/data; HOME=$PWD/home
+          for dir in large home; do reeve submit --upload $dir -- true; echo $?; done
+          reeve ps -o name --all
+          """
+        let ended = try await cluster.shell(script)
+        #expect(ended.stdout == "2\n2\n", "\(ended)")
+        #expect(ended.stderr.contains("The largest is \"data\" (101MiB)"), "\(ended)")
+        #expect(ended.stderr.contains("contains your home directory"), "\(ended)")
+      }
+    }
+  }
+}

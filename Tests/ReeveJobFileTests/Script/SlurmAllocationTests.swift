@@ -1,0 +1,147 @@
+import ReeveJobFile
+import ReeveModel
+import Testing
+
+@Suite("Scripts for Slurm: resources") struct SlurmAllocationTests {
+  private func allocation(_ options: String) throws -> SlurmAllocation {
+    try Script.read(Array("#!/bin/sh\n#SBATCH \(options)\n".utf8)).directives.allocation
+  }
+
+  private func refusal(_ options: String) throws -> String {
+    try #require(throws: Refusal.self) { try allocation(options) }.message
+  }
+
+  @Test(
+    arguments: [
+      ("", nil), ("--exclusive", nil), ("-n 4", 4_000), ("-N 1 -n 4 -c 2", 8_000),
+      ("--ntasks-per-node=8 --nodes=1-2", 8_000), ("--tasks-per-node=8 -c 2", 16_000),
+      ("--gpus=2 --cpus-per-gpu=3", 6_000), ("--nodes=1 --ntasks=4 --ntasks-per-node=1", 4_000),
+    ] as [(String, Int64?)]
+  )
+  func `a script gets the CPUs of all its processes`(options: String, cpuMillis: Int64?) throws {
+    #expect(try allocation(options).cpuMillis == cpuMillis)
+  }
+
+  @Test(
+    arguments: [
+      ("--gres=gpu:2", 2, ""), ("--gres=gpu", 1, ""), ("--gres=gres/gpu:a100:2", 2, "gpu=a100"),
+      ("-G 3", 3, ""), ("--gpus=A100:3", 3, "gpu=A100,a100"), ("--gpus-per-node=1:a100", 1, "gpu=a100"),
+      ("--gpus-per-task=2 -n 3", 6, ""), ("--gres=gpu:4 --gpus-per-node=4", 4, ""), ("--gres=none", 0, ""),
+    ] as [(String, Int64, String)]
+  )
+  func `GPUs are a custom resource, and their type is a constraint`(
+    options: String,
+    count: Int64,
+    constraint: String
+  ) throws {
+    let allocation = try allocation(options)
+    #expect(allocation.gpus == count)
+    #expect(allocation.constraints.map(\.text).joined() == constraint)
+  }
+
+  @Test func `other resources and licences are custom resources, too`() throws {
+    let allocation = try allocation("--gres=gpu:v100:1,nvme:100 --licenses=matlab:2,ansys")
+    #expect(allocation.units == ["gpu": 1, "nvme": 100, "matlab": 2, "ansys": 1])
+    #expect(allocation.constraints.map(\.text) == ["gpu=v100"])
+  }
+
+  @Test(
+    arguments: [
+      ("-C haswell", "haswell=yes"), ("-C 'ib&haswell'", "haswell=yes ib=yes"), ("-C gpu=a100", "gpu=a100"),
+      ("-w n1", "node=n1"), ("-x 'a[08-10,12]-x,b'", "node!=a08-x,a09-x,a10-x,a12-x,b"),
+    ] as [(String, String)]
+  )
+  func `features and names of nodes are constraints`(options: String, constraints: String) throws {
+    #expect(try allocation(options).constraints.map(\.text).joined(separator: " ") == constraints)
+  }
+
+  @Test(arguments: ["--exclusive", "--exclusive=user", "--mem=0", "--mem-per-cpu=0 -c 4"])
+  func `all memory of a node means a node for the script`(options: String) throws {
+    let allocation = try allocation(options)
+    #expect(allocation.needsWholeNode && allocation.memoryBytes(cpuMillis: 4_000) == nil)
+  }
+
+  @Test(
+    arguments: [
+      ("-N 2", "-N: the script needs 2 nodes."), ("--nodes=4-8", "--nodes: the script needs 4 nodes."),
+      ("-n 32 --ntasks-per-node=8", "-n: 32 processes with 8 on each node need 4 nodes."),
+      ("-w 'n[1-3]'", "-w: the script needs 3 nodes."),
+    ] as [(String, String)]
+  )
+  func `a script that needs several nodes is refused with the reason`(options: String, reason: String) throws
+  {
+    let advice = "If one is large enough, use --nodes=1. For independent parts, use --array."
+    #expect(try refusal(options) == "line 2: #SBATCH \(reason) Reeve runs a script on one node. \(advice)")
+  }
+
+  @Test(
+    arguments: [
+      ("-N x", "-N: \"x\" is no number of nodes. Use 1."),
+      ("-N 0", "-N: \"0\" is no number of nodes. Use 1."),
+      ("--gres=gpu:1:2", "--gres: \"gpu:1:2\" is no number of resources."),
+      ("--gres=:2", "--gres: \"2\" is no name of a resource."),
+      ("--gpus=", "--gpus: how many? Write a number, such as 2."),
+      ("--licenses=a|b", "--licenses: Reeve can't choose between licences in \"a|b\"."),
+      ("-C 'a|b'", "-C: Reeve can't choose between the features in \"a|b\"."),
+      ("-x 'n[3-1]'", "-x: \"n[3-1]\" is no list of nodes."), ("-x n[1", "-x: \"n[1\" is no list of nodes."),
+      ("--wait", "--wait: this is for the command line. Use `reeve submit --wait` instead."),
+      ("hetjob", "hetjob: Reeve can't start several jobs together."),
+    ] as [(String, String)]
+  )
+  func `a wrong value is refused with the option`(options: String, reason: String) throws {
+    let message = try refusal(options)
+    #expect(message.hasPrefix("line 2: #SBATCH \(reason)"), "\(message)")
+  }
+
+  private func variables(
+    _ options: String,
+    cpuMillis: Int64? = nil,
+    inherited: [TaskTemplate.Variable] = [],
+    array: String? = nil
+  ) throws -> [String: String] {
+    let allocation = try allocation(options)
+    var job = JobSpec(id: JobID("n-2"), name: "train", user: "ann")
+    job.templates = [TaskTemplate(resources: Resources(cpuMillis: 2_500, memory: 4 << 30))]
+    job.templates[0].memoryLimit = 4 << 30
+    job.templates[0].placement.isExclusive = allocation.needsWholeNode
+    job.templates[0].inheritedEnvironment = inherited
+    if let array { job.arrays = [TaskArray(entry: 0, runs: try TaskArray.parse(array, field: "").runs)] }
+    let variables = slurmVariables(of: job, allocation, cpuMillis: cpuMillis, directory: "/home/ann")
+    #expect(variables.map(\.name) == variables.map(\.name).sorted())
+    return Dictionary(uniqueKeysWithValues: variables.map { ($0.name, $0.value) })
+  }
+
+  @Test func `variables of Slurm have the values of Reeve`() throws {
+    let told = try variables("-c 3")
+    #expect(told["SLURM_JOB_ID"] == "%{job}" && told["SLURM_JOB_NAME"] == "train")
+    #expect(told["SLURM_CPUS_ON_NODE"] == "3" && told["SLURM_CPUS_PER_TASK"] == "3")
+    #expect(told["SLURM_MEM_PER_NODE"] == "4096" && told["SLURM_SUBMIT_DIR"] == "/home/ann")
+    // The node knows how many it has.
+    #expect(try variables("--exclusive")["SLURM_CPUS_ON_NODE"] == nil)
+    #expect(try variables("-n 2", cpuMillis: 8_000)["SLURM_CPUS_PER_TASK"] == "4")
+    #expect(try variables("--gpus=2")["SLURM_GPUS_ON_NODE"] == "2")
+  }
+
+  @Test func `each process starts threads for its own CPUs`() throws {
+    #expect(try variables("-n 4")["OMP_NUM_THREADS"] == "1")
+    #expect(try variables("-n 4 -c 2")["OMP_NUM_THREADS"] == "2")
+    // The agent sets it.
+    #expect(try variables("-c 2")["OMP_NUM_THREADS"] == nil)
+    let own = [TaskTemplate.Variable(name: "OMP_NUM_THREADS", value: "3")]
+    #expect(try variables("-n 4", inherited: own)["OMP_NUM_THREADS"] == nil)
+  }
+
+  @Test func `each task of an array has its own job ID`() throws {
+    let told = try variables("-c 1", array: "1-3")
+    #expect(told["SLURM_JOB_ID"] == "%{job}.%{index}" && told["SLURM_ARRAY_JOB_ID"] == "%{job}")
+  }
+
+  @Test func `the number of processes is only set if the script requests it`() throws {
+    let silent = try variables("-c 3 --gpus=2")
+    #expect(silent["SLURM_NTASKS"] == nil && silent["SLURM_NPROCS"] == nil)
+    #expect(silent["SLURM_NTASKS_PER_NODE"] == nil && silent["SLURM_TASKS_PER_NODE"] == "1")
+    #expect(try variables("-n 4")["SLURM_NTASKS"] == "4")
+    let perNode = try variables("--ntasks-per-node=2")
+    #expect(perNode["SLURM_NTASKS"] == "2" && perNode["SLURM_NTASKS_PER_NODE"] == "2")
+  }
+}

@@ -1,0 +1,79 @@
+import ReeveModel
+import ReeveOutput
+import Testing
+
+@Suite("Messages of reeve up") struct LocalClusterNoticeTests {
+  private static let share = Resources(cpuMillis: 1_000, memory: 2 << 30, disk: 5 << 30)
+
+  private func node(_ name: String, unlimited: String? = nil, problem: String = "") -> NodeView {
+    let attributes = unlimited.map { [TaskTemplate.Variable(name: "unlimited", value: $0)] } ?? []
+    return NodeView(
+      status: NodeStatus(
+        number: NodeNumber(1),
+        name: name,
+        state: .up,
+        attributes: attributes,
+        health: NodeHealth(problem: problem)
+      ),
+      rack: "rack-0"
+    )
+  }
+
+  @Test func `a ready cluster says how to use and stop it`() {
+    let page = "127.0.0.1:7080"
+    #expect(
+      LocalClusterNotice.ready(nodes: 1, racks: 1, resources: Self.share, page: page) == [
+        "reeve: the cluster is ready: 1 node with 1 CPU, 2GiB memory, 5GiB disk",
+        "  Run a command:      reeve run -- echo hello",
+        "  Open the web page:  reeve ui (http://127.0.0.1:7080)",
+        "  Stop the cluster:   Ctrl-C (running tasks continue)",
+      ]
+    )
+    let stops = LocalClusterNotice.ready(
+      nodes: 4,
+      racks: 2,
+      resources: Self.share * 4,
+      page: "",
+      stopsTasks: true
+    )
+    #expect(stops[0].contains("4 nodes in 2 racks with 4 CPUs"))
+    #expect(stops.last == "  Stop the cluster:   Ctrl-C (running tasks stop, too)")
+  }
+
+  @Test func `limits that nodes can't enforce are named with the reason`() {
+    func lines(_ unlimited: String?, _ reason: String? = nil, isRoot: Bool = true) -> [String] {
+      LocalClusterNotice.missingLimits(of: [node("a", unlimited: unlimited)], reason: reason, isRoot: isRoot)
+    }
+    #expect(lines(nil, "x") == [])
+    #expect(lines("cores") == ["reeve: can't limit the CPUs of tasks"])
+    let all = lines("memory-cores-processes", "no control groups in /a: Permission denied", isRoot: false)
+    #expect(
+      all == [
+        "reeve: can't limit the memory, CPUs and processes of tasks: no control groups in /a: Permission denied",
+        "hint: nodes can limit tasks if Reeve runs as root, for example as a service",
+      ]
+    )
+  }
+
+  @Test func `nodes that take no tasks are named`() {
+    #expect(
+      LocalClusterNotice.unhealthy([node("a"), node("b", problem: "the disk is full")]) == [
+        "reeve: b gets no tasks: the disk is full"
+      ]
+    )
+  }
+
+  @Test func `the end names tasks that continue or stop`() {
+    func lines(_ count: Int, stopsTasks: Bool = false) -> [String] {
+      LocalClusterNotice.end(runningTasks: (0..<count).map { "j/sh.\($0)" }, stopsTasks: stopsTasks)
+    }
+    #expect(lines(0) == [] && lines(0, stopsTasks: true) == [])
+    #expect(lines(1)[0] == "reeve: the cluster has stopped, and 1 task continues: j/sh.0")
+    #expect(lines(7)[0].hasSuffix("7 tasks continue: j/sh.0, j/sh.1, j/sh.2, j/sh.3, j/sh.4 and 2 more"))
+    #expect(
+      lines(2, stopsTasks: true) == [
+        "reeve: stopping 2 tasks: j/sh.0, j/sh.1", "hint: the next `reeve up` runs them again",
+      ]
+    )
+  }
+}
