@@ -22,6 +22,10 @@ package enum Fault: Int, Sendable, CaseIterable {
   case rackSuccession
   case agentDeath
   case frameworkDeath
+  /// A master, a rack scheduler or an agent gets SIGTERM. All messages that it has sent arrive.
+  case termination
+  /// All clients of a master or a rack scheduler connect again at once, and are admitted one by one.
+  case slowAdmission
   /// The supervisor dies with all its tasks, so that their results are unknown.
   case supervisorDeath
   /// All processes of a node get SIGTERM, as in a reboot.

@@ -17,6 +17,8 @@ extension World {
       case .rackSuccession: succeed(chance.below(rackNames))
       case .agentDeath: strikeDown(.agent(chance.below(agents.count)))
       case .frameworkDeath: strikeDownFramework()
+      case .termination: terminate()
+      case .slowAdmission: admitSlowly()
       case .supervisorDeath: endAll(on: chance.below(agents.count), as: .exitUnknown)
       case .nodeShutdown: shutDown(chance.below(agents.count))
       case .nodeDeath: strikeDownNode(chance.below(agents.count), wiped: false)
@@ -35,6 +37,30 @@ extension World {
   private mutating func strikeDown(_ process: ProcessID) -> Bool {
     guard self[process].isUp else { return false }
     if chance.chance(0.5) { kill(process) } else { self[process].isDoomed = true }
+    return true
+  }
+
+  private mutating func terminate() -> Bool {
+    let roles = [ProcessID.master, .rack(chance.below(rackNames)), .agent(chance.below(agents.count))]
+    let process = chance.pick(roles)
+    guard self[process].isUp else { return false }
+    note(process, 68, "gets SIGTERM")
+    for id in self[process].connections { close(id, by: process) }
+    kill(process)
+    return true
+  }
+
+  private mutating func admitSlowly() -> Bool {
+    let rack = ProcessID.rack(chance.below(rackNames))
+    let server = chance.pick([.master, rack])
+    guard self[server].isUp, self[server].admission.slowUntil <= now else { return false }
+    let pace = chance.skewedSpan(.milliseconds(50), .seconds(2))
+    let end = min(faults.healsAt, now + chance.span(.seconds(2), .seconds(25)))
+    note(server, 69, "admits a connection every \(pace) for \(end - now)")
+    self[server].admission = AdmissionQueue(pace: pace, slowUntil: end)
+    for id in self[server].connections where connections[id.index].server.process == server {
+      cut(id, silently: false)
+    }
     return true
   }
 

@@ -79,6 +79,23 @@ struct SimulatedConnection: Sendable {
   func end(_ toServer: Bool) -> End { toServer ? server : client }
 }
 
+/// The connections that wait until a busy server accepts them.
+struct AdmissionQueue: Sendable {
+  /// The time that each connection takes.
+  var pace = TimeSpan.zero
+  /// The time at which all remaining connections are accepted.
+  var slowUntil = Instant(microseconds: 0)
+  /// The time at which the newest connection is accepted.
+  var last = Instant(microseconds: 0)
+
+  /// Returns the time at which a new connection is accepted.
+  mutating func admit(arriving time: Instant) -> Instant {
+    guard time < slowUntil else { return time }
+    last = min(slowUntil, max(last, time) + pace)
+    return last
+  }
+}
+
 extension World {
   /// Draws the delay of a message.
   mutating func delay() -> TimeSpan {
@@ -97,7 +114,8 @@ extension World {
     -> ConnectionID
   {
     let id = ConnectionID(index: connections.count)
-    let arrival = now + min(delay(), Self.openingDelayMax)
+    let reached = now + min(delay(), Self.openingDelayMax)
+    let arrival = self[server].admission.admit(arriving: reached)
     connections.append(
       SimulatedConnection(
         kind: kind,

@@ -32,6 +32,7 @@ struct Life: Sendable {
   /// When the process wakes up for the next deadline of its core.
   var wakeAt: Instant?
   var connections: [ConnectionID] = []
+  var admission = AdmissionQueue()
   /// The uptime of the machine when the simulation began. Machines differ in this, so that their boot clocks
   /// never agree by chance.
   var bootOffset = TimeSpan.zero

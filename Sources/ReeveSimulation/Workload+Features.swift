@@ -41,12 +41,14 @@ enum WorkloadFeature: CaseIterable {
   case submitsAgainAtOnce
   /// Submits a short job without an ID, usually several times with the same key.
   case submitsWithoutID
+  /// Submits a job with values at the ends of their ranges, and cancels it later.
+  case submitsExtremeValues
 
   var chance: Double {
     switch self {
     case .cancelsTask, .submitsAgain, .submitsAgainAtOnce: 0.15
     case .cancelsJob, .submitsOther, .cancelsTwice, .asksCluster: 0.1
-    case .cancelsBefore, .submitsOtherAtOnce: 0.05
+    case .cancelsBefore, .submitsOtherAtOnce, .submitsExtremeValues: 0.05
     case .cancelsAtTheEnd, .follows, .prioritises, .retries: 0.2
     case .holdsTask, .holdsJob, .submitsWithoutID: 0.1
     case .setsPolicy, .setsRole, .drains, .moves: 0.05
@@ -122,6 +124,7 @@ extension Workload {
         submitAtOnce(job, isOther: feature == .submitsOtherAtOnce)
       }
     case .submitsWithoutID: submitWithoutID(job)
+    case .submitsExtremeValues: submitExtremeValues(job)
     case .submitsOther:
       add(.submit(other(job.spec)), to: job, within: .seconds(20))
       clients[job.client][clients[job.client].count - 1].mustBeRefused = true
@@ -262,6 +265,36 @@ extension Workload {
       let time = job.time + chance.skewedSpan(.zero, .seconds(20))
       clients[chance.below(clients.count)].append(Client.Errand(request: .submit(spec), time: time))
     }
+  }
+
+  private mutating func submitExtremeValues(_ job: Submission) {
+    var spec = JobSpec(id: JobID("extreme-\(job.spec.id)"), user: job.spec.user)
+    spec.mayWaitForNodes = true
+    spec.templates = [extremeTemplate(), extremeTemplate()]
+    // The sum of eight of the largest amounts overflows.
+    for i in 0..<chance.within(1...20) {
+      let words = Behaviour(milliseconds: Int64(chance.within(1...500)), status: 0).arguments
+      spec.append(name: "t\(i)", template: i % 2, arguments: words, after: EmptyCollection<UInt32>())
+    }
+    let own = Submission(spec: spec, time: job.time, client: job.client, errand: clients[job.client].count)
+    clients[job.client].append(Client.Errand(request: .submit(spec), time: job.time))
+    for feature in [WorkloadFeature.asksWhy, .asksCluster, .cancelsJob] {
+      add(feature, to: own, mustEnd: true)
+    }
+  }
+
+  /// Draws a template. About a third of them fit on a node.
+  private mutating func extremeTemplate() -> TaskTemplate {
+    let resources = Resources(
+      cpuMillis: chance.pick([1, 1, Limits.cpuMillis]),
+      memory: chance.pick([0, Limits.leastMemory, Limits.bytes]),
+      disk: chance.pick([0, 0, Limits.bytes])
+    )
+    var template = TaskTemplate(command: ["work"], resources: resources)
+    template.priority = chance.pick([Limits.priority.lowerBound, Limits.priority.upperBound])
+    template.timeLimit = chance.pick([.microseconds(1), Limits.timeLimit])
+    template.grace = chance.pick([.zero, Limits.grace])
+    return template
   }
 
   private func other(_ spec: JobSpec) -> JobSpec {
