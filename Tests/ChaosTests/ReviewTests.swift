@@ -60,8 +60,9 @@ import Testing
     #expect(plan.steps == FaultPlan(seed: 7, count: 2_000, on: .etcd).steps)
     #expect(plan.steps != FaultPlan(seed: 8, count: 2_000, on: .etcd).steps)
     // Counts kills and terminations of three levels, kills of everything, and shutdowns of a node. The other
-    // kinds are short and long pauses of three levels, seven cuts of five lines, and one long cut.
-    let kinds = 6 + 2 + 1 + 6 + 35 + 1
+    // kinds are short and long pauses of three levels, eight cuts of five lines, one long cut, and clock
+    // steps of two levels.
+    let kinds = 6 + 2 + 1 + 6 + 40 + 1 + 2
     #expect(Set(plan.steps.map(\.fault.kind)).count >= kinds)
     #expect(plan.steps.prefix(100).count { $0.fault.length >= Fault.long } == 4)
   }

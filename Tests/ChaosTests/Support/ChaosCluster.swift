@@ -12,6 +12,7 @@ final class ChaosCluster: Sendable {
   let directory: String
   let roles: [Role: RoleProcess]
   private let proxies: [Proxy]
+  private let clocks: WallClocks
   /// The proxy of each line, and the peer's name in it.
   private let lines: [Line: (proxy: Proxy, peer: String)]
   private let ports: [Role: Int]
@@ -48,8 +49,12 @@ final class ChaosCluster: Sendable {
     let plan = try Wiring(store, directory: directory)
     (proxies, lines, ports) = (plan.proxies, plan.lines, plan.own)
     let program = try builtProgram("reeve")
+    let clocks = try WallClocks(in: directory)
+    self.clocks = clocks
     var roles: [Role: RoleProcess] = [:]
     for role in Layout.roles(store) {
+      let variables = ["PATH": "/usr/local/bin:/usr/bin:/bin", "HOME": directory, "LANG": "C.UTF-8"]
+        .merging(role.isMaster || role.isEtcd ? [:] : clocks.add(role)) { $1 }
       let command = [role.isEtcd ? "/usr/bin/etcd" : program] + plan.arguments(of: role)
       let files: [Int32: ProcessSpawn.ChildFile] = [
         STDIN_FILENO: .path("/dev/null", O_RDONLY),
@@ -61,7 +66,7 @@ final class ChaosCluster: Sendable {
         do {
           return try ProcessSpawn.start(
             command,
-            variables: ["PATH": "/usr/local/bin:/usr/bin:/bin", "HOME": directory, "LANG": "C.UTF-8"],
+            variables: variables,
             inheritsVariables: false,
             files: files,
             hasOwnGroup: true
@@ -139,6 +144,7 @@ final class ChaosCluster: Sendable {
     case .cut(let line, let cut, _): if let (proxy, peer) = lines[line] { proxy.cut(peer, cut) }
     case .fill(let master, _): fillDisk(of: master)
     case .shutDown(let node): shutDown(node)
+    case .setClock(let role, let seconds): clocks.set(role, to: seconds)
     case .killRoles: for role in roles.values { role.send(SIGKILL) }
     case .killMachine: killMachine()
     }
@@ -149,7 +155,7 @@ final class ChaosCluster: Sendable {
     case .pause(let role, _): roles[role]?.send(SIGCONT)
     case .cut(let line, _, _): if let (proxy, peer) = lines[line] { proxy.cut(peer, nil) }
     case .fill(let master, _): unlink(ballast(of: master))
-    case .kill, .terminate, .shutDown, .killRoles, .killMachine: break
+    case .kill, .terminate, .shutDown, .setClock, .killRoles, .killMachine: break
     }
   }
 

@@ -94,6 +94,8 @@ enum Cut: String, CaseIterable {
   case mute
   /// Existing and new connections stay silent forever without an error.
   case swallow
+  /// Connections end, and new ones get no answer for a while, as from an overloaded server.
+  case slowAdmission = "slow-admission"
 }
 
 enum Fault: Hashable, CustomStringConvertible {
@@ -108,6 +110,10 @@ enum Fault: Hashable, CustomStringConvertible {
   case fill(Role, Int)
   /// SIGTERM for all processes of a node, as `reboot` sends it. The node returns.
   case shutDown(Int)
+  /// The wall clock of a rack scheduler or an agent is set to this number of seconds after the true time.
+  ///
+  /// Masters keep the true time, because the checks compare the times in the journal with those of the faults.
+  case setClock(Role, Int)
   /// SIGKILL for all roles at once. Supervisors and tasks continue.
   case killRoles
   /// SIGKILL for all processes of the cluster. The machine dies, but its disk survives.
@@ -116,7 +122,7 @@ enum Fault: Hashable, CustomStringConvertible {
   /// Milliseconds until the fault is healed.
   var length: Int {
     switch self {
-    case .kill, .terminate, .shutDown, .killRoles, .killMachine: 0
+    case .kill, .terminate, .shutDown, .setClock, .killRoles, .killMachine: 0
     case .pause(_, let length), .cut(_, _, let length), .fill(_, let length): length
     }
   }
@@ -137,6 +143,7 @@ enum Fault: Hashable, CustomStringConvertible {
       "\(length >= Self.long ? "long cut" : "cut") \(Self.ends(line)) (\(cut.rawValue))"
     case .fill: "full disk of a master"
     case .shutDown: "shut a node down"
+    case .setClock(let role, _): "clock step \(Self.level(role))"
     case .killRoles: "kill all roles"
     case .killMachine: "kill the machine"
     }
@@ -170,6 +177,7 @@ enum Fault: Hashable, CustomStringConvertible {
     case .cut(let line, let cut, let length): "cut \(line), \(cut.rawValue), for \(length) ms"
     case .fill(let role, let length): "fill the disk of \(role) for \(length) ms"
     case .shutDown(let node): "shut \(Role.node(node)) down"
+    case .setClock(let role, let seconds): "set the clock of \(role) to \(seconds) s from the true time"
     case .killRoles: "kill all roles"
     case .killMachine: "kill the machine"
     }
@@ -216,11 +224,18 @@ struct FaultPlan {
     // Only etcd masters have small disks. Masters that share files use the machine's disk.
     case 58..<62 where store == .etcd:
       .fill(random.one(in: 2) ? .master : .secondMaster, Int.random(in: 500...5_000, using: &random))
-    case 58..<93: cut(store, &random)
+    case 58..<88: cut(store, &random)
+    case 88..<93: clockStep(&random)
     case 93..<95: .shutDown(node(&random))
     case 95..<98: .killRoles
     default: .killMachine
     }
+  }
+
+  private static func clockStep(_ random: inout SeededRandom) -> Fault {
+    let node = node(&random)
+    let role = random.one(in: 2) ? Role.node(node) : .rack(Layout.rack(of: node))
+    return .setClock(role, Int.random(in: -7_200...7_200, using: &random))
   }
 
   private static func cut(_ store: Store, _ random: inout SeededRandom) -> Fault {

@@ -38,8 +38,8 @@ final class Proxy: Sendable {
       let own = state.connections.filter { $0.peer == peer }
       if state.rules[peer] == .swallow { for connection in own { connection.mute() } }
       switch cut {
-      case .drop, .refuse:
-        state.rules[peer] = cut == .refuse ? .refuse : nil
+      case .drop, .refuse, .slowAdmission:
+        state.rules[peer] = cut == .drop ? nil : cut
         return own
       case .mute: for connection in own { connection.mute() }
       default: state.rules[peer] = cut
@@ -60,7 +60,7 @@ final class Proxy: Sendable {
   /// Whether data in this direction is blocked now.
   func isStalled(_ peer: String, up: Bool) -> Bool {
     switch state.withLock({ $0.rules[peer] }) {
-    case .stall, .swallow: true
+    case .stall, .swallow, .slowAdmission: true
     case .stallUp: up
     case .stallDown: !up
     default: false

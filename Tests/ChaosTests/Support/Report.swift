@@ -63,7 +63,8 @@ extension Fault {
   /// Whether a start on the node shows that the fault is over.
   fileprivate func concerns(_ node: String) -> Bool {
     switch self {
-    case .kill(let role), .terminate(let role), .pause(let role, _): role.concerns(node)
+    case .kill(let role), .terminate(let role), .pause(let role, _), .setClock(let role, _):
+      role.concerns(node)
     case .cut(.nodeToRack(let i), _, _), .cut(.nodeToMaster(let i), _, _), .cut(.masterToNode(let i), _, _):
       Role.node(i).concerns(node)
     case .cut(.rackToMaster(let i), _, _): Role.rack(i).concerns(node)

@@ -82,7 +82,23 @@ struct Workload {
     if random.one(in: 4) { job.again = Int.random(in: 0...3_000, using: &random) }
     if random.one(in: 3) { job.read = Int.random(in: 0...3_000, using: &random) }
     job.isImpersonated = random.one(in: 10)
+    if random.one(in: 20) { Self.makeExtreme(&job) }
     return job
+  }
+
+  /// Requests the largest values that are accepted. No node can run the job, so it is cancelled.
+  private static func makeExtreme(_ job: inout Job) {
+    job.spec.mayWaitForNodes = true
+    for i in job.spec.templates.indices {
+      job.spec.templates[i].resources = Resources(
+        cpuMillis: Limits.cpuMillis,
+        memory: Limits.bytes,
+        disk: Limits.bytes
+      )
+      job.spec.templates[i].timeLimit = Limits.timeLimit
+      job.spec.templates[i].priority = Limits.priority.upperBound
+    }
+    job.cancel = (3_000, nil)
   }
 
   private func template(_ kind: Kind) -> TaskTemplate {
