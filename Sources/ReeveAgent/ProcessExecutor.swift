@@ -209,7 +209,7 @@ final class ProcessExecutor: Executor {
       attempt: spawn.attempt.rawValue,
       slot: slot.path,
       directory: directory ?? "",
-      arguments: (template.command + spawn.arguments).map(placeholders.expand),
+      arguments: placeholders.expand(all: template.command + spawn.arguments),
       environment: environment.variables(of: spawn, placeholders, in: slot),
       tag: tag.bytes,
       limits: options.limits.limits(of: template, output: UInt64(clamping: options.keptOutput)),

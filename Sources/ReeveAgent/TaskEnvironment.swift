@@ -93,7 +93,7 @@ struct TaskEnvironment {
     if let rule = spawn.template.checkpoint {
       variables.append("REEVE_CHECKPOINT=\(sandbox)/\(rule.directory)")
     }
-    let own = spawn.template.environment.map { "\($0.name)=\(placeholders.expand($0.value))" }
+    let own = placeholders.expand(variables: spawn.template.environment).map { "\($0.name)=\($0.value)" }
     let isForSlurm = spawn.template.environment.contains { $0.name == SlurmCommands.mark }
     let all = (isForSlurm ? variables.overridden(by: slurm.variables) : variables)
       .overridden(by: units(of: spawn)).overridden(by: own)

@@ -104,13 +104,21 @@ extension SpawnRequest {
       guard strings.count <= Self.stringsMax else {
         throw SpawnLimit("it has \(strings.count) \(what), and may have \(Self.stringsMax)")
       }
+      // Longer words may still contain placeholders. Linux accepts them on machines with large pages.
+      guard strings.allSatisfy({ $0.utf8.count <= Limits.argumentBytes }) else {
+        throw SpawnLimit(
+          "one of its \(what) has more than \(Limits.argumentBytes) bytes. Pass long values in a file"
+        )
+      }
     }
     let bytes = (arguments + environment).reduce(tag.count + slot.utf8.count + directory.utf8.count) {
       // Each string is preceded by its length in 4 bytes.
       $0 + $1.utf8.count + 4
     }
     guard bytes <= Self.bytesMax else {
-      throw SpawnLimit("its arguments and variables have \(bytes) bytes, and may have \(Self.bytesMax)")
+      throw SpawnLimit(
+        "its arguments and variables have at least \(bytes) bytes, and may have \(Self.bytesMax)"
+      )
     }
     guard tag.count <= Self.tagBytesMax else {
       throw SpawnLimit("its custom resources take \(tag.count) bytes, and may take \(Self.tagBytesMax)")

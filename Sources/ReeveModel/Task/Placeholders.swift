@@ -49,12 +49,15 @@ package struct Placeholders: Sendable {
   }
 
   /// Replaces the placeholders in a word. Inserted values aren't expanded again.
+  ///
+  /// Once the result is longer than any argument or path may be, the remaining placeholders stay. Otherwise a
+  /// small job could take all memory of the master, a rack scheduler or an agent.
   package func expand(_ word: String) -> String {
     // Fast path, because few words have placeholders.
     guard word.utf8.contains(UInt8(ascii: "%")) else { return word }
     let values = values
     var (result, rest) = ("", word[...])
-    while let percent = rest.firstIndex(of: "%") {
+    while result.utf8.count <= Limits.argumentBytes, let percent = rest.firstIndex(of: "%") {
       result += rest[..<percent]
       rest = rest[percent...]
       if let known = values.first(where: { rest.hasPrefix($0.name) }) {
@@ -66,5 +69,25 @@ package struct Placeholders: Sendable {
       }
     }
     return result + rest
+  }
+
+  /// Replaces the placeholders in the arguments or the variables of a task.
+  ///
+  /// Once the results are longer than any command may be, the remaining words stay as they are.
+  package func expand(all words: [String]) -> [String] {
+    var bytes = 0
+    return words.map { word in
+      guard bytes <= Limits.commandBytes else { return word }
+      let result = expand(word)
+      bytes += result.utf8.count
+      return result
+    }
+  }
+
+  /// Replaces the placeholders in the values of variables, with the limit of `expand(all:)`.
+  package func expand(variables: [TaskTemplate.Variable]) -> [TaskTemplate.Variable] {
+    zip(variables, expand(all: variables.map(\.value))).map {
+      TaskTemplate.Variable(name: $0.name, value: $1)
+    }
   }
 }

@@ -71,6 +71,17 @@ import Testing
     #expect(all.expand(word) == expected)
   }
 
+  @Test func `placeholders are replaced only until the result is too long for any command`() {
+    let value = String(repeating: "v", count: 100_000)
+    let large = Placeholders(job: JobID("j"), task: "t", attempt: .none, index: 0, value: value)
+    let word = large.expand(String(repeating: "%{value}", count: 1_000)).utf8.count
+    #expect(word > Limits.argumentBytes && word < 3 * Limits.argumentBytes)
+    let words = large.expand(all: Array(repeating: "-%{value}", count: 1_000))
+    let bytes = words.reduce(0) { $0 + $1.utf8.count }
+    #expect(words.count == 1_000 && bytes > Limits.commandBytes && bytes < 2 * Limits.commandBytes)
+    #expect(large.expand(all: ["%{value}%{task}", "%{value}"]) == [value + "t", value])
+  }
+
   @Test func `a task outside an array has neither index nor value`() {
     let single = Placeholders(job: JobID("j"), task: "t", attempt: .none, index: nil, value: nil)
     #expect(single.expand("%{index} %{value} %{task}") == "%{index} %{value} t")

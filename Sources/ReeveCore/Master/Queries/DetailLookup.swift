@@ -28,10 +28,8 @@ struct DetailLookup {
       // Values that aren't set yet, or no longer kept, have a problem instead.
       outputs: referred.values(of: place, in: number, state).filter(\.problem.isEmpty)
     )
-    details.command = details.command.map(placeholders.expand)
-    for i in details.environment.indices {
-      details.environment[i].value = placeholders.expand(details.environment[i].value)
-    }
+    details.command = placeholders.expand(all: details.command)
+    details.environment = placeholders.expand(variables: details.environment)
     if view.isSkipped, view.state == .failed {
       details.failedDependency = origins.origin(of: place, in: number, state)
     }

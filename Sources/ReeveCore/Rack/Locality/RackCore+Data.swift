@@ -74,7 +74,10 @@ extension RackCore {
       value: launch.index == nil || batch.values.isEmpty ? nil : batch.values[line],
       outputs: batch.outputs(of: line)
     )
-    let names = shared.template.inputs.map { try? DataName(parsing: placeholders.expand($0), of: shared.job) }
-    return names.contains(nil) ? .none : locality.catalogue.use(names.compactMap(\.self))
+    let names = try? shared.template.inputs.map {
+      try DataName(parsing: placeholders.expand($0), of: shared.job)
+    }
+    guard let names else { return .none }
+    return locality.catalogue.use(names)
   }
 }
