@@ -74,18 +74,12 @@ package struct MemoryWatch: Sendable {
     var tasks = tasks
     let indices = Dictionary(tasks.indices.map { (tasks[$0].pid, $0) }) { first, _ in first }
     for name in (try? Files.list("\(root)/proc")) ?? [] {
-      guard let pid = Int32(name), let session = session(of: pid), let i = indices[session] else { continue }
+      guard let pid = Int32(name), let session = ProcessStatus(of: pid, root: root)?.session,
+        let i = indices[session]
+      else { continue }
       tasks[i].used += (exactly ? shares(of: pid) : nil) ?? resident(of: pid)
     }
     return tasks
-  }
-
-  /// The session is the fourth field after the name, which may contain anything.
-  private func session(of pid: Int32) -> Int32? {
-    let text = Files.text("\(root)/proc/\(pid)/stat") ?? ""
-    guard let end = text.lastIndex(of: ")") else { return nil }
-    let fields = text[text.index(after: end)...].split(separator: " ", maxSplits: 4)
-    return fields.count > 3 ? Int32(fields[3]) : nil
   }
 
   private func resident(of pid: Int32) -> Int64 {

@@ -25,14 +25,10 @@ package struct Peer: Equatable, Sendable {
   init(pid: Int32) { self.pid = pid }
 
   package var state: State {
-    // The state follows the process name, which may contain any characters, even parentheses.
-    guard pid > 0, let text = Files.text("/proc/\(pid)/stat"), let end = text.lastIndex(of: ")") else {
-      return .gone
-    }
-    return switch text[end...].dropFirst(2).first {
+    switch ProcessStatus(of: pid)?.state {
     case "T": .stopped
     case "t": .traced
-    case "Z", "X": .gone
+    case "Z", "X", nil: .gone
     default: .running
     }
   }

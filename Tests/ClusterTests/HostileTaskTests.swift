@@ -4,6 +4,68 @@ import Testing
 
 extension ClusterTests.ParallelTests {
   @Suite("Tasks that attack their node", .timeLimit(.minutes(3))) struct HostileTaskTests {
+    @Test(arguments: ["soft", "none"])
+    func `only the processes of a task can set its values`(limits: String) async throws {
+      try await TemporaryCluster.prepare { cluster in
+        try await cluster.start("--limits", limits)
+        let ended = try await cluster.shell(
+          """
+          reeve submit -q --id victim -- sh -c '
+            setsid --wait reeve task output model=good
+            echo REEVE_ATTEMPT=$REEVE_ATTEMPT REEVE_SOCKET=$REEVE_SOCKET > new && mv new variables
+            until [ -e over ]; do sleep 0.05; done' >/dev/null
+          until [ -e variables ]; do sleep 0.05; done
+          reeve run -- env $(cat variables) reeve task output model=evil
+          env $(cat variables) reeve task output model=evil
+          touch over
+          reeve wait -q victim && reeve show victim/sh --json
+          """
+        )
+        #expect(ended.stdout.contains(#""model": "good""#), "\(ended.stdout)")
+        #expect(ended.stderr.ranges(of: "doesn't belong to attempt").count == 2, "\(ended.stderr)")
+      }
+    }
+
+    @Test func `a task with a thousand connections keeps no other task from its node`() async throws {
+      try await TemporaryCluster.run(nodes: 1) { cluster in
+        let flood = """
+          import os, socket, time
+          os.system("reeve task progress 0")
+          lines = [socket.socket(socket.AF_UNIX) for _ in range(1000)]
+          for line in lines: line.connect(os.environ["REEVE_SOCKET"])
+          print("connected", flush=True)
+          time.sleep(600)
+          """
+        let attacker = try cluster.begin("run", "--", "python3", "-c", flood)
+        defer { attacker.endNow() }
+        try await attacker.says("connected", within: .seconds(60))
+        #expect(try await cluster.reeve("run", "--", "reeve", "task", "progress", "1").status == 0)
+        let open = try FileManager.default.contentsOfDirectory(atPath: "/proc/\(try cluster.pid("agent"))/fd")
+        #expect(open.count < 300)
+      }
+    }
+
+    @Test func `connections that stopped waiting for a warning don't count`() async throws {
+      try await TemporaryCluster.run(nodes: 1) { cluster in
+        let script = """
+          import os, socket, struct
+          attempt = os.environ["REEVE_ATTEMPT"].encode()
+          request = bytes([10, len(attempt)]) + attempt + bytes([34, 0])
+          for _ in range(300):
+              with socket.socket(socket.AF_UNIX) as line:
+                  line.connect(os.environ["REEVE_SOCKET"])
+                  line.settimeout(0.005)
+                  try:
+                      line.sendall(struct.pack("<I", len(request)) + request)
+                      assert line.recv(1) == b""
+                  except OSError: pass
+          os.execvp("reeve", ["reeve", "task", "progress", "1"])
+          """
+        let ended = try await cluster.reeve("run", "--", "python3", "-c", script)
+        #expect(ended.status == 0, "\(ended.stderr)")
+      }
+    }
+
     @Test func `a long value in thousands of placeholders fails its task and takes little memory`()
       async throws
     {

@@ -6,7 +6,7 @@ extension RunningTasks {
   /// Notes the first process of an attempt.
   func started(_ attempt: AttemptID, _ pid: Int32) {
     inputs.started(attempt)
-    if limiter != nil { _ = running.change(attempt) { $0.pid = pid } }
+    _ = running.change(attempt) { $0.pid = pid }
   }
 
   /// Chooses the processors to which an attempt is pinned. Empty: the kernel chooses them all the time.

@@ -16,6 +16,7 @@ final class TaskRequestHandler: Sendable {
     var listeners: [Outbox<Reeve_V1_TaskWarning>] = []
   }
 
+  let callers: TaskCallers
   private let rows = Mutex<[AttemptID: Row]>([:])
   private let running: LockedDictionary<AttemptID, AttemptMetadata>
   private let resizing: ResizeRequests
@@ -30,6 +31,7 @@ final class TaskRequestHandler: Sendable {
     sandboxes: Sandboxes,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) {
+    callers = TaskCallers(running)
     self.running = running
     self.resizing = resizing
     self.data = data
@@ -39,16 +41,13 @@ final class TaskRequestHandler: Sendable {
 
   func progress(of attempt: AttemptID) -> TaskProgress? { rows.withLock { $0[attempt]?.progress } }
 
-  @concurrent func answer(_ request: Reeve_V1_TaskRequest) async -> Reeve_V1_TaskReply {
+  @concurrent func answer(
+    _ request: Reeve_V1_TaskRequest,
+    of caller: TaskCallers.Caller
+  ) async -> Reeve_V1_TaskReply {
     var reply = Reeve_V1_TaskReply()
     do throws(Refusal) {
-      guard let attempt = AttemptID(text: request.attempt), let tag = running[attempt] else {
-        throw Refusal(
-          .notFound,
-          field: "attempt",
-          "\(request.attempt.quoted) does not run on this node. Give what is in REEVE_ATTEMPT."
-        )
-      }
+      let (attempt, tag) = try await callers.verify(caller, names: request.attempt)
       switch request.request {
       case .progress(let said):
         let progress = try TaskProgress(fraction: said.fraction, message: said.message)
@@ -98,6 +97,7 @@ final class TaskRequestHandler: Sendable {
   private func warning(of attempt: AttemptID) async throws(Refusal) -> Reeve_V1_TaskWarning {
     let listener = Outbox<Reeve_V1_TaskWarning>()
     rows.withLock { $0[attempt, default: Row()].listeners.append(listener) }
+    defer { rows.withLock { $0[attempt]?.listeners.removeAll { $0 === listener } } }
     return try await answer(from: listener, about: attempt)
   }
 

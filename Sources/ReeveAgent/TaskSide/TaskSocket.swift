@@ -7,8 +7,7 @@ import ReeveWire
 
 /// The socket for requests of running tasks. Its path is in `REEVE_SOCKET`.
 ///
-/// All tasks of a node run as the same user, which can already control all their processes. The socket
-/// therefore doesn't check which task sends a request.
+/// The kernel names the process at the other end, so that no task can speak for another one.
 struct TaskSocket: Sendable {
   /// The node's directory.
   let directory: String
@@ -16,6 +15,8 @@ struct TaskSocket: Sendable {
   let owner: UInt32?
   let desk: TaskRequestHandler
   let log: Logger
+
+  private typealias Connection = NIOAsyncChannel<ByteBuffer, ByteBuffer>
 
   static func path(in directory: String) -> String { "\(directory)/task.sock" }
 
@@ -31,14 +32,18 @@ struct TaskSocket: Sendable {
           channel in
           channel.eventLoop.makeCompletedFuture {
             try channel.pipeline.syncOperations.addHandler(ByteToMessageHandler(TaskFrames.Reader()))
-            return try NIOAsyncChannel<ByteBuffer, ByteBuffer>(wrappingChannelSynchronously: channel)
+            return try Connection(wrappingChannelSynchronously: channel)
           }
         }
       if let owner { chown(path, owner, gid_t.max) }
       try await server.executeThenClose { connections in
         await withDiscardingTaskGroup { group in
           do {
-            for try await connection in connections { group.addTask { await talk(on: connection) } }
+            for try await connection in connections {
+              // This loop admits one at a time, so that further connections wait in the kernel.
+              guard let caller = await admit(connection) else { continue }
+              group.addTask { await talk(on: connection, to: caller) }
+            }
           } catch { log.error("tasks cannot talk to this node any more", metadata: ["reason": "\(error)"]) }
         }
       }
@@ -47,13 +52,33 @@ struct TaskSocket: Sendable {
     }
   }
 
+  /// - Returns: `nil` if the connection was closed, because its task has too many.
+  private func admit(_ connection: Connection) async -> TaskCallers.Caller? {
+    // The option is a `struct ucred`. Its first number is the process ID.
+    let option = ChannelOptions.socketOption(NIOBSDSocket.Option(rawValue: SO_PEERCRED))
+    let pid = try? await connection.channel.getOption(option).get()
+    if let pid, let caller = desk.callers.admit(Int32(truncatingIfNeeded: pid)) { return caller }
+    try? await connection.executeThenClose { _, _ in }
+    return nil
+  }
+
   /// Answers requests one after the other. An invalid one ends the connection.
-  @concurrent private func talk(on connection: NIOAsyncChannel<ByteBuffer, ByteBuffer>) async {
+  @concurrent private func talk(on connection: Connection, to caller: TaskCallers.Caller) async {
+    defer { desk.callers.release(caller) }
     try? await connection.executeThenClose { requests, replies in
       for try await bytes in requests {
         let request = try Reeve_V1_TaskRequest(bytes: [UInt8](bytes.readableBytesView))
-        let reply = await desk.answer(request)
-        try await replies.write(ByteBuffer(bytes: try reply.frame()))
+        let reply = Task { await desk.answer(request, of: caller) }
+        // A warning may never come. If the caller stops waiting, its connection must not count any longer.
+        if case .warning = request.request {
+          connection.channel.closeFuture.whenComplete { _ in reply.cancel() }
+        }
+        let message = await withTaskCancellationHandler {
+          await reply.value
+        } onCancel: {
+          reply.cancel()
+        }
+        try await replies.write(ByteBuffer(bytes: try message.frame()))
       }
     }
   }

@@ -1,0 +1,77 @@
+import ReeveModel
+import ReeveNode
+import ReeveRuntime
+import Synchronization
+
+/// Identifies the tasks that connect to the node's socket, and limits their connections.
+final class TaskCallers: Sendable {
+  /// The process at the other end of a connection.
+  struct Caller: Sendable {
+    fileprivate let origin: ProcessOrigin
+    /// `.none`: the process is no task, or the supervisor hasn't reported its start yet.
+    fileprivate let attempt: AttemptID
+  }
+
+  private let running: LockedDictionary<AttemptID, AttemptMetadata>
+  private let connections = Mutex<[AttemptID: Int]>([:])
+
+  /// Connections per task. Each process of a parallel program may wait for a warning.
+  private static let taskMax = 128
+  /// Connections of all tasks. Many systems allow a process only 1,024 descriptors.
+  private static let nodeMax = 512
+  /// Connections that each task gets beyond `nodeMax`, so that a few tasks can't lock the others out.
+  private static let guaranteed = 2
+
+  init(_ running: LockedDictionary<AttemptID, AttemptMetadata>) { self.running = running }
+
+  /// Counts a new connection of a process. Call `release` when it is closed.
+  /// - Returns: `nil` if there are too many connections.
+  func admit(_ pid: Int32) -> Caller? {
+    let origin = ProcessOrigin(of: pid)
+    let attempt = origin.task(among: running.all.compactMapValues(\.pid)) ?? AttemptID.none
+    return connections.withLock { counts in
+      let limit = counts.values.reduce(0, +) < Self.nodeMax ? Self.taskMax : Self.guaranteed
+      guard counts[attempt, default: 0] < limit else { return nil }
+      counts[attempt, default: 0] += 1
+      return Caller(origin: origin, attempt: attempt)
+    }
+  }
+
+  func release(_ caller: Caller) {
+    connections.withLock { counts in
+      let left = counts[caller.attempt, default: 1] - 1
+      counts[caller.attempt] = left == 0 ? nil : left
+    }
+  }
+
+  /// Checks that the caller is a process of the attempt that it names.
+  /// - Throws: `notFound` if the attempt doesn't run here, `denied` if the caller doesn't belong to it.
+  func verify(_ caller: Caller, names name: String) async throws(Refusal) -> (AttemptID, AttemptMetadata) {
+    guard let attempt = AttemptID(text: name), let metadata = await started(attempt), let pid = metadata.pid
+    else {
+      throw Refusal(
+        .notFound,
+        field: "attempt",
+        "\(name.quoted) does not run on this node. Use the value of REEVE_ATTEMPT."
+      )
+    }
+    guard caller.attempt == attempt || caller.origin.task(among: [attempt: pid]) != nil else {
+      throw Refusal(
+        .denied,
+        field: "attempt",
+        "this process doesn't belong to attempt \(attempt). Send the request from the task's command, or "
+          + "from one of its child processes."
+      )
+    }
+    return (attempt, metadata)
+  }
+
+  /// Waits for the report of an attempt's start, because its first request can arrive earlier.
+  private func started(_ attempt: AttemptID) async -> AttemptMetadata? {
+    while let metadata = running[attempt], !Task.isCancelled {
+      if metadata.pid != nil { return metadata }
+      await MonotonicTimer.shared.sleep(for: Duration.milliseconds(5))
+    }
+    return nil
+  }
+}

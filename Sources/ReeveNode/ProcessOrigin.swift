@@ -1,0 +1,40 @@
+/// The kernel's facts about a process that show which task has started it.
+///
+/// The first process of a task leads a session. Processes of other tasks can't join that session.
+package struct ProcessOrigin: Sendable {
+  /// The sessions of the process and of its ancestors.
+  private var sessions: Set<Int32> = []
+  private let groups: String?
+
+  /// A task can make its process tree deep, so that reading all ancestors would take long.
+  private static let ancestorsMax = 64
+
+  package init(of pid: Int32) {
+    groups = Self.groups(of: pid)
+    var next = pid
+    for _ in 0..<Self.ancestorsMax {
+      guard let status = ProcessStatus(of: next) else { break }
+      sessions.insert(status.session)
+      next = status.parent
+    }
+  }
+
+  /// Finds the task that has started the process.
+  ///
+  /// A daemon has left its session and its parent. Only its control group still shows its task.
+  /// - Parameter tasks: the first process of each task.
+  /// - Returns: `nil` if the process belongs to none of them.
+  package func task<ID>(among tasks: [ID: Int32]) -> ID? {
+    (tasks.first { sessions.contains($0.value) } ?? tasks.first { isInOwnGroups(of: $0.value) })?.key
+  }
+
+  private func isInOwnGroups(of first: Int32) -> Bool {
+    guard let groups, groups == Self.groups(of: first), let parent = ProcessStatus(of: first)?.parent,
+      let shared = Self.groups(of: parent)
+    else { return false }
+    // Tasks without limits all stay in the groups of their supervisor.
+    return groups != shared
+  }
+
+  private static func groups(of pid: Int32) -> String? { Files.text("/proc/\(pid)/cgroup") }
+}
