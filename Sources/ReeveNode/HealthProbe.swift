@@ -10,7 +10,7 @@ package struct HealthProbe: Sendable {
   ///   - environment: variables in addition to those of this process.
   ///   - timeout: the maximum duration.
   package init(_ line: String, environment: [String: String], timeout: Duration) {
-    command = ShellCommand(line, environment: environment, timeout: timeout)
+    command = ShellCommand(line, environment: environment, inheritsVariables: true, timeout: timeout)
     self.timeout = timeout
   }
 

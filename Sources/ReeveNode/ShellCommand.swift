@@ -31,6 +31,7 @@ package final class ShellCommand: Sendable {
 
   private let line: String
   private let environment: [String: String]
+  private let inheritsVariables: Bool
   private let timeout: Duration
   private let clock: Clock
   private let state = Mutex(State())
@@ -41,12 +42,22 @@ package final class ShellCommand: Sendable {
 
   /// - Parameters:
   ///   - line: the argument of `/bin/sh -c`.
-  ///   - environment: variables in addition to those of this process.
+  ///   - environment: the variables of the command.
+  ///   - inheritsVariables: whether it also gets the variables of this process, which may contain secrets.
+  ///     It always gets `PATH`.
   ///   - timeout: the maximum duration, or the maximum time without output.
   ///   - clock: chooses between the two.
-  package init(_ line: String, environment: [String: String], timeout: Duration, from clock: Clock = .start) {
+  package init(
+    _ line: String,
+    environment: [String: String],
+    inheritsVariables: Bool = false,
+    timeout: Duration,
+    from clock: Clock = .start
+  ) {
     self.line = line
-    self.environment = environment
+    let path = getenv("PATH").map { ["PATH": String(cString: $0)] } ?? [:]
+    self.environment = path.merging(environment) { $1 }
+    self.inheritsVariables = inheritsVariables
     self.timeout = timeout
     self.clock = clock
   }
@@ -91,6 +102,7 @@ package final class ShellCommand: Sendable {
         try ProcessSpawn.start(
           ["/bin/sh", "-c", line],
           variables: environment,
+          inheritsVariables: inheritsVariables,
           files: [
             STDIN_FILENO: .path("/dev/null", O_RDONLY), STDOUT_FILENO: .descriptor(output),
             STDERR_FILENO: .descriptor(output),

@@ -66,6 +66,36 @@ extension ClusterTests.ParallelTests {
       }
     }
 
+    /// These programs run as the tasks' user, so every task can read their variables.
+    @Test func `the programs that save a checkpoint don't get the agent's variables`() async throws {
+      try await TemporaryCluster.prepare { cluster in
+        let spy = "#!/bin/sh\nenv >> \(cluster.directory)/seen\nexec /bin/tar \"$@\"\n"
+        chmod(try cluster.write(spy, to: "tar"), 0o755)
+        try await cluster.start(environment: ["SECRET": "1", "PATH": "\(cluster.directory):/usr/bin:/bin"])
+        let script = "echo 1 > state/n && reeve task checkpoint"
+        #expect(try await cluster.reeve("run", "--checkpoint", "state", "--", "sh", "-c", script).status == 0)
+        #expect(cluster.lines("seen").contains("LC_ALL=C") && !cluster.lines("seen").contains("SECRET=1"))
+      }
+    }
+
+    @Test func `a link in the place of an input directory removes nothing outside the sandbox`() async throws
+    {
+      try await TemporaryCluster.run(nodes: 1) { cluster in
+        let ended = try await cluster.shell(
+          """
+          mkdir -p outside/b
+          cat > job.yaml <<YAML
+          tasks:
+            - {id: make, command: "mkdir -p a/b && echo > a/b/c", outputs: [a/b/c]}
+            - {id: use, command: "mv a/b/c $PWD/outside/b && rm -r a && ln -s $PWD/outside a", inputs: [a/b/c], after: [make]}
+          YAML
+          reeve submit --wait -f job.yaml >&2 && reeve delete last >&2 && ls outside/b
+          """
+        )
+        #expect(ended.stdout == "c\n", "\(ended.stderr)")
+      }
+    }
+
     @Test func `a long value in thousands of placeholders fails its task and takes little memory`()
       async throws
     {
