@@ -8,6 +8,7 @@ package struct AgentMembership: Sendable {
   /// The rack of the node. `nil`: the master chooses one.
   package var rack: String?
   package var masters: MasterEndpoints
+  /// The token for agents, even if the agent was given the cluster's token.
   package var token: Token
   /// The resources that the node offers.
   package var resources: Resources
@@ -28,7 +29,7 @@ package struct AgentMembership: Sendable {
     self.node = node
     self.rack = rack
     self.masters = masters
-    self.token = token
+    self.token = token.forAgents
     self.resources = resources
     self.attributes = attributes
     self.units = units

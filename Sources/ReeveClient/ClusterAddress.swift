@@ -25,20 +25,30 @@ package struct ClusterAddress: Sendable {
   package static func find(
     environment: (String) -> String? = ClusterAddress.variable
   ) throws(Refusal) -> ClusterAddress {
-    let data = dataDirectory(environment: environment)
-    let addresses: [Address]
-    let advice: String
-    if let named = environment("REEVE_ADDRESS") {
-      addresses = try parse(named, field: "REEVE_ADDRESS")
-      advice = "Start the cluster, or correct REEVE_ADDRESS."
-    } else {
-      addresses = try readAddress("\(data)/address")
-      advice = "There the cluster of \(data) was last. Start it again with `reeve up`, or set REEVE_ADDRESS."
-    }
-    let token = try Token.read(environment("REEVE_TOKEN_FILE") ?? "\(data)/token")
+    let (addresses, advice) = try findMasters(environment: environment)
+    let token = try Token.read(tokenFile(environment: environment))
     var cluster = ClusterAddress(addresses: addresses, token: token)
     cluster.advice = advice
     return cluster
+  }
+
+  /// Finds the addresses as `find` does, with the next step if none of them answers.
+  package static func findMasters(
+    environment: (String) -> String? = ClusterAddress.variable
+  ) throws(Refusal) -> (addresses: [Address], advice: String) {
+    if let named = environment("REEVE_ADDRESS") {
+      return (try parse(named, field: "REEVE_ADDRESS"), "Start the cluster, or correct REEVE_ADDRESS.")
+    }
+    let data = dataDirectory(environment: environment)
+    return (
+      try readAddress("\(data)/address"),
+      "There the cluster of \(data) was last. Start it again with `reeve up`, or set REEVE_ADDRESS."
+    )
+  }
+
+  /// Returns `$REEVE_TOKEN_FILE`, or else `token` in the user's data directory.
+  package static func tokenFile(environment: (String) -> String? = ClusterAddress.variable) -> String {
+    environment("REEVE_TOKEN_FILE") ?? "\(dataDirectory(environment: environment))/token"
   }
 
   /// Returns `$REEVE_DATA`, or else `reeve` in the directory where the user's programs keep their state.

@@ -8,6 +8,7 @@ import ReeveGateway
 import ReeveModel
 import ReeveReplication
 import ReeveRuntime
+import ReeveWire
 
 /// Runs a master until SIGTERM.
 ///
@@ -84,6 +85,7 @@ private struct Ending {
   _ ending: Ending,
   _ log: Logger
 ) async throws {
+  let token = try Token.readOrCreate(options.data + "/token")
   let lease = succession.lease
   let keeper = LeaseKeeper(lease, data: options.data, log: log)
   let files = try MasterFiles(
@@ -94,7 +96,6 @@ private struct Ending {
   ) {
     log.warning("files", metadata: ["warning": "\($0)"])
   }
-  let token = try Token.readOrCreate(options.data + "/token")
   let runtime = MasterRuntime(
     cluster: files.cluster,
     token: token,
@@ -115,7 +116,7 @@ private struct Ending {
   let listener = makeListener(
     at: address,
     services: cluster.services(feed),
-    check: TokenCheck(token, log: log)
+    check: TokenCheck(token, openToAgents: LeaderAPI.agentMethods, log: log)
   )
   try await withThrowingTaskGroup(of: Void.self) { group in
     group.addTask { try await listener.serve() }
@@ -158,6 +159,10 @@ extension MasterOptions {
 }
 
 extension LeaderAPI {
+  /// The methods that agents call. `ask` allows them only one kind of query.
+  fileprivate static let agentMethods =
+    Reeve_V1_Directory.Method.descriptors + [Reeve_V1_Scheduler.Method.Ask.descriptor]
+
   fileprivate func services(_ feed: EventHub) -> [any RegistrableRPCService] {
     [
       RackSessionService(runtime: runtime), DirectoryService(runtime: runtime),

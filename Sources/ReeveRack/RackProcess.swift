@@ -14,7 +14,7 @@ import ReeveRuntime
   let listener = makeListener(
     at: options.address,
     services: [NodeSessionService(process: process)],
-    check: TokenCheck(options.token, log: log)
+    check: TokenCheck(options.token.forAgents, log: log)
   )
   try await withThrowingTaskGroup(of: Void.self) { group in
     group.addTask { try await listener.serve() }

@@ -1,18 +1,27 @@
 package import GRPCCore
 package import Logging
+import ReeveModel
 import Synchronization
 
 private let header = "authorization"
 
-/// Rejects calls that don't carry the cluster's token.
+/// Rejects calls that don't carry the cluster's token. Some methods also accept the token for agents.
 package final class TokenCheck: ServerInterceptor {
+  private static let agentCall = TaskLocal(wrappedValue: false)
+  /// Whether the current unary call was accepted only because its method is open to agents.
+  package static var isAgentCall: Bool { agentCall.get() }
+
   private let token: Token
+  private let agentToken: Token
+  private let agentMethods: [MethodDescriptor]
   private let log: Logger
   /// Calls rejected since the start. The log shows the number with each rejection.
   private let refused = Atomic<Int>(0)
 
-  package init(_ token: Token, log: Logger) {
+  package init(_ token: Token, openToAgents agentMethods: [MethodDescriptor] = [], log: Logger) {
     self.token = token
+    agentToken = token.forAgents
+    self.agentMethods = agentMethods
     self.log = log
   }
 
@@ -23,7 +32,9 @@ package final class TokenCheck: ServerInterceptor {
       @concurrent @Sendable (StreamingServerRequest<Input>, ServerContext) async throws
       -> StreamingServerResponse<Output>
   ) async throws -> StreamingServerResponse<Output> {
-    guard request.metadata[stringValues: header].contains(where: carriesToken) else {
+    let values = request.metadata[stringValues: header]
+    if values.contains(where: token.isBorne) { return try await next(request, context) }
+    guard values.contains(where: agentToken.isBorne) else {
       let count = refused.add(1, ordering: .relaxed).newValue
       log.warning(
         "call without the cluster's token refused",
@@ -37,11 +48,11 @@ package final class TokenCheck: ServerInterceptor {
         )
       )
     }
-    return try await next(request, context)
-  }
-
-  private func carriesToken(_ value: String) -> Bool {
-    value.hasPrefix("Bearer ") && token.matches(value.utf8.dropFirst("Bearer ".utf8.count))
+    let method = context.descriptor.fullyQualifiedMethod
+    guard agentMethods.contains(where: { $0.fullyQualifiedMethod == method }) else {
+      return StreamingServerResponse(error: RPCError(Token.agentRefusal))
+    }
+    return try await Self.agentCall.withValue(true) { try await next(request, context) }
   }
 }
 

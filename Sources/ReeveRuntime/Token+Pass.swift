@@ -9,6 +9,8 @@ extension Token {
     case login
     /// A cookie in the browser.
     case session
+    /// The token for agents.
+    case agent
   }
 
   /// Creates a pass.
@@ -32,7 +34,7 @@ extension Token {
     return code.matches(pass[pass.index(after: dot)...].utf8)
   }
 
-  private func code(of said: String, for purpose: Purpose) -> String {
+  func code(of said: String, for purpose: Purpose) -> String {
     let key = SymmetricKey(data: Data(text.utf8))
     let code = HMAC<SHA256>.authenticationCode(for: Data("reeve \(purpose) \(said)".utf8), using: key)
     return code.map { String($0 >> 4, radix: 16) + String($0 & 15, radix: 16) }.joined()

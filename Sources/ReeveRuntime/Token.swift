@@ -39,14 +39,24 @@ package struct Token: Sendable {
     return Token(text: text)
   }
 
+  /// Reads the token for a process that accepts calls. Also throws if another user can have written the file.
+  package static func readTrusted(_ path: String) throws(Refusal) -> Token {
+    let token = try read(path)
+    try FileTrust.check(path)
+    return token
+  }
+
   /// Reads the token of a data directory. The first call creates the file with mode 0600.
+  ///
+  /// The file `agent-token` next to it gets the token for agents.
   package static func readOrCreate(_ path: String) throws(Refusal) -> Token {
+    try FileTrust.check(path)
     let descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
     if descriptor >= 0 {
       defer { close(descriptor) }
       var random = SystemRandomNumberGenerator()
       let text = (0..<4).map { _ in hex(random.next()) }.joined() + "\n"
-      guard write(descriptor, text, text.utf8.count) == text.utf8.count else {
+      guard write(descriptor, text, text.utf8.count) == text.utf8.count, fsync(descriptor) == 0 else {
         unlink(path)
         throw Refusal(.unavailable, field: "token", "\"\(path)\" cannot be written: is the disk full?")
       }
@@ -57,7 +67,17 @@ package struct Token: Sendable {
         "\"\(path)\" cannot be made: \(String(cString: strerror(errno)))."
       )
     }
-    return try read(path)
+    let token = try read(path)
+    try token.checkIsOfCluster()
+    try token.forAgents.save(to: URL(filePath: path).deletingLastPathComponent().path + "/agent-token")
+    return token
+  }
+
+  private func save(to path: String) throws(Refusal) {
+    func isSaved() -> Bool { (try? Token.read(path))?.text == text }
+    guard !isSaved() else { return }
+    // Another master may write the same file at the same time.
+    do { try writeWhole(text + "\n", to: path) } catch { if !isSaved() { throw error } }
   }
 
   /// A hash that shows whether two tokens are equal, without revealing them.
@@ -71,12 +91,6 @@ package struct Token: Sendable {
   private static func hex(_ n: UInt64) -> String {
     let digits = String(n, radix: 16)
     return String(repeating: "0", count: 16 - digits.count) + digits
-  }
-
-  /// Whether an `Authorization` header contains this token.
-  package func isBorne(by header: String?) -> Bool {
-    guard let header, header.hasPrefix("Bearer ") else { return false }
-    return matches(header.utf8.dropFirst("Bearer ".utf8.count))
   }
 
   /// Compares in constant time, so that the duration reveals nothing about the token.

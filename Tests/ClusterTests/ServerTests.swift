@@ -26,7 +26,7 @@ extension ClusterTests {
           "--master",
           Self.address,
           "--token-file",
-          token
+          "\(cluster.directory)/server/agent-token"
         )
         defer { agent.endNow() }
         let environment = ["REEVE_ADDRESS": Self.address, "REEVE_TOKEN_FILE": token]

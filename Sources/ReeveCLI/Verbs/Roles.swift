@@ -113,24 +113,16 @@ struct MasterLocator: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "Token of the cluster (default: REEVE_TOKEN_FILE, or as in the data directory)",
+      "File `token`, or `agent-token` for agents (default: REEVE_TOKEN_FILE, or as in the data directory)",
       valueName: "file"
     )
   )
   var tokenFile: String?
 
   func find() throws -> (MasterEndpoints, Token) {
-    if let master, let tokenFile {
-      return (MasterEndpoints(try ClusterAddress.parse(master, field: "--master")), try Token.read(tokenFile))
-    }
-    let found = try ClusterAddress.find { name in
-      switch name {
-      case "REEVE_ADDRESS": master ?? ClusterAddress.variable(name)
-      case "REEVE_TOKEN_FILE": tokenFile ?? ClusterAddress.variable(name)
-      default: ClusterAddress.variable(name)
-      }
-    }
-    return (MasterEndpoints(found.addresses), found.token)
+    let addresses = try master.map { try ClusterAddress.parse($0, field: "--master") }
+    let path = tokenFile ?? ClusterAddress.tokenFile()
+    return (MasterEndpoints(try addresses ?? ClusterAddress.findMasters().addresses), try Token.readTrusted(path))
   }
 }
 
@@ -278,6 +270,7 @@ struct RackRole: Verb {
   @concurrent func perform() async throws -> Int32 {
     role.begin()
     let (masters, token) = try locator.find()
+    try token.checkIsOfCluster()
     let options = RackOptions(
       names: name,
       masters: masters,

@@ -10,10 +10,11 @@ struct ServerRole: Verb {
     commandName: "server",
     abstract: "Run a master and a rack scheduler for agents on any machine",
     discussion: """
-      On the server, and on each node with a copy of the server's token file:
+      On the server, and on each node with a copy of the server's file `agent-token`:
 
         reeve server --address 10.0.0.1:7070 --insecure
-        reeve agent --name n1 --master 10.0.0.1:7070 --token-file token --address 10.0.0.2:0 --insecure
+        reeve agent --name n1 --master 10.0.0.1:7070 --token-file agent-token \\
+          --address 10.0.0.2:0 --insecure
 
       Both processes restart when they die, and log to standard error. The rack scheduler uses the port \
       after that of --address. The web page uses the tenth port after it, if that is free.

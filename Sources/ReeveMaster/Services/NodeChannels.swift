@@ -10,7 +10,8 @@ final class NodeChannels: Sendable {
   private let token: Token
   private let channels = Mutex<[Address: Channel]>([:])
 
-  init(token: Token) { self.token = token }
+  /// Calls carry the token for agents. Otherwise each node would learn the cluster's token.
+  init(token: Token) { self.token = token.forAgents }
 
   /// The maximum time for an agent to show that it is alive.
   private static let answerTime = Duration.seconds(1)

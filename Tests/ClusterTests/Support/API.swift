@@ -45,11 +45,16 @@ struct API: Sendable {
 
   /// Calls a method with raw bytes as messages. Ignores the answers.
   func send(_ messages: [[UInt8]], to method: String) async throws {
-    try await master.bidirectionalStreaming(
+    let method = MethodDescriptor(fullyQualifiedService: "reeve.v1.Scheduler", method: method)
+    try await Self.send(messages, to: method, on: master)
+  }
+
+  static func send(_ messages: [[UInt8]], to method: MethodDescriptor, on client: Client) async throws {
+    try await client.bidirectionalStreaming(
       request: StreamingClientRequest { writer in
         for bytes in messages { try await writer.write(bytes) }
       },
-      descriptor: MethodDescriptor(fullyQualifiedService: "reeve.v1.Scheduler", method: method),
+      descriptor: method,
       serializer: RawBytes(),
       deserializer: RawBytes(),
       options: .defaults

@@ -1,0 +1,68 @@
+import CoreFoundation
+import Foundation
+import Glibc
+import ReeveModel
+
+/// Checks that no other user can have chosen the content of a token file.
+///
+/// A user that chooses the token of a master or an agent controls that process.
+enum FileTrust {
+  /// The user of the server in the Debian package. The agent on the same machine runs as root.
+  private static let serverUser = "reeve"
+
+  /// Checks the file if it exists, its directory, and the directory to which a link leads.
+  static func check(_ path: String) throws(Refusal) {
+    let file = URL(filePath: path)
+    for place in [file, file.resolvingSymlinksInPath()] {
+      try check(directory: place.deletingLastPathComponent().path)
+    }
+    var found = stat()
+    guard stat(path, &found) == 0, !isTrusted(found.st_uid) else { return }
+    throw Refusal(
+      .denied,
+      field: "token",
+      "The token file \"\(path)\" belongs to the user \(name(of: found.st_uid)), which could control the "
+        + "cluster. If you trust it, run: chown \(name(of: geteuid())) \(path). Otherwise, remove it."
+    )
+  }
+
+  private static func check(directory: String) throws(Refusal) {
+    var found = stat()
+    // The caller reports a missing directory.
+    guard stat(directory, &found) == 0 else { return }
+    guard isTrusted(found.st_uid) else {
+      throw Refusal(
+        .denied,
+        field: "token",
+        "The directory \"\(directory)\" belongs to the user \(name(of: found.st_uid)), which could replace "
+          + "the token in it. Start Reeve as that user, or use a directory of your own."
+      )
+    }
+    guard found.st_mode & S_IWOTH != 0 || (found.st_mode & S_IWGRP != 0 && !hasPrivateGroup(found)) else {
+      return
+    }
+    // Directories such as /tmp must stay writable.
+    let repair = found.st_mode & S_ISVTX == 0 ? ", or run: chmod go-w \(directory)" : "."
+    throw Refusal(
+      .denied,
+      field: "token",
+      "Other users can write to \"\(directory)\", and could choose the token in it. "
+        + "Use a directory of your own\(repair)"
+    )
+  }
+
+  private static func isTrusted(_ user: uid_t) -> Bool {
+    user == 0 || user == geteuid() || (geteuid() == 0 && name(of: user) == serverUser)
+  }
+
+  /// Whether only the owner is in the file's group. With such groups, many systems use the umask 002.
+  private static func hasPrivateGroup(_ file: stat) -> Bool {
+    let owner = name(of: file.st_uid)
+    guard let group = getgrgid(file.st_gid)?.pointee else { return false }
+    return String(cString: group.gr_name) == owner && group.gr_mem.pointee == nil
+  }
+
+  private static func name(of user: uid_t) -> String {
+    getpwuid(user).map { String(cString: $0.pointee.pw_name) } ?? "\(user)"
+  }
+}
