@@ -26,13 +26,14 @@ package struct Gateway: Sendable {
   ///   - cluster: the master that runs this gateway.
   ///   - feed: publishes that master's events.
   ///   - token: the cluster's token.
+  ///   - names: accepted host names, besides those of this machine.
   ///   - log: the master's logger.
-  package init(cluster: any ClusterAPI, feed: EventHub, token: Token, log: Logger) {
+  package init(cluster: any ClusterAPI, feed: EventHub, token: Token, names: [String], log: Logger) {
     self.cluster = cluster
     self.feed = feed
     self.log = log
-    let name = ProcessInfo.processInfo.hostName.lowercased()
-    authenticator = RequestAuthenticator(token: token, names: ["localhost", name])
+    let all = names + ["localhost", ProcessInfo.processInfo.hostName]
+    authenticator = RequestAuthenticator(token: token, names: Set(all.map { $0.lowercased() }))
   }
 
   /// Serves until the task is cancelled.

@@ -33,7 +33,7 @@ final class RequestAuthenticator: Sendable {
       throw Refusal(
         .denied,
         field: "Host",
-        "\(host.quoted) is no name of this machine. Use its address, or \(names.sorted().joined(separator: " or "))."
+        "unknown host name \(host.quoted). Use the address of this machine, or add the name with --http-name."
       ).problem
     }
     if let origin = request.headers[.origin], origin != "http://\(host)", origin != "https://\(host)" {

@@ -11,6 +11,8 @@ package struct MasterOptions: Sendable {
   package var insecure: Bool
   /// The address for HTTP. `nil`: the port is ten above that of `address`, or any free one.
   package var http: Address?
+  /// Host names at which browsers may open the web page, besides those of this machine.
+  package var httpNames: [String]
   /// The etcd store that masters on several machines share. `nil`: the masters share the data directory.
   package var store: EtcdURL?
   /// The smallest growth of the journal between two snapshots, in bytes without compression. If half of the
@@ -33,6 +35,7 @@ package struct MasterOptions: Sendable {
     data: String,
     insecure: Bool,
     http: Address? = nil,
+    httpNames: [String] = [],
     store: EtcdURL? = nil,
     snapshotBytes: Int = defaultSnapshotBytes,
     rackSize: Int = Limits.defaultRackSize,
@@ -44,6 +47,7 @@ package struct MasterOptions: Sendable {
     self.data = data
     self.insecure = insecure
     self.http = http
+    self.httpNames = httpNames
     self.store = store
     self.snapshotBytes = snapshotBytes
     self.rackSize = rackSize

@@ -123,7 +123,8 @@ private struct Ending {
     group.addTask { for await _ in ending.news {} }
     guard let port = try await listeningPort(of: listener) else { return }
     let own = Address(host: address.host, port: port)
-    let http = try await Gateway(cluster: cluster, feed: feed, token: token, log: log).open(
+    let gateway = Gateway(cluster: cluster, feed: feed, token: token, names: options.httpNames, log: log)
+    let http = try await gateway.open(
       at: (succession.proxies.map { [$0.http] } ?? []) + options.httpAddresses(beside: own),
       in: &group,
       log

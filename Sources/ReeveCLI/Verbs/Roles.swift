@@ -122,7 +122,9 @@ struct MasterLocator: ParsableArguments {
   func find() throws -> (MasterEndpoints, Token) {
     let addresses = try master.map { try ClusterAddress.parse($0, field: "--master") }
     let path = tokenFile ?? ClusterAddress.tokenFile()
-    return (MasterEndpoints(try addresses ?? ClusterAddress.findMasters().addresses), try Token.readTrusted(path))
+    return (
+      MasterEndpoints(try addresses ?? ClusterAddress.findMasters().addresses), try Token.readTrusted(path)
+    )
   }
 }
 
@@ -197,6 +199,7 @@ struct MasterRole: Verb {
   @OptionGroup var snapshots: SnapshotOptions
   @OptionGroup var losses: NodeLossOptions
   @OptionGroup var retention: RetentionOptions
+  @OptionGroup var web: WebOptions
   @OptionGroup var role: RoleOptions
 
   @concurrent func perform() async throws -> Int32 {
@@ -216,6 +219,7 @@ struct MasterRole: Verb {
         data: data ?? ClusterAddress.dataDirectory(),
         insecure: role.insecure,
         http: http,
+        httpNames: web.names,
         store: try store.url,
         snapshotBytes: snapshots.every,
         rackSize: rackSize,

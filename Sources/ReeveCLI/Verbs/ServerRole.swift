@@ -37,6 +37,7 @@ struct ServerRole: Verb {
   @OptionGroup var snapshots: SnapshotOptions
   @OptionGroup var losses: NodeLossOptions
   @OptionGroup var retention: RetentionOptions
+  @OptionGroup var web: WebOptions
   @OptionGroup var locality: LocalityOptions
   @OptionGroup var log: LogOption
 
@@ -83,7 +84,7 @@ struct ServerRole: Verb {
 
   private func masterArguments(_ data: String) -> [String] {
     ["master", "--data", data, "--snapshot-every", "\(snapshots.every)B"] + losses.arguments
-      + retention.arguments + common(address)
+      + retention.arguments + web.arguments + common(address)
   }
 
   private func rackArguments(_ data: String) -> [String] {

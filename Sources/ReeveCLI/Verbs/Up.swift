@@ -62,6 +62,7 @@ struct Up: Verb {
   @OptionGroup var snapshots: SnapshotOptions
   @OptionGroup var losses: NodeLossOptions
   @OptionGroup var retention: RetentionOptions
+  @OptionGroup var web: WebOptions
   @OptionGroup var locality: LocalityOptions
   @OptionGroup var limits: LimitOptions
   @OptionGroup(title: "Health of the nodes") var health: NodeHealthOptions
@@ -111,7 +112,7 @@ struct Up: Verb {
       masters: masters,
       addresses: addresses,
       snapshotBytes: snapshots.every,
-      masterOptions: losses.arguments + retention.arguments,
+      masterOptions: losses.arguments + retention.arguments + web.arguments,
       locality: locality.arguments,
       log: log.arguments,
       stopsTasks: stopTasks

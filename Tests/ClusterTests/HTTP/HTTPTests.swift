@@ -105,6 +105,20 @@ extension ClusterTests.ParallelTests {
       }
     }
 
+    @Test func `a browser can log in at a name of --http-name, and at no other`() async throws {
+      try await TemporaryCluster.prepare { cluster in
+        let wrong = try await cluster.reeve("up", "--http-name", "https://reeve.example")
+        #expect(wrong.status == 2 && wrong.stderr.contains("invalid host name"), "\(wrong)")
+        try await cluster.start("--http-name", "Reeve.example")
+        let web = try await Web(cluster)
+        for (host, status) in ["reeve.example": 204, "reeve.example:8443": 204, "a.reeve.example": 403] {
+          let headers = ["-H", "Host: \(host)", "-H", "Origin: https://\(host)"]
+          let reply = try await web.bare("login", headers + ["-d", #"{"token":"\#(web.token)"}"#])
+          #expect(reply.status == status, "\(host)")
+        }
+      }
+    }
+
     @Test func `requests without the token or from another site are rejected`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         let web = try await Web(cluster)
