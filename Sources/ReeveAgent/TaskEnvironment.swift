@@ -83,6 +83,7 @@ struct TaskEnvironment {
     variables += [
       "REEVE_JOB_ID=\(spawn.job)", "REEVE_TASK_ID=\(spawn.name)", "REEVE_ATTEMPT=\(spawn.attempt)",
       "REEVE_SANDBOX=\(sandbox)", "REEVE_MESSAGES=\(directory)/\(slot.messages)", "REEVE_CPUS=\(cores)",
+      "PWD=\(spawn.template.directory.map(placeholders.expand) ?? sandbox)",
     ]
     // A task with a node for itself may use all of its CPUs.
     if !inherited.hasThreads, !spawn.template.placement.isExclusive {
@@ -95,15 +96,16 @@ struct TaskEnvironment {
     }
     let own = placeholders.expand(variables: spawn.template.environment).map { "\($0.name)=\($0.value)" }
     let isForSlurm = spawn.template.environment.contains { $0.name == SlurmCommands.mark }
-    let all = (isForSlurm ? variables.overridden(by: slurm.variables) : variables)
-      .overridden(by: units(of: spawn)).overridden(by: own)
+    // Scripts bring their own `SLURM_SUBMIT_DIR`, unless they work on uploaded files.
+    if isForSlurm { variables = variables.overridden(by: slurm.variables + ["SLURM_SUBMIT_DIR=\(sandbox)"]) }
+    let all = variables.overridden(by: units(of: spawn)).overridden(by: own)
     return isForSlurm ? slurm.found(by: all) : all
   }
 
   /// The variables of the process that submitted the task, with those that all tasks have.
   private func shared(inheriting inherited: [TaskTemplate.Variable]) -> SharedVariables {
     if let latest = latest.value, latest.inherited == inherited { return latest }
-    let texts = inherited.filter { !$0.name.hasPrefix("REEVE_") }.map { variable in
+    let texts = inherited.filter { !$0.name.hasPrefix("REEVE_") && $0.name != "PWD" }.map { variable in
       "\(variable.name)=\(variable.name == "PATH" ? Self.searchPath(variable.value) : variable.value)"
     }
     let shared = SharedVariables(

@@ -37,6 +37,20 @@ extension ClusterTests.ParallelTests {
       }
     }
 
+    @Test func `no variable leads a task from its copy back to the original files`() async throws {
+      try await TemporaryCluster.run(nodes: 1) { cluster in
+        let ended = try await cluster.shell(
+          """
+          printf '#!/bin/sh\\n#SBATCH -c 1\\n[ "$SLURM_SUBMIT_DIR" = "$REEVE_SANDBOX" ]' > job.sh
+          reeve submit --upload . --wait job.sh >&2; echo $?
+          reeve run --upload --env-all -- printenv PWD REEVE_SANDBOX | uniq -c | awk '{print $1}'
+          reeve run -- printenv PWD
+          """
+        )
+        #expect(ended.stdout == "0\n2\n\(cluster.directory)/work\n", "\(ended.stderr)")
+      }
+    }
+
     @Test func `files that can't be sent are named before anything is submitted`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         let script = """

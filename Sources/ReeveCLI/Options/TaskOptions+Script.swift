@@ -62,7 +62,7 @@ extension SubmitOptions {
         of: job,
         directives.allocation,
         cpuMillis: ownCPUs,
-        directory: try TaskOptions.currentDirectory()
+        directory: files.upload == nil ? try TaskOptions.currentDirectory() : nil
       )
       job.templates[0].environment = told.overridden(by: job.templates[0].environment)
     }

@@ -6,13 +6,13 @@ package import ReeveModel
 ///   - job: the job of the script.
 ///   - allocation: the resources that the script requests.
 ///   - cpuMillis: the CPUs that replace those of the script. `nil`: the script's count.
-///   - directory: the directory in which the script was submitted.
+///   - directory: the directory in which the script was submitted. `nil`: the sandbox has a copy of it.
 /// - Returns: the variables, sorted by name.
 package func slurmVariables(
   of job: JobSpec,
   _ allocation: SlurmAllocation,
   cpuMillis: Int64?,
-  directory: String
+  directory: String?
 ) -> [TaskTemplate.Variable] {
   let processes = allocation.processes
   // The master may choose the ID of the job, so the task's node fills it in. In Slurm, each task of an array has
@@ -21,9 +21,9 @@ package func slurmVariables(
   var values = [
     "SLURM_JOBID": id, "SLURM_JOB_ID": id, "SLURM_JOB_NAME": job.name,
     "SLURM_JOB_NUM_NODES": "1", "SLURM_JOB_USER": job.user, "SLURM_LOCALID": "0", "SLURM_NNODES": "1",
-    "SLURM_NODEID": "0", "SLURM_PROCID": "0", "SLURM_SUBMIT_DIR": directory,
-    "SLURM_TASKS_PER_NODE": "\(processes)",
+    "SLURM_NODEID": "0", "SLURM_PROCID": "0", "SLURM_TASKS_PER_NODE": "\(processes)",
   ]
+  values["SLURM_SUBMIT_DIR"] = directory
   let template = job.templates[0]
   // A script with a node for itself may use all of its CPUs.
   if !template.placement.isExclusive {
