@@ -51,6 +51,20 @@ extension ClusterTests.ParallelTests {
       }
     }
 
+    @Test func `no file is left out silently because of its name`() async throws {
+      try await TemporaryCluster.run(nodes: 1) { cluster in
+        let ended = try await cluster.shell(
+          #"""
+          echo 1 > $'\xc3\xa9'; echo 2 > $'e\xcc\x81'
+          reeve run --upload -- sh -c 'cat * | sort'
+          mkdir $'d\xe9'
+          reeve run --upload -- echo sent
+          """#
+        )
+        #expect(ended.stdout == "1\n2\n" && ended.stderr.contains("isn't UTF-8"), "\(ended.stderr)")
+      }
+    }
+
     @Test func `files that can't be sent are named before anything is submitted`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         let script = """

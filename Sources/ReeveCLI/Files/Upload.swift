@@ -22,7 +22,7 @@ struct Upload: Sendable {
     archives = try directory.files().dividedIntoArchives().map { files in
       var tar = TarArchive()
       for var file in files {
-        let content = file.target == nil ? try Self.read("\(directory.path)/\(file.path)") : []
+        let content = file.target == nil ? try Self.read(file.path, in: directory) : []
         // The file may have changed since it was listed.
         file.size = Int64(content.count)
         tar.add(file, content)
@@ -55,9 +55,9 @@ struct Upload: Sendable {
     return (UploadedArchive(checksum: .sha256(of: tar.bytes), size: Int64(tar.bytes.count)), tar.bytes)
   }
 
-  private static func read(_ path: String) throws -> [UInt8] {
-    do { return try readFile(path) } catch let error as UsageError {
-      throw UsageError("--upload: \(error.message). Change its rights, or list it in .gitignore.")
+  private static func read(_ path: String, in directory: UploadDirectory) throws -> [UInt8] {
+    do { return try readFile("\(directory.path)/\(path)") } catch let error as UsageError {
+      throw UsageError("--upload: \(error.message). \(directory.advice), or change the file's rights.")
     }
   }
 

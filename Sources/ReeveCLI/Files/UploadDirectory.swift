@@ -59,13 +59,14 @@ struct UploadDirectory {
   /// Returns the files, sorted by path.
   /// - Throws: `UsageError` if there are none or too many.
   func files() throws -> [UploadedFile] {
-    var files: [String: UploadedFile] = [:]
+    // The keys are bytes, because Swift treats different encodings of an accented letter as one string.
+    var files: [[UInt8]: UploadedFile] = [:]
     try collect("", into: &files)
     let largest = files.values.max { ($0.size, $1.path) < ($1.size, $0.path) }
     guard let largest else {
       throw UsageError("--upload: \(path.quoted) has no files\(hasGit ? " that Git doesn't ignore" : "").")
     }
-    if files[UploadedInput.path] != nil {
+    if files[Array(UploadedInput.path.utf8)] != nil {
       throw UsageError("--upload: tasks can't have a file named \(UploadedInput.path.quoted). Rename it.")
     }
     let bytes = files.values.reduce(0) { $0 + $1.size }
@@ -76,24 +77,30 @@ struct UploadDirectory {
           + "(\(Amounts.size(largest.size))). \(advice), and keep large data where all nodes can read it."
       )
     }
-    return files.values.sorted { $0.path < $1.path }
+    return files.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(\.value)
   }
 
-  private var advice: String {
+  /// How to leave a file out, as the start of a sentence.
+  var advice: String {
     hasGit ? "Add it to .gitignore" : "Choose a smaller directory with --upload DIR"
   }
 
   /// Adds the files below a directory. Repositories in it have their own rules.
-  private func collect(_ prefix: String, into files: inout [String: UploadedFile]) throws {
+  private func collect(_ prefix: String, into files: inout [[UInt8]: UploadedFile]) throws {
     for name in try hasGit ? namesFromGit(in: prefix) : names(in: prefix) {
       let name = prefix + (name.hasSuffix("/") ? String(name.dropLast()) : name)
-      // Git also names files that were deleted.
-      guard let found = Self.status(of: "\(path)/\(name)") else { continue }
+      guard let found = Self.status(of: "\(path)/\(name)") else {
+        // Git also names files that were deleted.
+        if errno == ENOENT || errno == ENOTDIR { continue }
+        throw UsageError(
+          "--upload: can't read \(name.quoted): \(String(cString: strerror(errno))). \(advice)."
+        )
+      }
       let modified = Int64(found.st_mtim.tv_sec)
       switch found.st_mode & S_IFMT {
       case S_IFREG:
         let isExecutable = found.st_mode & S_IXUSR != 0
-        files[name] = UploadedFile(
+        files[Array(name.utf8)] = UploadedFile(
           path: name,
           size: Int64(found.st_size),
           modified: modified,
@@ -101,7 +108,7 @@ struct UploadDirectory {
         )
       case S_IFLNK:
         let target = try FileManager.default.destinationOfSymbolicLink(atPath: "\(path)/\(name)")
-        files[name] = UploadedFile(path: name, size: 0, modified: modified, target: target)
+        files[Array(name.utf8)] = UploadedFile(path: name, size: 0, modified: modified, target: target)
       case S_IFDIR:
         // A submodule that wasn't checked out is empty.
         if !hasGit || access("\(path)/\(name)/.git", F_OK) == 0 { try collect("\(name)/", into: &files) }
@@ -117,10 +124,22 @@ struct UploadDirectory {
   }
 
   private func names(in directory: String) throws -> [String] {
-    do { return try FileManager.default.contentsOfDirectory(atPath: "\(path)/\(directory)") } catch {
+    guard let stream = opendir("\(path)/\(directory)") else {
       let name = "\(path)/\(directory)".quoted
       throw UsageError("--upload: can't read the directory \(name). Change its rights, or choose another.")
     }
+    defer { closedir(stream) }
+    var names: [String] = []
+    while let entry = readdir(stream) {
+      let name = withUnsafeBytes(of: &entry.pointee.d_name) { ForeignText($0.prefix { $0 != 0 }) }
+      names.append(try text(of: name))
+    }
+    return names.filter { $0 != "." && $0 != ".." }
+  }
+
+  private func text(of name: ForeignText) throws -> String {
+    if let text = name.text { return text }
+    throw UsageError("--upload: the name \(name.quoted) isn't UTF-8. \(advice), or rename the file.")
   }
 
   /// Lists the tracked files, and the new ones that aren't ignored.
@@ -140,10 +159,6 @@ struct UploadDirectory {
     guard pclose(output) == 0 else {
       throw UsageError("--upload: git can't list the files of \(path.quoted), which belong to a repository.")
     }
-    return try bytes.split(separator: 0).map { name in
-      let name = ForeignText(name)
-      if let text = name.text { return text }
-      throw UsageError("--upload: the name \(name.quoted) isn't UTF-8. Rename the file, or ignore it in Git.")
-    }
+    return try bytes.split(separator: 0).map { try text(of: ForeignText($0)) }
   }
 }
