@@ -3,6 +3,20 @@ import Testing
 
 extension ClusterTests.ParallelTests {
   @Suite("Output to files", .timeLimit(.minutes(2))) struct OutputFileTests {
+    @Test func `output is shown once, however its file is spelled`() async throws {
+      try await TemporaryCluster.run(nodes: 1) { cluster in
+        let names = [
+          ("a", "./a"), ("d//b", "d/b"), ("/dev/stdout", "/dev/stdout"), ("c", "/dev/stdout"),
+          ("/proc/self/fd/2", "/dev/stderr"),
+        ]
+        for (stdout, stderr) in names {
+          let command = ["--", "sh", "-c", "echo 1; echo 2 >&2"]
+          let ended = try await cluster.reeve(["run", "--stdout", stdout, "--stderr", stderr] + command)
+          #expect(ended.stdout + ended.stderr == "1\n2\n", "\(stdout) and \(stderr)")
+        }
+      }
+    }
+
     @Test func `tasks write to files while they run, and logs read them`() async throws {
       try await TemporaryCluster.run { cluster in
         let script =

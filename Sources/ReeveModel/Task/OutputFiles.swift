@@ -34,10 +34,23 @@ package struct OutputFiles: Hashable, Sendable {
     OutputFiles(stdout: stdout.map(change), stderr: stderr.map(change), appends: appends)
   }
 
-  /// Returns the paths from a working directory on. `nil`: the task runs in its sandbox.
+  /// Names for the streams of the process that opens them. An agent would read its own log there.
+  private static let ownStreams: Set = [
+    "/dev/stdout", "/dev/stderr", "/dev/fd/1", "/dev/fd/2", "/proc/self/fd/1", "/proc/self/fd/2",
+  ]
+
+  /// Returns the paths at which other processes read the output, without `./` and repeated slashes.
+  /// - Parameter directory: the working directory. `nil`: the task runs in its sandbox.
+  /// - Returns: no file for names such as `/dev/stdout`, because Reeve keeps that output.
   package func relative(to directory: String?) -> OutputFiles {
-    guard let directory else { return self }
-    return map { $0.utf8.first == UInt8(ascii: "/") ? $0 : "\(directory)/\($0)" }
+    func path(_ file: String) -> String? {
+      let slash = UInt8(ascii: "/")
+      let whole = file.utf8.first == slash ? file : "\(directory ?? ".")/\(file)"
+      let parts = whole.utf8.split(separator: slash).map { Substring($0) }.filter { $0 != "." }
+      let path = (whole.utf8.first == slash ? "/" : "") + parts.joined(separator: "/")
+      return Self.ownStreams.contains(path) ? nil : path
+    }
+    return OutputFiles(stdout: stdout.flatMap(path), stderr: stderr.flatMap(path), appends: appends)
   }
 
   package func validate(at path: String) throws(Refusal) {
