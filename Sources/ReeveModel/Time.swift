@@ -56,9 +56,12 @@
 @usableFromInline package struct Now: Hashable, Sendable {
   @usableFromInline package var boot: Instant
   @usableFromInline package var wall: WallTime
+  /// The time that the machine's clock shows. It is before `wall` after the clock was set back.
+  @usableFromInline package var machineWall: WallTime
 
-  @inlinable package init(boot: Instant, wall: WallTime) {
+  @inlinable package init(boot: Instant, wall: WallTime, machineWall: WallTime? = nil) {
     self.boot = boot
     self.wall = wall
+    self.machineWall = machineWall ?? wall
   }
 }

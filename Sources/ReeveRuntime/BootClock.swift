@@ -12,7 +12,11 @@ import Synchronization
   @usableFromInline package func now() -> Now {
     let wall = Self.read(CLOCK_REALTIME)
     let last = lastWall.max(wall, ordering: .relaxed).newValue
-    return Now(boot: Self.boot(), wall: WallTime(microseconds: last))
+    return Now(
+      boot: Self.boot(),
+      wall: WallTime(microseconds: last),
+      machineWall: WallTime(microseconds: wall)
+    )
   }
 
   /// The lead of `now().wall` over the machine's clock. It is above zero if the journal contains later times.

@@ -194,7 +194,7 @@ extension World {
   mutating func clock(of process: ProcessID) -> Now {
     let wall = max(self[process].lastWall, wallClock(of: process))
     self[process].lastWall = wall
-    return Now(boot: now + self[process].bootOffset, wall: wall)
+    return Now(boot: now + self[process].bootOffset, wall: wall, machineWall: wallClock(of: process))
   }
 
   /// The wall clock of the machine, including all jumps.

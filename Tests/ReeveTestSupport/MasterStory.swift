@@ -38,11 +38,16 @@ package struct MasterStory {
     turn(.leading(Term(core.state.term.rawValue + 1)))
   }
 
+  /// How far the journal's time is ahead of the machine's clock.
+  package var journalLead = TimeSpan.zero
+
   private var now: Now {
-    Now(
+    var now = Now(
       boot: Instant(microseconds: time * 1_000),
       wall: WallTime(microseconds: 1_700_000_000_000_000 + time * 1_000)
     )
+    now.wall.microseconds += journalLead.microseconds
+    return now
   }
 
   package mutating func turn(_ events: MasterEvent...) { turn(events) }

@@ -36,6 +36,18 @@ import Testing
     #expect(master.launches.map(\.task) == [1, 2])
   }
 
+  @Test mutating func `a task waits for its begin time after the clock was set back`() {
+    master.journalLead = .seconds(7_200)
+    master.connect()
+    master.submit(delayed())
+    master.offer(.cores(8, memory: 64))
+    #expect(master.launches.isEmpty)
+    #expect(explanation()?.code == .beginTime)
+    master.time = 10_000
+    master.offer(.cores(8, memory: 64))
+    #expect(master.launches.map(\.task) == [1])
+  }
+
   @Test mutating func `a new leader and released tasks wait for the begin time, too`() {
     master.submit(delayed())
     master.submit(delayed("k"))

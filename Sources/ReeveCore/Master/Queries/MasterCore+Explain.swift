@@ -45,7 +45,9 @@ extension MasterCore {
       return Explanation(task: view, code: .held, sentence: "It is held. Let it go with `\(order)`.")
     }
     if view.state == .blocked { return waits(view, job, place) }
-    if let begin = view.beginTime, now.wall < begin { return waits(view, until: begin, at: now.wall) }
+    if let begin = view.beginTime, now.machineWall < begin {
+      return waits(view, until: begin, at: now.machineWall)
+    }
     if view.isInBackOff {
       return Explanation(
         task: view,

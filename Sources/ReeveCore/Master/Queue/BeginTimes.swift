@@ -27,7 +27,7 @@ struct BeginTimes: Sendable {
     until begin: WallTime?,
     at now: Now
   ) -> Bool {
-    guard let begin, now.wall < begin else { return false }
+    guard let begin, now.machineWall < begin else { return false }
     if let known = waiting[template] {
       let first = min(known.first, tasks.first)
       let count = max(known.end, tasks.end).rawValue - first.rawValue
@@ -44,14 +44,16 @@ struct BeginTimes: Sendable {
   mutating func takeDue(at now: Now) -> (template: TemplateNumber, tasks: TaskRange)? {
     guard let first = begins.min else { return nil }
     defer { schedule(at: now) }
-    guard first.at <= now.wall, let tasks = waiting.removeValue(forKey: first.template) else { return nil }
+    guard first.at <= now.machineWall, let tasks = waiting.removeValue(forKey: first.template) else {
+      return nil
+    }
     begins.removeMin()
     return (first.template, tasks)
   }
 
   private mutating func schedule(at now: Now) {
     nextDeadline = begins.min.map { first in
-      let wait = TimeSpan(microseconds: first.at.microseconds - now.wall.microseconds)
+      let wait = TimeSpan(microseconds: first.at.microseconds - now.machineWall.microseconds)
       return now.boot + max(.microseconds(1), min(wait, Self.checkInterval))
     }
   }
