@@ -19,10 +19,15 @@ struct Descriptor: ~Copyable {
   deinit { close(number) }
 
   /// The file's length in bytes.
-  func size() throws(JournalError) -> Int {
+  func size() throws(JournalError) -> Int { try status().st_size }
+
+  /// Whether the file has no name any more. Its content is lost when it is closed.
+  func isDeleted() throws(JournalError) -> Bool { try status().st_nlink == 0 }
+
+  private func status() throws(JournalError) -> stat {
     var status = stat()
     guard fstat(number, &status) == 0 else { throw .system(errno, "examine", path) }
-    return status.st_size
+    return status
   }
 
   /// Reads the whole file.

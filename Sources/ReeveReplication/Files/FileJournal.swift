@@ -116,6 +116,13 @@ package final class FileJournal: Journal {
   }
 
   private func write(_ payload: [UInt8]) throws {
+    // Writes to a deleted file succeed, so the master would confirm jobs that no restart can find.
+    guard try !file.isDeleted() else {
+      throw JournalError(
+        .segmentMissing,
+        "\(file.path) was deleted while the master ran. Put it back, or run `reeve store reset`."
+      )
+    }
     try writer.load(payload)
     if !last.hasRoom(for: writer.count) { try continueInNextSegment() }
     writer.stamp(position: nextPosition, seed: last.seed)

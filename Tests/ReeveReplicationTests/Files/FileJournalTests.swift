@@ -31,6 +31,15 @@ import Testing
     for segment in try files.segments() { #expect(try files.read(segment).count == 16 << 10) }
   }
 
+  @Test func `nothing is appended to a segment that was deleted`() throws {
+    let files = try TemporaryJournal()
+    let journal = try files.open()
+    _ = try journal.append(payload(1))
+    for segment in try files.segments() { unlink(segment) }
+    let error = #expect(throws: JournalError.self) { try journal.append(payload(2)) }
+    #expect(error?.code == .segmentMissing)
+  }
+
   @Test func `a payload larger than a segment gets its own segment`() throws {
     let files = try TemporaryJournal()
     var dice = SeededRandom(1)
@@ -67,7 +76,9 @@ import Testing
   }
 
   @Test func `a payload of more than 256 MiB is refused`() throws {
-    let journal = try TemporaryJournal().open()
+    let files = try TemporaryJournal()
+    defer { withExtendedLifetime(files) {} }
+    let journal = try files.open()
     let error = #expect(throws: JournalError.self) {
       try journal.append([UInt8](repeating: 0, count: 256 << 20 + 1))
     }
