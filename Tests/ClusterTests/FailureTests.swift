@@ -2,6 +2,38 @@ import Testing
 
 extension ClusterTests.ParallelTests {
   @Suite("Explained failures", .timeLimit(.minutes(2))) struct FailureTests {
+    @Test func `the retry of one task includes the tasks that never ran because of it`() async throws {
+      try await TemporaryCluster.run(nodes: 1) { cluster in
+        let ended = try await cluster.shell(
+          """
+          cat > job.yaml <<YAML
+          tasks:
+            - {id: a, array: 1-2, command: "cat input"}
+            - {id: b, array: 1-2, command: "true", after: [{task: a, each: true}]}
+            - {id: c, command: "true", after: [b.1]}
+            - {id: d, command: "true", after: [b]}
+            - {id: e, command: "cat input", after: [{task: a, when: ended}]}
+          YAML
+          reeve submit --id j --wait -f job.yaml >&2
+          touch input
+          for task in d a.1 a.2; do
+            reeve retry j/$task; reeve wait j >&2; reeve ps j --state completed -o name | xargs
+          done
+          """
+        )
+        let expected = """
+          nothing to run again: no selected task has failed by itself
+
+          running again: 3 tasks
+          j/a.1 j/b.1 j/c
+          running again: 3 tasks
+          j/a.1 j/a.2 j/b.1 j/b.2 j/c j/d
+
+          """
+        #expect(ended.stdout == expected, "\(ended.stderr)")
+      }
+    }
+
     @Test func `wait names the failed task, and show says why others never ran`() async throws {
       try await TemporaryCluster.run { cluster in
         let job = JobFile([

@@ -101,8 +101,11 @@ struct Retry: Verb {
 
   @concurrent func perform() async throws -> Int32 {
     let order = OperatorCommand.retry(alsoCancelled: cancelled)
-    return try await selection.order(order, output, nothing: "nothing to run again: nothing of it has failed")
-    {
+    return try await selection.order(
+      order,
+      output,
+      nothing: "nothing to run again: no selected task has failed by itself"
+    ) {
       "running again: \($0)"
     }
   }

@@ -50,6 +50,8 @@ extension MasterCore {
       for selector in what { try checkRetry(selector) }
       return beginRound(
         of: try runs(what).filter(isOfQueue),
+        // If no job is called `nightly.17`, this is a task.
+        areWholeJobs: what.allSatisfy { $0.isWholeJob && cluster.state.jobs[JobID($0.job)] != nil },
         alsoCancelled: alsoCancelled,
         at: now,
         into: &effects
@@ -224,13 +226,23 @@ extension MasterCore {
     return wanted.taskCount
   }
 
+  /// Runs failed tasks again, and the tasks of their jobs that never ran because of them.
+  /// - Returns: The number of these tasks, without those that still depend on another failed task.
   private mutating func beginRound(
-    of what: [TaskRange],
+    of selected: [TaskRange],
+    areWholeJobs: Bool,
     alsoCancelled: Bool,
     at now: Now,
     into effects: inout [MasterEffect]
   ) -> Int {
     let isWanted = { (state: TaskState) in state == .failed || alsoCancelled && state == .cancelled }
+    var what = selected
+    if !areWholeJobs {
+      let failed = runs(selected) { state, _ in isWanted(state) }
+      what = Self.distinct(
+        selected + UnrunDependents(of: failed, in: cluster.state).ranges(in: cluster.state)
+      )
+    }
     let wanted = runs(what) { state, _ in isWanted(state) }
     guard !wanted.isEmpty else { return 0 }
     // Skipped tasks may be needed in the new round.
@@ -241,7 +253,7 @@ extension MasterCore {
     for (job, places) in cluster.state.jobs.places(of: reopened) {
       endUnmeetable(in: job, places, at: now.wall, into: &effects)
     }
-    return wanted.taskCount
+    return runs(wanted) { state, _ in !state.isTerminal }.taskCount
   }
 
   mutating func set(_ policy: PolicySetting, at now: Now, into effects: inout [MasterEffect]) -> Int {

@@ -60,13 +60,7 @@ struct DependencyCascade {
   func runs(in state: ClusterState) -> [(reason: FailureReason, runs: [TaskRange])] {
     var found: [(reason: FailureReason, runs: [TaskRange])] = []
     for reason in [FailureReason.dependencyFailed, .notNeeded] {
-      var runs: [TaskRange] = []
-      var job = JobNumber(0)
-      for task in doomed.filter({ $0.value == reason }).keys.sorted() {
-        let own = state.jobs.job(of: task, guess: job)
-        runs.append(TaskRange(first: task, count: 1), joining: own == job)
-        job = own
-      }
+      let runs = state.jobs.ranges(ofSorted: doomed.filter { $0.value == reason }.keys.sorted())
       if !runs.isEmpty { found.append((reason, runs)) }
     }
     return found
@@ -165,5 +159,19 @@ extension ExternalEdge {
   /// Converts an edge within a job to an external one.
   init(of edge: Dependents.Edge, to target: ExternalTarget) {
     self.init(job: target.job, entry: Int(edge.entry), kind: edge.kind, target: target)
+  }
+}
+
+extension JobTable {
+  /// Joins neighbouring tasks of the same job to ranges.
+  func ranges(ofSorted tasks: [TaskNumber]) -> [TaskRange] {
+    var ranges: [TaskRange] = []
+    var last = JobNumber(0)
+    for task in tasks {
+      let own = job(of: task, guess: last)
+      ranges.append(TaskRange(first: task, count: 1), joining: own == last)
+      last = own
+    }
+    return ranges
   }
 }
