@@ -2,6 +2,27 @@ import Testing
 
 extension ClusterTests.ParallelTests {
   @Suite("Scripts", .timeLimit(.minutes(2))) struct ScriptTests {
+    @Test func `a script can wait for a task in Slurm's notation, and after -- its options get a notice`()
+      async throws
+    {
+      try await TemporaryCluster.run(nodes: 1) { cluster in
+        let script = try cluster.write("#!/bin/sh\n#SBATCH -d afterok:1_2\n", to: "job.sh")
+        let first = try await cluster.reeve(
+          "submit",
+          "--priority",
+          "-5",
+          "--array",
+          "1-2",
+          "--",
+          "sh",
+          script
+        )
+        #expect(first.status == 0 && first.stderr.contains("are ignored after --"), "\(first.stderr)")
+        let second = try await cluster.reeve("submit", "--wait", script)
+        #expect(second.status == 0 && !second.stderr.contains("ignored"), "\(second.stderr)")
+      }
+    }
+
     @Test func `a script is submitted with its arguments, its variables and its #REEVE options`() async throws
     {
       try await TemporaryCluster.run { cluster in

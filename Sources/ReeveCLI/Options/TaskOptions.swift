@@ -73,7 +73,7 @@ struct TaskOptions: ParsableArguments {
   @Option(help: "Choice of the node (default: as `reeve policy` says)")
   var placement: PlacementRule?
 
-  @Option(help: "A whole number; larger is more urgent (default: 0)")
+  @Option(parsing: .unconditional, help: "A whole number; larger is more urgent (default: 0)")
   var priority: Int32?
 
   @Option(

@@ -91,6 +91,12 @@ struct Submit: Verb {
       var job = try task.job(command: rest)
       try many.apply(to: &job)
       try options.readStandardInput(into: &job)
+      if !output.json, let script = Self.scriptWithOptions(in: rest) {
+        StandardError.write(
+          "reeve: the options in \(script.quoted) are ignored after --\n"
+            + "hint: to use its #SBATCH or #REEVE lines, run `reeve submit \(script.shellWord)`\n"
+        )
+      }
       return try whole(job, addition)
     }
     let (scripted, notices) = try options.job(fromScript: first, arguments: rest)
@@ -98,6 +104,16 @@ struct Submit: Verb {
     try options.readStandardInput(into: &job)
     if !output.json { for notice in notices { StandardError.write("reeve: \(notice)\n") } }
     return try whole(job, addition)
+  }
+
+  /// The script that a command runs, if it has `#SBATCH` or `#REEVE` lines.
+  private static func scriptWithOptions(in command: [String]) -> String? {
+    var found = stat()
+    guard let path = command.prefix(2).first(where: { $0 != "sh" && $0 != "bash" }), path != "-",
+      stat(path, &found) == 0, found.st_mode & S_IFMT == S_IFREG, found.st_size <= Limits.argumentBytes,
+      let lines = try? readFile(path).split(separator: UInt8(ascii: "\n"))
+    else { return nil }
+    return lines.contains { $0.starts(with: "#SBATCH".utf8) || $0.starts(with: "#REEVE".utf8) } ? path : nil
   }
 
   private func whole(_ job: JobSpec, _ addition: OpenOptions.Addition?) throws -> JobSpec {

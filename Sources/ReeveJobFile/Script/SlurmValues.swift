@@ -76,7 +76,10 @@ extension SlurmGiven {
         )
       }
       for word in words.dropFirst() {
-        let job = JobID(String(word))
+        // Slurm writes task 3 of the array job 12 as 12_3.
+        let parts = word.split(separator: "_", omittingEmptySubsequences: false)
+        let isTask = parts.count == 2 && parts.allSatisfy { UInt64($0) != nil }
+        let job = JobID(isTask ? parts.joined(separator: ".") : String(word))
         do throws(Refusal) { try job.validate() } catch { throw refusal(error.message) }
         found.append(SlurmDependency(kind: kind, job: job))
       }
