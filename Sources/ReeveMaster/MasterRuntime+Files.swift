@@ -45,7 +45,8 @@ extension MasterRuntime {
     throw Refusal(
       .notFound,
       field: "job",
-      "No files of job \"\(missing)\" were found on any node that is up."
+      "No files of job \"\(missing)\" were found on any node that is up. If `reeve nodes` shows a lost "
+        + "node, run the command again when it is back."
     )
   }
 

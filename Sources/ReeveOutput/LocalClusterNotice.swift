@@ -44,6 +44,8 @@ package enum LocalClusterNotice {
     let list = (first.isEmpty ? "" : "\(first) and ") + (names.last ?? "")
     let why = reason.map { ": \($0)" } ?? ""
     return ["reeve: can't limit the \(list) of tasks\(why)"]
+      + (names.contains("memory")
+        ? ["  Memory is measured instead. Tasks that use too much are killed."] : [])
       + (isRoot ? [] : ["hint: nodes can limit tasks if Reeve runs as root, for example as a service"])
   }
 

@@ -50,6 +50,7 @@ import Testing
     #expect(
       all == [
         "reeve: can't limit the memory, CPUs and processes of tasks: no control groups in /a: Permission denied",
+        "  Memory is measured instead. Tasks that use too much are killed.",
         "hint: nodes can limit tasks if Reeve runs as root, for example as a service",
       ]
     )
