@@ -47,6 +47,18 @@ extension ClusterTests {
       }
     }
 
+    @Test func `tasks reach an agent with a relative data directory`() async throws {
+      try await ByHand.with { hand in
+        let roles = try [["rack"], ["agent", "--name", "n", "--data", "relative"]].map {
+          try hand.cluster.begin($0 + hand.connection)
+        }
+        defer { for role in roles { role.endNow() } }
+        let script = "cd $REEVE_SANDBOX && reeve task progress 1"
+        let ended = try await hand.reeve("run", "--allow-pending", "--sandbox", "--", "sh", "-c", script)
+        #expect(ended.status == 0, "\(ended.stderr)")
+      }
+    }
+
     @Test func `a server whose port is taken ends with an error`() async throws {
       try await TemporaryCluster.prepare { cluster in
         let first = try Self.begin(cluster, data: "first")

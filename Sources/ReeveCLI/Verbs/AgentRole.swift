@@ -94,8 +94,9 @@ struct AgentRole: Verb {
     let (masters, token) = try locator.find()
     let data = data ?? ClusterAddress.dataDirectory()
     try limits.rights.validate(for: data)
-    let directory = "\(data)/agent/\(name)"
-    try makeDirectory(directory)
+    try makeDirectory("\(data)/agent/\(name)")
+    // Tasks get paths below this directory, and they start elsewhere.
+    let directory = "\(try wholePath(data))/agent/\(name)"
     let resources = try resources(of: directory)
     try resources.validate(on: machineLimits(data: directory))
     let options = AgentOptions(
