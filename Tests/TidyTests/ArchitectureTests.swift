@@ -18,9 +18,8 @@ import Testing
   @Test func `in the cores, only the master's own files commit journal entries`() throws {
     for file in try SourceTree.files(["swift"]) where file.target == "ReeveCore" {
       guard !file.name.hasPrefix("MasterCore") else { continue }
-      for (number, line) in file.lines.enumerated() {
-        let commits = line.contains("commit(")
-        #expect(!commits, "\(file.path):\(number + 1): return a value that MasterCore commits: \(line)")
+      for (number, line) in file.lines(with: ["commit("]) {
+        Issue.record("\(file.path):\(number + 1): return a value that MasterCore commits: \(line)")
       }
     }
   }
@@ -36,9 +35,9 @@ import Testing
 
   @Test func `each type name is declared once, also in other types`() throws {
     var locations: [Substring: [String]] = [:]
+    let type = /^ *(?:[@\w]+ )*(?:struct|class|enum|actor|protocol) ([A-Z]\w*)/
     for file in try SourceTree.files(["swift"]) where !file.isTest {
-      for (number, line) in file.lines.enumerated() {
-        let type = /^ *(?:[@\w]+ )*(?:struct|class|enum|actor|protocol) ([A-Z]\w*)/
+      for (number, line) in file.lines(with: ["struct ", "class ", "enum ", "actor ", "protocol "]) {
         guard let name = line.prefixMatch(of: type)?.output.1 else { continue }
         locations[name, default: []].append("\(file.path):\(number + 1)")
       }

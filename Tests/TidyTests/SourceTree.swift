@@ -13,6 +13,15 @@ enum SourceTree {
     /// `Core.swift` for `Sources/ReeveCore/Core.swift`.
     var name: String { path.split(separator: "/").last.map(String.init) ?? "" }
 
+    /// The lines that contain one of these texts, with their indices.
+    ///
+    /// The C library searches them, because Swift's own search takes seconds for all files.
+    func lines(with texts: [String]) -> [(offset: Int, element: Substring)] {
+      lines.enumerated().filter { _, line in
+        line.withCString { line in texts.contains { strstr(line, $0) != nil } }
+      }
+    }
+
     /// The first word of each sentence in the comments, in lower case. Comments after code are left out.
     var sentenceStarts: [(line: Int, word: String)] {
       var starts: [(line: Int, word: String)] = []
@@ -35,14 +44,22 @@ enum SourceTree {
   static let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
     .deletingLastPathComponent()
 
+  static let allExtensions: Set = ["swift", "c", "h"]
+
   /// Finds all handwritten files with these extensions.
-  static func files(_ extensions: Set<String> = ["swift", "c", "h"]) throws -> [File] {
+  static func files(_ extensions: Set<String> = allExtensions) throws -> [File] {
+    try all.get().filter { file in extensions.contains { file.path.hasSuffix(".\($0)") } }
+  }
+
+  private static let all = Result { try read() }
+
+  private static func read() throws -> [File] {
     var files: [File] = []
     for top in ["Sources", "Tests"] {
       let folder = root.appending(path: top).path
       guard let found = FileManager.default.enumerator(atPath: folder) else { throw Missing(what: folder) }
       for case let name as String in found where !name.contains("/Generated/") {
-        guard extensions.contains(URL(filePath: name).pathExtension) else { continue }
+        guard allExtensions.contains(URL(filePath: name).pathExtension) else { continue }
         let text = try String(contentsOfFile: "\(folder)/\(name)", encoding: .utf8)
         let lines = text.split(separator: "\n", omittingEmptySubsequences: false)
         files.append(File(path: "\(top)/\(name)", lines: lines.last == "" ? lines.dropLast() : lines))

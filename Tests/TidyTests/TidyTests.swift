@@ -8,7 +8,7 @@ import Testing
     ]
     for file in try SourceTree.files(["swift"]) {
       guard !file.isTest, let allowed = allowed[file.target] else { continue }
-      for line in file.lines {
+      for (_, line) in file.lines(with: ["import "]) {
         guard let module = line.firstMatch(of: /^\s*(?:@\w+ |\w+ )?import (?:\w+ )?(\w+)/)?.output.1 else {
           continue
         }
@@ -40,9 +40,8 @@ import Testing
   @Test func `comments have no marks for unfinished work`() throws {
     let marks = ["TO" + "DO", "FIX" + "ME"]
     for file in try SourceTree.files() {
-      for (number, line) in file.lines.enumerated() {
-        let isMarked = marks.contains { line.contains($0) }
-        #expect(!isMarked, "\(file.path):\(number + 1): \(line)")
+      for (number, line) in file.lines(with: marks) {
+        Issue.record("\(file.path):\(number + 1): \(line)")
       }
     }
   }
@@ -68,7 +67,7 @@ import Testing
 
   @Test func `only tests print directly, and no code forces a try`() throws {
     for file in try SourceTree.files(["swift"]) {
-      for (number, line) in file.lines.enumerated() {
+      for (number, line) in file.lines(with: ["rint(", "dump(", "try" + "!"]) {
         let location = "\(file.path):\(number + 1)"
         let prints = line.contains(/\b(debugPrint|print|dump)\(/)
         // Sources use `StandardOutput`, because it notices failed writes.
@@ -80,7 +79,7 @@ import Testing
 
   @Test func `each unchecked Sendable has a comment above it`() throws {
     for file in try SourceTree.files(["swift"]) {
-      for (number, line) in file.lines.enumerated() where line.contains("@unchecked " + "Sendable") {
+      for (number, line) in file.lines(with: ["@unchecked " + "Sendable"]) {
         let above = number > 0 ? file.lines[number - 1].drop { $0 == " " } : ""
         #expect(above.hasPrefix("//"), "\(file.path):\(number + 1): \(line)")
       }
@@ -93,9 +92,8 @@ import Testing
       "Dispatch" + "Semaphore", "DispatchWall" + "Time", ".wait(time" + "out:", "wait(until: " + "Date",
     ]
     for file in try SourceTree.files(["swift"]) where !file.isTest {
-      for (number, line) in file.lines.enumerated() where !line.contains("///") {
-        let found = waits.first { line.contains($0) }
-        #expect(found == nil, "\(file.path):\(number + 1): use MonotonicSemaphore: \(line)")
+      for (number, line) in file.lines(with: waits) where !line.contains("///") {
+        Issue.record("\(file.path):\(number + 1): use MonotonicSemaphore: \(line)")
       }
     }
   }
