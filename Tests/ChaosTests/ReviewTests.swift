@@ -1,4 +1,5 @@
 import ReeveModel
+import ReeveSimulation
 import ReeveTestSupport
 import Testing
 
@@ -19,6 +20,24 @@ import Testing
       let found = Review(record).findings
       #expect(found.contains { $0.check == check }, "\(plant.what): \(found)")
     }
+  }
+
+  /// After two lost nodes a task runs alone, so it doesn't stand in line with the others.
+  @Test(arguments: [1, 2] as [UInt64])
+  func `a task may overtake others only after its second unknown exit`(losses: UInt64) {
+    var spec = JobSpec(id: "a")
+    spec.templates = [TaskTemplate(command: ["true"])]
+    for name in ["t0", "t1"] { spec.append(name: name, template: 0, arguments: ["1"], after: []) }
+    let (first, second) = ([TaskRange(first: TaskNumber(1), count: 1)], TaskNumber(2))
+    func id(_ n: UInt64) -> AttemptID { AttemptID(term: Term(1), number: n) }
+    var entries = Record.entries(spec).prefix(4).map(\.entry) + [JournalEntry.held(first)]
+    for n in 1...losses {
+      entries.append(.assigned(RackNumber(1), first: id(n), tasks: [second]))
+      entries.append(.retried([TaskEnd(attempt: id(n), task: second, reason: .exitUnknown)]))
+    }
+    entries += [.released(first), .assigned(RackNumber(1), first: id(losses + 1), tasks: [second])]
+    let found = reviewJournal(entries)
+    #expect(found.contains { $0.contains("order of the policy") } == (losses == 1), "\(found)")
   }
 
   /// Tests which faults explain that an attempt on node 0 was lost at 60 s.
@@ -200,7 +219,7 @@ extension Record {
     return record
   }
 
-  private static func entries(_ spec: JobSpec) -> [(entry: JournalEntry, at: Int64)] {
+  fileprivate static func entries(_ spec: JobSpec) -> [(entry: JournalEntry, at: Int64)] {
     let rack = RackNumber(1)
     func id(_ n: UInt64) -> AttemptID { AttemptID(term: Term(1), number: n) }
     func end(_ n: UInt64, _ task: UInt64, _ reason: FailureReason = .none, _ status: Int32 = 0)

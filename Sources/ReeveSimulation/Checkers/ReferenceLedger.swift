@@ -186,6 +186,9 @@ struct ReferenceLedger: Sendable {
           let asked = tasks[end.task.index - 1].memorySteps[Int(end.memoryStep) - 1]
           tasks[end.task.index - 1].template.resources.memory = asked
         }
+        if end.reason == .exitUnknown, tasks[end.task.index - 1].template.onNodeLoss != .fail {
+          tasks[end.task.index - 1].losses += 1
+        }
         tasks[end.task.index - 1].state = .queued
         tasks[end.task.index - 1].missing = .none
         tasks[end.task.index - 1].mayWait = true
