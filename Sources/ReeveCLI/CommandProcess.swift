@@ -25,6 +25,7 @@ package enum CommandProcess {
     // Workflow tasks skip the parser, because each of them is a process of this program.
     if let status = SyntheticTask.perform(words) { exit(status) }
     try LabProgram.start(for: words)
+    EarlyConnection.begin(for: words)
   }
 
   /// Runs a command to its end.

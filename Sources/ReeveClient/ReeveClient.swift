@@ -45,6 +45,16 @@ package final class ReeveClient: Sendable {
     self.outagePolicy = outagePolicy
   }
 
+  /// Takes over the connection of a client that hasn't made a call yet.
+  package convenience init(continuing other: ReeveClient, outagePolicy: OutagePolicy) {
+    self.init(other.cluster, outagePolicy: outagePolicy)
+    let connection = other.state.withLock { state -> Connection? in state.connection.take() }
+    state.withLock { $0.connection = connection }
+  }
+
+  /// Starts to connect before the first call. If that fails, the first call reports it.
+  package func connect() { _ = try? connection() }
+
   /// Runs `body` with a client, and closes its connection afterwards.
   @concurrent package static func with<R: Sendable>(
     _ cluster: ClusterAddress,

@@ -53,6 +53,11 @@ struct ConnectionOptions: ParsableArguments {
 
   /// Runs `body` with a client, and closes its connection afterwards.
   @concurrent func with<R: Sendable>(_ body: @Sendable (ReeveClient) async throws -> R) async throws -> R {
-    try await ReeveClient.with(try await cluster(), outagePolicy: try outagePolicy, body: body)
+    guard let early = await EarlyConnection.take() else {
+      return try await ReeveClient.with(try await cluster(), outagePolicy: try outagePolicy, body: body)
+    }
+    let client = ReeveClient(continuing: early, outagePolicy: try outagePolicy)
+    defer { client.close() }
+    return try await body(client)
   }
 }

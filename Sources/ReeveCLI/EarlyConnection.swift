@@ -1,0 +1,37 @@
+import ReeveClient
+import Synchronization
+
+/// Connects to the cluster while the command line is parsed. Each takes about a quarter of a short command.
+enum EarlyConnection {
+  private typealias Opening = (task: Task<ReeveClient?, Never>, start: ContinuousClock.Instant)
+  private static let opening = Mutex<Opening?>(nil)
+
+  /// An older connection isn't used. The cluster may have restarted while the command waited for its input.
+  private static let ageMax = Duration.milliseconds(100)
+
+  /// Commands that scripts run often.
+  private static let verbs = ["logs", "ps", "run", "submit", "wait"]
+  private static let offlineOptions = ["--dry-run", "--help", "-h"]
+
+  /// Starts to connect if these words will need the cluster.
+  static func begin(for words: [String]) {
+    guard let verb = words.first, verbs.contains(verb), !words.contains(where: offlineOptions.contains)
+    else { return }
+    let task = Task<ReeveClient?, Never> {
+      guard let cluster = try? ClusterAddress.find() else { return nil }
+      let client = ReeveClient(cluster)
+      client.connect()
+      return client
+    }
+    opening.withLock { $0 = (task, .now) }
+  }
+
+  /// Returns the client once. `nil`: there is none, it is too old, or no cluster was found.
+  static func take() async -> ReeveClient? {
+    let taken = opening.withLock { opening -> Opening? in opening.take() }
+    guard let taken, let client = await taken.task.value else { return nil }
+    if ContinuousClock.now - taken.start < ageMax { return client }
+    client.close()
+    return nil
+  }
+}
