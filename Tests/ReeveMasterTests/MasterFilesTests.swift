@@ -34,6 +34,22 @@ import Testing
     #expect(data.warnings.isEmpty)
   }
 
+  @Test func `a standby with a full disk keeps its results when it starts to lead`() throws {
+    let folder = data.path + "/master/history"
+    _ = try data.open()
+    try FileManager.default.removeItem(atPath: folder + "/ends")
+    try FileManager.default.createSymbolicLink(atPath: folder + "/ends", withDestinationPath: "/dev/full")
+    let end = TaskEnd(attempt: AttemptID(term: Term(1), number: 1), task: TaskNumber(1), reason: .exitCode)
+    func follow() throws -> RestoredState {
+      let standby = try data.open()
+      standby.history.note([.ended([end])])
+      return standby.handOver(RestoredState())
+    }
+    let followed = try follow()
+    let leader = try MasterFiles(under: FileLease(taking: data.path + "/master"), after: followed) { _ in }
+    #expect(leader.history.unwritten == [end])
+  }
+
   @Test func `if a snapshot is damaged, the older one restores the whole state`() throws {
     var history = RandomHistory(seed: 1)
     for _ in 0..<3 {

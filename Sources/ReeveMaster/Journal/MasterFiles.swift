@@ -52,6 +52,7 @@ package struct MasterFiles {
     )
     history = try FileHistory(directory: directory)
     history.note(restored.state.registry)
+    history.complete(restored.unwrittenEnds)
     // An earlier leader may have died before it had added the last results to the history.
     history.complete(restored.lastEnds)
     state = TransferBox(restored.state)
@@ -72,6 +73,13 @@ package struct MasterFiles {
 
   /// Returns the restored state, and keeps no reference to it. Further calls return an empty state.
   package func takeState() -> ClusterState { state.take() ?? ClusterState() }
+
+  /// Completes the state of a standby that opens these files again as the leader.
+  package func handOver(_ followed: RestoredState) -> RestoredState {
+    var followed = followed
+    followed.unwrittenEnds = history.unwritten
+    return followed
+  }
 
   /// The last position of the journal.
   package var position: UInt64 { journal.nextPosition - 1 }

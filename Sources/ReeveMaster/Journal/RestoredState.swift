@@ -23,8 +23,10 @@ package struct RestoredState: Sendable {
   private(set) var damaged: [SnapshotManifest] = []
   /// The position of the newest snapshot that can't be read now but may be intact. 0: there is none.
   private(set) var unreadable: UInt64 = 0
+  /// Results that a standby couldn't write to its history.
+  var unwrittenEnds: [TaskEnd] = []
 
-  init() {}
+  package init() {}
 
   /// - Parameters:
   ///   - parts: The parts of a snapshot, in order.

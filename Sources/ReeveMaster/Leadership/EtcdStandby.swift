@@ -87,7 +87,7 @@ final class EtcdStandby: Sendable {
           while try await copy?.keepUp(with: journal) ?? false {}
           try await lease.keepAlive()
           let term = Term(try await store.highestTerm())
-          guard lease.isHeld, let state = copy.take()?.restored else { continue }
+          guard lease.isHeld, let state = copy.take()?.handOver() else { continue }
           return succession(lease, files, state, journal, proxies, after: term)
         }
         try await lease.has(copy?.restored.position ?? 0)
@@ -299,6 +299,9 @@ private struct JournalCopy {
       )
     }
   }
+
+  /// The state with which this master starts to lead.
+  func handOver() -> RestoredState { files.handOver(restored) }
 
   /// Reads new entries from etcd.
   /// - Returns: Whether there may be more.

@@ -163,6 +163,12 @@ struct LogRelay: Sendable {
       )
     } else if !relayed.problem.isEmpty {
       missing = Refusal(.notFound, "Not all output of \(name) can be shown: \(relayed.problem).")
+    } else if source.task.state == .succeeded, source.attempt == .none {
+      missing = Refusal(
+        .unavailable,
+        "The master can't find the node of \(name) in its history. If its disk was full, make room and "
+          + "restart it."
+      )
     }
     if missing != nil { try await standIn(source, relayed) }
     if source.couldNotStart { missing = reasonForNoOutput(of: source) }

@@ -66,6 +66,11 @@ package final class FileHistory: Sendable {
     }
   }
 
+  /// The results that are only in memory, because the disk was full.
+  package var unwritten: [TaskEnd] {
+    state.withLock { $0.pending }.values.map(\.end).sorted { $0.task < $1.task }
+  }
+
   /// Adds the names of all nodes and racks from a snapshot.
   package func note(nodes: [(RegisteredNode, RackNumber)], racks: [(RackNumber, String)]) {
     state.withLock { state in
