@@ -48,7 +48,7 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
   }
 
   /// Returns when a master names a newer rack scheduler for this node. It asks only while the current one has
-  /// no master.
+  /// no master, or doesn't answer a new stream.
   @concurrent private func awaitSuccessor(of location: Reeve_V1_LocateReply, _ orphaned: Outbox<Void>)
     async throws
   {
@@ -59,7 +59,7 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
       if let now = try? await locate(within: Self.heartbeatTimeout),
         try Generation(wire: now.generation) > generation
       {
-        log.notice("the rack scheduler has lost its master, and this node has another by now")
+        log.notice("the rack scheduler hangs or has lost its master, and this node has another by now")
         return
       }
       try await Task.sleep(for: backoff.delay())
@@ -103,6 +103,12 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
     }
     runtime.post(.rackConnected(session))
     try await openStream(answeredWithin: timeout) { answered in
+      // The rack scheduler may hang. The timeout grows, so the node could be lost before it finds the new one.
+      let inquiry = Task {
+        await MonotonicTimer.shared.sleep(for: Self.heartbeatTimeout)
+        if !Task.isCancelled, answered.value != true { orphaned.post(()) }
+      }
+      defer { inquiry.cancel() }
       try await Reeve_V1_NodeSession.Client(wrapping: channel).open(
         options: callOptions,
         requestProducer: { writer in
