@@ -53,6 +53,10 @@ let protobuf: [Target.Dependency] = [
   .product(name: "GRPCProtobuf", package: "grpc-swift-protobuf"),
   .product(name: "SwiftProtobuf", package: "swift-protobuf"),
 ]
+let tls: [Target.Dependency] = [
+  .product(name: "Crypto", package: "swift-crypto"), .product(name: "SwiftASN1", package: "swift-asn1"),
+  .product(name: "X509", package: "swift-certificates"), .product(name: "NIOSSL", package: "swift-nio-ssl"),
+]
 let log: Target.Dependency = .product(name: "Logging", package: "swift-log")
 let metrics: Target.Dependency = .product(name: "Metrics", package: "swift-metrics")
 let web: [Target.Dependency] = [
@@ -78,7 +82,11 @@ let package = Package(
     .package(url: "https://github.com/apple/swift-metrics", .upToNextMinor(from: "2.13.0")),
     .package(url: "https://github.com/apple/swift-protobuf", .upToNextMinor(from: "1.39.0")),
     .package(url: "https://github.com/apple/swift-crypto", .upToNextMinor(from: "4.5.0")),
+    .package(url: "https://github.com/apple/swift-asn1", .upToNextMinor(from: "1.7.0")),
+    .package(url: "https://github.com/apple/swift-certificates", .upToNextMinor(from: "1.21.0")),
     .package(url: "https://github.com/apple/swift-nio", .upToNextMinor(from: "2.101.0")),
+    .package(url: "https://github.com/apple/swift-nio-http2", .upToNextMinor(from: "1.46.0")),
+    .package(url: "https://github.com/apple/swift-nio-ssl", .upToNextMinor(from: "2.37.0")),
     .package(url: "https://github.com/grpc/grpc-swift-2", .upToNextMinor(from: "2.4.0")),
     .package(url: "https://github.com/grpc/grpc-swift-nio-transport", .upToNextMinor(from: "2.9.0")),
     .package(url: "https://github.com/grpc/grpc-swift-protobuf", .upToNextMinor(from: "2.4.0")),
@@ -124,9 +132,9 @@ let package = Package(
     .target(
       name: "ReeveRuntime",
       dependencies: [
-        "ReeveModel", "ReeveCore", log, metrics, .product(name: "Crypto", package: "swift-crypto"),
-      ]
-        + grpc + protobuf,
+        "ReeveModel", "ReeveCore", log, metrics, collections[1],
+        .product(name: "NIOHTTP2", package: "swift-nio-http2"),
+      ] + grpc + protobuf + nio + tls,
       swiftSettings: house
     ),
 
@@ -148,6 +156,7 @@ let package = Package(
         "ReeveModel", "ReeveCore", "ReeveJobFile", "ReeveOutput", "ReeveRuntime", "CWeb", "CZstd", log,
         metrics,
         .product(name: "AsyncAlgorithms", package: "swift-async-algorithms"),
+        .product(name: "HummingbirdTLS", package: "hummingbird"), tls[3],
         .product(name: "Crypto", package: "swift-crypto"),
       ] + nio + web,
       swiftSettings: house

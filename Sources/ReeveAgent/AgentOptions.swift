@@ -8,8 +8,7 @@ package struct AgentMembership: Sendable {
   /// The rack of the node. `nil`: the master chooses one.
   package var rack: String?
   package var masters: MasterEndpoints
-  /// The token for agents, even if the agent was given the cluster's token.
-  package var token: Token
+  package var certificate: ProcessCertificate
   /// The resources that the node offers.
   package var resources: Resources
   /// Attributes for constraints, sorted by name, without duplicates.
@@ -21,7 +20,7 @@ package struct AgentMembership: Sendable {
     node: String,
     rack: String?,
     masters: MasterEndpoints,
-    token: Token,
+    certificate: ProcessCertificate,
     resources: Resources,
     attributes: [TaskTemplate.Variable],
     units: [CustomResourceAmount]
@@ -29,7 +28,7 @@ package struct AgentMembership: Sendable {
     self.node = node
     self.rack = rack
     self.masters = masters
-    self.token = token.forAgents
+    self.certificate = certificate
     self.resources = resources
     self.attributes = attributes
     self.units = units
@@ -37,6 +36,8 @@ package struct AgentMembership: Sendable {
 }
 
 extension AgentMembership {
+  var credentials: Credentials { Credentials(certificate) }
+
   /// Adds the attribute `unlimited` if the node can't enforce some limits. Users see it, and constraints can
   /// exclude the node.
   func attributes(lacking missingLimits: [String]) -> [TaskTemplate.Variable] {
@@ -54,12 +55,10 @@ package struct AgentReach: Sendable {
   package var address: Address
   /// The address for the master and other agents. `nil`: the one that the process listens on.
   package var advertised: Address?
-  package var insecure: Bool
 
-  package init(address: Address, advertised: Address? = nil, insecure: Bool) {
+  package init(address: Address, advertised: Address? = nil) {
     self.address = address
     self.advertised = advertised
-    self.insecure = insecure
   }
 }
 

@@ -210,7 +210,7 @@ struct FileCleaner: Sendable {
   }
 
   private func ask(_ query: Query) async throws -> FileNeeds {
-    try await membership.masters.withChannel(token: membership.token) { channel in
+    try await membership.masters.withChannel(credentials: membership.credentials) { channel in
       var options = callOptions
       options.timeout = .seconds(10)
       let answer = try await Reeve_V1_Scheduler.Client(wrapping: channel).ask(

@@ -29,7 +29,7 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
       let orphaned = Outbox<Void>()
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask {
-          try await withChannel(to: address, token: runtime.membership.token) { channel in
+          try await withChannel(to: address, .rack, credentials: runtime.membership.credentials) { channel in
             try await open(
               on: channel,
               within: timeout,
@@ -67,7 +67,7 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
   }
 
   @concurrent private func locate(within timeout: TimeSpan) async throws -> Reeve_V1_LocateReply {
-    try await runtime.membership.masters.withChannel(token: runtime.membership.token) {
+    try await runtime.membership.masters.withChannel(credentials: runtime.membership.credentials) {
       try await locate(on: $0, within: timeout)
     }
   }

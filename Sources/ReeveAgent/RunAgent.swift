@@ -40,7 +40,6 @@ package func machineLimits(data: String) throws -> Resources {
 
 /// Runs a node's agent until SIGTERM. Its tasks continue, because the supervisor owns them.
 @concurrent package func runAgent(_ options: AgentOptions) async throws {
-  try checkBindAddress(options.reach.address, insecure: options.reach.insecure)
   let node = options.membership.node
   let log = Logger(label: "reeve.agent.\(node)")
   let (clock, early) = (BootClock(), StartupEventBuffer())
@@ -124,7 +123,7 @@ extension TaskData {
       store,
       directory: options.data,
       of: Set(recovered.tags.keys).union(found.ended.map { AttemptID($0.attempt) }),
-      token: options.membership.token,
+      credentials: options.membership.credentials,
       log: log,
       post: post
     )
@@ -163,9 +162,10 @@ extension AgentOptions {
     )
     return makeListener(
       at: reach.address,
+      as: membership.certificate,
       services: [files]
         + (live.copies.map { [CheckpointService(copies: $0)] } ?? []),
-      check: TokenCheck(membership.token, log: log)
+      check: PeerCheck(ofAgent: log)
     )
   }
 
@@ -226,7 +226,7 @@ extension AgentOptions {
       await waitForTermination()
       await beforeEnd()
     }
-    guard let port = try await listeningPort(of: listener) else { return }
+    guard let port = await listeningPort(of: listener) else { return }
     group.addTask { try await body(reach.advertised ?? Address(host: reach.address.host, port: port)) }
     defer { group.cancelAll() }
     try await group.next()

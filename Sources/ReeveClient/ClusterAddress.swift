@@ -2,42 +2,114 @@ import Glibc
 package import ReeveModel
 package import ReeveRuntime
 
-/// The addresses of a cluster's masters, and the cluster's token.
+/// The addresses of a cluster's masters, and the user's credentials for it.
 package struct ClusterAddress: Sendable {
   /// Tried in order. Never empty.
   package var addresses: [Address]
-  package var token: Token
+  package var credentials: Credentials
   /// The next step if none of the addresses answers.
   private(set) var advice = "Is the cluster up?"
 
-  package init(addresses: [Address], token: Token) {
+  package init(addresses: [Address], credentials: Credentials) {
     precondition(!addresses.isEmpty, "a cluster without an address")
     self.addresses = addresses
-    self.token = token
+    self.credentials = credentials
   }
 
-  /// Finds the cluster of this user.
+  /// Creates the address for an operator that has the cluster's token.
+  package init(addresses: [Address], token: Token) {
+    self.init(addresses: addresses, credentials: Credentials(operatorWith: token))
+  }
+
+  /// Finds the cluster of this user. The first of these sources counts:
   ///
-  /// `REEVE_ADDRESS` and `REEVE_TOKEN_FILE` come first. If one is unset, the file `address` or `token` in the
-  /// user's data directory is read instead.
+  /// 1. `REEVE_TOKEN_FILE`, with a login or the cluster's token.
+  /// 2. Inside a task, the login socket of its node.
+  /// 3. The login that `reeve login` has installed, unless `REEVE_DATA` is set.
+  /// 4. The data directory: its token, or else its login socket.
+  /// 5. The login socket of the system's service, if no cluster is up in the default data directory.
   ///
-  /// - Throws: `unavailable` if no cluster is found, `denied` if the token can't be read.
+  /// `REEVE_ADDRESS` replaces the addresses of each source.
+  /// - Throws: `unavailable` if no cluster is found, `denied` if the user gets no credentials.
   package static func find(
     environment: (String) -> String? = ClusterAddress.variable
   ) throws(Refusal) -> ClusterAddress {
+    if let path = environment("REEVE_TOKEN_FILE") { return try read(file: path, environment) }
+    if let path = environment("REEVE_LOGIN_SOCKET") { return try read(socket: path, environment) }
+    let data = dataDirectory(environment: environment)
+    if environment("REEVE_DATA") == nil {
+      let installed = loginFile(environment: environment)
+      if exists(installed) { return try read(file: installed, environment) }
+      let service = "\(LoginSocket.serviceDirectory)/\(LoginSocket.name)"
+      if !exists("\(data)/address"), exists(service) { return try read(socket: service, environment) }
+    }
+    guard access("\(data)/token", R_OK) != 0 else { return try read(file: "\(data)/token", environment) }
+    // In a closed directory, the socket's error says what to do.
+    if exists("\(data)/\(LoginSocket.name)") || errno == EACCES && environment("REEVE_DATA") != nil {
+      return try read(socket: "\(data)/\(LoginSocket.name)", environment)
+    }
+    // A missing cluster is reported before a missing token.
+    _ = try findMasters(environment: environment)
+    return try read(file: "\(data)/token", environment)
+  }
+
+  private static func exists(_ path: String) -> Bool { access(path, F_OK) == 0 }
+
+  private static func read(file: String, _ environment: (String) -> String?) throws(Refusal) -> ClusterAddress
+  {
+    let text = try Token.readSecret(file)
+    if ClusterLogin.isLogin(text) {
+      let login = try ClusterLogin(parsing: text, from: file)
+      let advice =
+        "Start the cluster, or replace the login in \(file). `reeve logout` removes an installed one."
+      return try ClusterAddress(login, Credentials(login), advice: advice, environment)
+    }
+    guard UserToken(unverified: text) == nil else {
+      throw Refusal(
+        .denied,
+        field: "token",
+        "\"\(file)\" has only the token of a login. Use the whole output of `reeve token create`."
+      )
+    }
     let (addresses, advice) = try findMasters(environment: environment)
-    let token = try Token.read(tokenFile(environment: environment))
-    var cluster = ClusterAddress(addresses: addresses, token: token)
+    var cluster = ClusterAddress(addresses: addresses, token: Token(text: text))
     cluster.advice = advice
     return cluster
   }
 
-  /// Finds the addresses as `find` does, with the next step if none of them answers.
+  private static func read(socket: String, _ environment: (String) -> String?) throws(Refusal)
+    -> ClusterAddress
+  {
+    let login = try LoginSocket.request(at: socket)
+    let credentials = Credentials(login) { try? LoginSocket.request(at: socket).token }
+    return try ClusterAddress(login, credentials, advice: "Is the cluster up?", environment)
+  }
+
+  private init(
+    _ login: ClusterLogin,
+    _ credentials: Credentials,
+    advice: String,
+    _ environment: (String) -> String?
+  ) throws(Refusal) {
+    let isNamed = environment("REEVE_ADDRESS") != nil
+    (addresses, self.advice) =
+      isNamed ? try Self.findMasters(environment: environment) : (login.addresses, advice)
+    self.credentials = credentials
+  }
+
+  /// The file in which `reeve login` installs a login.
+  package static func loginFile(environment: (String) -> String? = ClusterAddress.variable) -> String {
+    "\(environment("XDG_CONFIG_HOME") ?? "\(environment("HOME") ?? "")/.config")/reeve/login"
+  }
+
+  /// Finds the addresses in `REEVE_ADDRESS` or the data directory, with the next step if none of them answers.
   package static func findMasters(
     environment: (String) -> String? = ClusterAddress.variable
   ) throws(Refusal) -> (addresses: [Address], advice: String) {
     if let named = environment("REEVE_ADDRESS") {
-      return (try parse(named, field: "REEVE_ADDRESS"), "Start the cluster, or correct REEVE_ADDRESS.")
+      return (
+        try [Address](parsing: named, field: "REEVE_ADDRESS"), "Start the cluster, or correct REEVE_ADDRESS."
+      )
     }
     let data = dataDirectory(environment: environment)
     return (
@@ -64,23 +136,6 @@ package struct ClusterAddress: Sendable {
     return String(cString: value)
   }
 
-  /// Parses addresses that are separated by commas.
-  package static func parse(_ text: String, field: String) throws(Refusal) -> [Address] {
-    var addresses: [Address] = []
-    for part in text.split(separator: ",") {
-      let trimmed = part.drop { $0 == " " }
-      do {
-        addresses.append(try Address(parsing: String(trimmed)))
-      } catch {
-        throw Refusal(error.code, field: field, error.message)
-      }
-    }
-    guard !addresses.isEmpty else {
-      throw Refusal(.invalid, field: field, "No address in it: write HOST:PORT, or several with commas.")
-    }
-    return addresses
-  }
-
   private static func readAddress(_ path: String) throws(Refusal) -> [Address] {
     guard let file = fopen(path, "re") else {
       throw Refusal(
@@ -93,6 +148,6 @@ package struct ClusterAddress: Sendable {
     var bytes = [UInt8](repeating: 0, count: 4_096)
     let count = fread(&bytes, 1, bytes.count, file)
     let text = String(decoding: bytes[..<count].filter { $0 > 0x20 }, as: UTF8.self)
-    return try parse(text, field: path)
+    return try [Address](parsing: text, field: path)
   }
 }

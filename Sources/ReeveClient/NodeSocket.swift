@@ -1,4 +1,5 @@
 import Glibc
+import ReeveRuntime
 import ReeveWire
 
 /// A task's connection to the socket of its node.
@@ -16,40 +17,10 @@ struct NodeSocket: ~Copyable {
 
   private let file: Int32
 
-  init(_ path: String) throws(Failure) { file = try Self.dial(path) }
-
-  private static func dial(_ path: String) throws(Failure) -> Int32 {
-    guard path.utf8.count > longestAddress else { return try connect(to: path) }
-    // The path is too long for a socket address. The open directory gives it a short one.
-    let slash = path.lastIndex(of: "/") ?? path.startIndex
-    let directory = open(String(path[...slash]), pathOnly | O_DIRECTORY | O_CLOEXEC)
-    guard directory >= 0 else { throw Failure(isBeforeRequest: true) }
-    defer { close(directory) }
-    return try connect(to: "/proc/self/fd/\(directory)\(path[slash...])")
-  }
-
-  /// `O_PATH`, which the module Glibc lacks. This flag works without permission to read the directory.
-  private static let pathOnly: Int32 = 0o10000000
-  /// The size of `sun_path` without the final NUL.
-  private static let longestAddress = 107
-
-  private static func connect(to path: String) throws(Failure) -> Int32 {
-    let file = socket(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
-    guard file >= 0 else { throw Failure(isBeforeRequest: true) }
-    var address = sockaddr_un()
-    address.sun_family = sa_family_t(AF_UNIX)
-    withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: path.utf8.prefix(longestAddress)) }
-    let isConnected = withUnsafePointer(to: &address) { pointer in
-      pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-        Glibc.connect(file, $0, socklen_t(MemoryLayout<sockaddr_un>.size)) == 0
-      }
+  init(_ path: String) throws(Failure) {
+    do { file = try UnixSocket.connect(to: path) } catch {
+      throw Failure(isBeforeRequest: true, errno: error.code)
     }
-    guard isConnected else {
-      let failure = Failure(isBeforeRequest: true)
-      close(file)
-      throw failure
-    }
-    return file
   }
 
   deinit { close(file) }

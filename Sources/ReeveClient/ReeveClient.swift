@@ -52,6 +52,9 @@ package final class ReeveClient: Sendable {
     state.withLock { $0.connection = connection }
   }
 
+  /// The name under which the master knows this client's user.
+  package var user: String { cluster.credentials.user }
+
   /// Starts to connect before the first call. If that fails, the first call reports it.
   package func connect() { _ = try? connection() }
 
@@ -172,7 +175,7 @@ package final class ReeveClient: Sendable {
         try Task.checkCancellation()
         guard let refusal = Refusal(error) else { throw noMaster(error, at: connection.address) ?? error }
         guard MasterEndpoints.isGone(error) else { throw refusal }
-        failure = explain(refusal, at: connection.address)
+        failure = connection.contact.distrust.value?.refusal ?? explain(refusal, at: connection.address)
         moveOn(from: connection)
         if !connection.contact.isMade { outage.begin(at: start) }
         mayHaveArrived = once && connection.contact.isMade
@@ -263,8 +266,10 @@ package final class ReeveClient: Sendable {
       let contact = Contact()
       let channel = try makeChannel(
         to: address,
-        token: cluster.token,
+        .master,
+        credentials: cluster.credentials,
         noticesSilence: endpoints.addresses.count > 1,
+        distrust: contact.distrust,
         interceptors: [contact]
       )
       let running = Task { @concurrent in
@@ -301,6 +306,9 @@ package final class ReeveClient: Sendable {
 /// Records that a call has reached a server. The transport calls interceptors only then.
 private final class Contact: ClientInterceptor {
   private let state = Atomic<Bool>(false)
+
+  /// The reason why the server's certificate was rejected.
+  let distrust = LatestValue<UntrustedServer>()
 
   var isMade: Bool { state.load(ordering: .relaxed) }
 

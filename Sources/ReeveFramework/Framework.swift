@@ -185,17 +185,20 @@ public final class Framework: Sendable {
   private func keepOpen() async {
     let masters = MasterEndpoints(cluster.addresses)
     var backoff = Backoff()
+    var hasConnected = false
     while !Task.isCancelled {
       let address = masters.current
       let opened = BootClock.boot()
       do {
         try await open(address)
       } catch {
-        if !MasterEndpoints.isGone(error), let refusal = Refusal(error) {
+        // At first, a foreign certificate means a wrong address. Later, another program has a master's port.
+        let isWrong = error is UntrustedServer && !hasConnected
+        if isWrong || !MasterEndpoints.isGone(error), let refusal = Refusal(error) {
           return finish(FrameworkError(refusal))
         }
       }
-      state.withLock { $0.outbox = nil }
+      if state.withLock({ $0.outbox.take() != nil }) { hasConnected = true }
       if BootClock.boot() - opened > .seconds(1) { backoff.reset() }
       masters.moveOn(from: address)
       try? await Task.sleep(for: backoff.delay())
@@ -215,7 +218,7 @@ public final class Framework: Sendable {
   }
 
   @concurrent private func open(_ address: Address) async throws {
-    try await withChannel(to: address, token: cluster.token) { [self] channel in
+    try await withChannel(to: address, .master, credentials: cluster.credentials) { [self] channel in
       let outbox = Outbox<Reeve_V1_FrameworkUp>()
       let master = LatestValue<Set<String>>()
       defer { outbox.close() }

@@ -19,8 +19,8 @@ package struct Gateway: Sendable {
   private static let idleTime = TimeAmount.seconds(10)
   /// Separate from the event loops of the cluster's own streams, which may be busy.
   private static let eventLoop = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-  /// Further connections wait until others are closed.
-  private static let connectionsMax = 8_000
+  /// Further connections wait until others are closed. The journal and the racks keep their descriptors.
+  private static let connectionsMax = min(8_000, fileLimit() * 2 / 5)
 
   /// - Parameters:
   ///   - cluster: the master that runs this gateway.

@@ -8,7 +8,8 @@ package struct MasterOptions: Sendable {
   package var address: Address
   /// The data directory of the cluster. The master creates `token`, `address` and `master/` in it.
   package var data: String
-  package var insecure: Bool
+  /// The access level of local users other than root and the user of the master. `nil`: they get no login.
+  package var localAccess: AccessLevel?
   /// The address for HTTP. `nil`: the port is ten above that of `address`, or any free one.
   package var http: Address?
   /// Host names at which browsers may open the web page, besides those of this machine.
@@ -33,7 +34,7 @@ package struct MasterOptions: Sendable {
   package init(
     address: Address,
     data: String,
-    insecure: Bool,
+    localAccess: AccessLevel? = .user,
     http: Address? = nil,
     httpNames: [String] = [],
     store: EtcdURL? = nil,
@@ -45,7 +46,7 @@ package struct MasterOptions: Sendable {
   ) {
     self.address = address
     self.data = data
-    self.insecure = insecure
+    self.localAccess = localAccess
     self.http = http
     self.httpNames = httpNames
     self.store = store

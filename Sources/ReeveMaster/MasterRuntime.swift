@@ -13,6 +13,9 @@ final class MasterRuntime: Sendable {
   let log: Logger
   let cluster: ClusterID
   let token: Token
+  let logins: LoginIssuer
+  let certificate: ProcessCertificate
+  let activeCredentials = ActiveCredentials()
   let requests = SequenceGenerator()
   let sessions = SequenceGenerator()
   let racks = LockedDictionary<SessionNumber, Outbox<RackMessage>>()
@@ -83,6 +86,7 @@ final class MasterRuntime: Sendable {
   init(
     cluster: ClusterID,
     token: Token,
+    logins: LoginIssuer,
     room: JournalCapacity,
     history: FileHistory,
     clock: BootClock,
@@ -94,7 +98,9 @@ final class MasterRuntime: Sendable {
     self.room = room
     self.history = history
     self.clock = clock
-    nodes = NodeChannels(token: token)
+    self.logins = logins
+    certificate = ProcessCertificate(.master, issuedBy: logins.authority)
+    nodes = NodeChannels(certificate)
     loop = CoreLoop(clock: clock)
   }
 

@@ -15,14 +15,19 @@ import ReeveWire
 /// It waits as a standby while another master leads. Then it restores the state, listens, and writes its
 /// address to the data directory.
 @concurrent package func runMaster(_ options: MasterOptions) async throws {
-  for address in [options.address, options.http].compactMap(\.self) {
-    try checkBindAddress(address, insecure: options.insecure)
-  }
   raiseFileLimit()
   let log = Logger(label: "reeve.master")
   let ending = Ending()
-  guard let succession = try await succeed(options, ending, log) else { return }
-  try await lead(succession, options, ending, log)
+  try FileManager.default.createDirectory(
+    atPath: options.data,
+    withIntermediateDirectories: true,
+    attributes: [.posixPermissions: 0o700]
+  )
+  let token = try Token.readOrCreate(options.data + "/token")
+  let logins = try LoginIssuer(token)
+  LocalLogins(issuer: logins, data: options.data, access: options.localAccess).serve(log: log)
+  guard let succession = try await succeed(options, token, ending, log) else { return }
+  try await lead(succession, options, token, logins, ending, log)
 }
 
 /// Whether the process must end, both for code that polls and for code that waits.
@@ -45,16 +50,11 @@ private struct Ending {
 /// - Returns: `nil` if the process must end.
 @concurrent private func succeed(
   _ options: MasterOptions,
+  _ token: Token,
   _ ending: Ending,
   _ log: Logger
 ) async throws -> Standby.Succession? {
   if let store = options.store {
-    try FileManager.default.createDirectory(
-      atPath: options.data,
-      withIntermediateDirectories: true,
-      attributes: [.posixPermissions: 0o700]
-    )
-    let token = try Token.readOrCreate(options.data + "/token")
     return try await EtcdStandby(
       store: EtcdStore(store),
       options: options,
@@ -82,10 +82,11 @@ private struct Ending {
 @concurrent private func lead(
   _ succession: Standby.Succession,
   _ options: MasterOptions,
+  _ token: Token,
+  _ logins: LoginIssuer,
   _ ending: Ending,
   _ log: Logger
 ) async throws {
-  let token = try Token.readOrCreate(options.data + "/token")
   let lease = succession.lease
   let keeper = LeaseKeeper(lease, data: options.data, log: log)
   let files = try MasterFiles(
@@ -99,6 +100,7 @@ private struct Ending {
   let runtime = MasterRuntime(
     cluster: files.cluster,
     token: token,
+    logins: logins,
     room: files.journal.room,
     history: files.history,
     clock: BootClock(),
@@ -113,15 +115,11 @@ private struct Ending {
   let address = succession.proxies?.address ?? options.address
   let cluster = LeaderAPI(runtime: runtime, service: MastersService(lease: lease) { compactor.position })
   let feed = EventHub(cluster)
-  let listener = makeListener(
-    at: address,
-    services: cluster.services(feed),
-    check: TokenCheck(token, openToAgents: LeaderAPI.agentMethods, log: log)
-  )
+  let listener = cluster.listener(at: address, feed)
   try await withThrowingTaskGroup(of: Void.self) { group in
     group.addTask { try await listener.serve() }
     group.addTask { for await _ in ending.news {} }
-    guard let port = try await listeningPort(of: listener) else { return }
+    guard let port = await listeningPort(of: listener) else { return }
     let own = Address(host: address.host, port: port)
     let gateway = Gateway(cluster: cluster, feed: feed, token: token, names: options.httpNames, log: log)
     let http = try await gateway.open(
@@ -156,19 +154,6 @@ extension MasterOptions {
     settings.lossesMax = nodeLosses
     settings.keepFinished = keepFinished
     return settings
-  }
-}
-
-extension LeaderAPI {
-  /// The methods that agents call. `ask` allows them only one kind of query.
-  fileprivate static let agentMethods =
-    Reeve_V1_Directory.Method.descriptors + [Reeve_V1_Scheduler.Method.Ask.descriptor]
-
-  fileprivate func services(_ feed: EventHub) -> [any RegistrableRPCService] {
-    [
-      RackSessionService(runtime: runtime), DirectoryService(runtime: runtime),
-      SchedulerService(cluster: self, feed: feed), FrameworkSessionService(runtime: runtime), service,
-    ]
   }
 }
 

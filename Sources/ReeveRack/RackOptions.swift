@@ -7,11 +7,11 @@ package struct RackOptions: Sendable {
   package var names: [String]
   package var masters: MasterEndpoints
   package var token: Token
+  let certificate: ProcessCertificate
   /// The address to listen on. Port 0: any free port.
   package var address: Address
   /// The address for agents. `nil`: the one that the process listens on.
   package var advertised: Address?
-  package var insecure: Bool
   package var locality: LocalityPolicy
   /// The longest time that a launch waits for a node with its data.
   package var localityWait: TimeSpan
@@ -22,16 +22,15 @@ package struct RackOptions: Sendable {
     token: Token,
     address: Address,
     advertised: Address? = nil,
-    insecure: Bool,
     locality: LocalityPolicy,
     localityWait: TimeSpan
   ) {
     self.names = names
     self.masters = masters
     self.token = token
+    certificate = ProcessCertificate(.rack, issuedBy: Authority(token))
     self.address = address
     self.advertised = advertised
-    self.insecure = insecure
     self.locality = locality
     self.localityWait = localityWait
   }

@@ -7,20 +7,20 @@ import ReeveRuntime
 
 /// Runs a rack-scheduler process until SIGTERM.
 @concurrent package func runRack(_ options: RackOptions) async throws {
-  try checkBindAddress(options.address, insecure: options.insecure)
   raiseFileLimit()
   let log = Logger(label: (["reeve.rack"] + options.names).joined(separator: "."))
   let process = RackProcess(log: log)
   let listener = makeListener(
     at: options.address,
+    as: options.certificate,
     services: [NodeSessionService(process: process)],
-    check: TokenCheck(options.token.forAgents, log: log)
+    check: PeerCheck(log: log) { _ in [.process(.node)] }
   )
   try await withThrowingTaskGroup(of: Void.self) { group in
     group.addTask { try await listener.serve() }
     group.addTask { await waitForTermination() }
     group.addTask {
-      guard let port = try await listeningPort(of: listener) else { return }
+      guard let port = await listeningPort(of: listener) else { return }
       let own = options.advertised ?? Address(host: options.address.host, port: port)
       await process.serve(options, reachedAt: own)
     }

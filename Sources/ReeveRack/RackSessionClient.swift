@@ -51,7 +51,7 @@ struct RackSessionClient: Sendable {
     runtime.start()
     await keepOpen(peer, log: log, timeout: Self.heartbeatTimeout) { timeout in
       do {
-        try await options.masters.withChannel(token: options.token) { channel in
+        try await options.masters.withChannel(credentials: Credentials(options.certificate)) { channel in
           try await open(on: channel, within: timeout)
         }
       } catch let error as RPCError where error.code == .aborted {

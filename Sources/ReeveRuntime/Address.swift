@@ -31,6 +31,19 @@ package struct Address: Hashable, Sendable, CustomStringConvertible {
 }
 
 extension [Address] {
+  /// Parses one or more addresses that are separated by commas.
+  package init(parsing text: String, field: String) throws(Refusal) {
+    self = []
+    for part in text.split(separator: ",") {
+      do { append(try Address(parsing: String(part.drop { $0 == " " }))) } catch {
+        throw Refusal(error.code, field: field, error.message)
+      }
+    }
+    guard !isEmpty else {
+      throw Refusal(.invalid, field: field, "No address in it: write HOST:PORT, or several with commas.")
+    }
+  }
+
   /// The addresses, separated by commas.
   package var list: String { map(\.description).joined(separator: ",") }
 }

@@ -33,6 +33,8 @@ extension Refusal {
   package init?(_ error: any Error) {
     if let refusal = error as? Refusal {
       self = refusal
+    } else if let error = error as? UntrustedServer {
+      self = error.refusal
     } else if let error = error as? RPCError, error.code == .unavailable, error.metadata.isEmpty {
       // The transport throws this error if it can't reach a master.
       self.init(.unavailable, error.message)

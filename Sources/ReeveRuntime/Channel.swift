@@ -1,9 +1,10 @@
 package import GRPCCore
 package import GRPCNIOTransportHTTP2
+import NIOCore
+import NIOSSL
 package import ReeveModel
 
 package typealias Channel = GRPCClient<HTTP2ClientTransport.Posix>
-package typealias Listener = GRPCServer<HTTP2ServerTransport.Posix>
 
 /// The maximum size of a message. The registration of a rack with 100,000 attempts fits.
 package let messageBytesMax = 64 << 20
@@ -18,26 +19,65 @@ package var callOptions: CallOptions {
   return options
 }
 
-/// Creates a channel that sends the token. The caller runs it with `runConnections` and ends it.
+/// Creates a channel with TLS to a process of the cluster. The caller runs it with `runConnections` and ends it.
 ///
 /// NIO sets TCP_NODELAY on both ends. The transport's own coalescing of flushes is off, because it delays
 /// each single message. Reeve batches messages before they get here.
 ///
 /// With `noticesSilence`, the connection ends if the server doesn't answer pings while calls are under way.
 /// Use it if the caller could connect to another server.
+///
+/// If the server's certificate isn't a valid one of this `kind`, calls fail as if it couldn't be reached.
+/// `distrust` then has the reason.
 package func makeChannel(
   to address: Address,
-  token: Token,
+  _ kind: ProcessName.Kind,
+  credentials: Credentials,
   noticesSilence: Bool = false,
+  distrust: LatestValue<UntrustedServer> = LatestValue(),
   interceptors: [any ClientInterceptor] = []
 ) throws -> Channel {
-  try makeChannel(
+  var tls = HTTP2ClientTransport.Posix.TransportSecurity.TLS(
+    certificateChain: try credentials.certificate.map { [.bytes(try $0.current(), format: .der)] } ?? [],
+    privateKey: credentials.certificate.map { .bytes($0.key, format: .der) },
+    serverCertificateVerification: .noHostnameVerification,
+    trustRoots: .certificates([])
+  )
+  tls.customVerificationCallback = { [authority = credentials.authority] chain, promise in
+    let problem = UntrustedServer(at: address, kind, (try? chain.first?.toDERBytes()) ?? [], authority)
+    distrust.value = problem
+    promise.succeed(problem == nil ? .certificateVerified(VerificationMetadata(nil)) : .failed)
+  }
+  return try makeChannel(
     to: address,
-    security: .plaintext,
+    security: .tls(tls),
+    authority: kind.host,
     keepalive: noticesSilence
       ? .init(time: .seconds(2), timeout: .seconds(5), allowWithoutCalls: false) : nil,
-    interceptors: [TokenBearer(token)] + interceptors
+    interceptors: (credentials.bearer.map { [$0] } ?? []) + interceptors
   )
+}
+
+/// A server didn't prove that it is the expected process. The client has sent it nothing.
+package struct UntrustedServer: Error, CustomStringConvertible {
+  package let refusal: Refusal
+  package var description: String { refusal.message }
+
+  /// `nil`: the certificate is valid.
+  fileprivate init?(
+    at address: Address,
+    _ kind: ProcessName.Kind,
+    _ certificate: [UInt8],
+    _ authority: AuthorityKey
+  ) {
+    let reason: String
+    do {
+      let found = try authority.verify(certificate).name.kind
+      guard found != kind else { return nil }
+      reason = "It is \(found.noun), not \(kind.noun). Correct the address."
+    } catch { reason = error.message }
+    refusal = Refusal(.denied, field: "certificate", "The server at \(address) isn't trusted. \(reason)")
+  }
 }
 
 extension Address {
@@ -53,6 +93,7 @@ extension Address {
 package func makeChannel(
   to address: Address,
   security: HTTP2ClientTransport.Posix.TransportSecurity,
+  authority: String? = nil,
   keepalive: HTTP2ClientTransport.Config.Keepalive? = nil,
   interceptors: [any ClientInterceptor] = []
 ) throws -> Channel {
@@ -62,6 +103,7 @@ package func makeChannel(
     config: .defaults { config in
       config.connection.flushCoalescing = nil
       config.connection.maxIdleTime = nil
+      config.http2.authority = authority
       config.connection.keepalive = keepalive
       config.backoff = .init(initial: .milliseconds(50), max: .seconds(2), multiplier: 1.6, jitter: 0.2)
       config.http2.targetWindowSize = 8 << 20
@@ -71,57 +113,19 @@ package func makeChannel(
   return GRPCClient(transport: transport, interceptors: interceptors)
 }
 
-/// Creates a server that requires the token on every call.
-package func makeListener(
-  at address: Address,
-  services: [any RegistrableRPCService],
-  check: TokenCheck
-) -> Listener {
-  let transport = HTTP2ServerTransport.Posix(
-    address: address.isIPv6
-      ? .ipv6(host: address.host, port: address.port) : .ipv4(host: address.host, port: address.port),
-    transportSecurity: .plaintext,
-    config: .defaults { config in
-      config.connection.flushCoalescing = nil
-      config.http2.targetWindowSize = 8 << 20
-      config.http2.maxFrameSize = 1 << 20
-      config.rpc.maxRequestPayloadSize = messageBytesMax
-      // Otherwise the server closes connections of clients that send keepalive pings.
-      config.connection.keepalive.clientBehavior.minPingIntervalWithoutCalls = .seconds(1)
-    }
-  )
-  return GRPCServer(transport: transport, services: services, interceptors: [StatusDetails(), check])
-}
-
-/// Waits until a server listens, and returns its port.
-@concurrent package func listeningPort(of listener: Listener) async throws -> Int? {
-  let address = try await listener.transport.listeningAddress
-  return address.ipv4?.port ?? address.ipv6?.port
-}
-
-/// Refuses to listen on an address that other machines can reach, unless `insecure`.
-package func checkBindAddress(_ address: Address, insecure: Bool) throws(Refusal) {
-  guard address.isLoopback || insecure else {
-    throw Refusal(
-      .denied,
-      field: "address",
-      "\(address) can be reached from other machines, and Reeve would speak to them without TLS. "
-        + "Bind to a loopback address such as 127.0.0.1, or pass --insecure on a network that you trust."
-    )
-  }
-}
-
 /// Runs `body` with a channel, and closes the channel afterwards.
 @concurrent package func withChannel<Result: Sendable>(
   to address: Address,
-  token: Token,
+  _ kind: ProcessName.Kind,
+  credentials: Credentials,
   body: @escaping @concurrent @Sendable (Channel) async throws -> Result
 ) async throws -> Result {
-  let channel = try makeChannel(to: address, token: token)
+  let distrust = LatestValue<UntrustedServer>()
+  let channel = try makeChannel(to: address, kind, credentials: credentials, distrust: distrust)
   let connections = Task { try await channel.runConnections() }
   defer {
     channel.beginGracefulShutdown()
     connections.cancel()
   }
-  return try await body(channel)
+  do { return try await body(channel) } catch { throw distrust.value ?? error }
 }

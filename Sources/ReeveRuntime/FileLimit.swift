@@ -10,3 +10,6 @@ package func raiseFileLimit() {
   // If the limit can't be raised, the process continues with the current one.
   _ = setrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit)
 }
+
+/// The number of files that this process may have open.
+package func fileLimit() -> Int { sysconf(Int32(_SC_OPEN_MAX)) }

@@ -25,20 +25,20 @@ package final class MasterEndpoints: Sendable {
   package static func isGone(_ error: any Error) -> Bool {
     // With `aborted`, a master rejects a stream for good.
     if let error = error as? RPCError, error.code == .aborted { return false }
-    return error is PeerTimeout || Refusal(error)?.code == .unavailable
+    return error is PeerTimeout || error is UntrustedServer || Refusal(error)?.code == .unavailable
   }
 
   /// Runs `body` with a channel to a master. If the master is gone, it tries the next one.
   /// - Throws: The error of `body`. If all masters are gone, the error of the last try.
   @concurrent package func withChannel<Result: Sendable>(
-    token: Token,
+    credentials: Credentials,
     body: @escaping @concurrent @Sendable (Channel) async throws -> Result
   ) async throws -> Result {
     var tries = addresses.count
     while true {
       let address = current
       do {
-        return try await ReeveRuntime.withChannel(to: address, token: token, body: body)
+        return try await ReeveRuntime.withChannel(to: address, .master, credentials: credentials, body: body)
       } catch {
         guard Self.isGone(error) else { throw error }
         moveOn(from: address)

@@ -3,9 +3,9 @@ package import ReeveModel
 
 /// Replaces a small file atomically. Readers find either the old or the new content, even after a power
 /// failure.
-package func writeWhole(_ text: String, to path: String) throws(Refusal) {
+package func writeWhole(_ text: String, to path: String, mode: UInt32 = 0o600) throws(Refusal) {
   let temporary = path + ".new"
-  let descriptor = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
+  let descriptor = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode)
   guard descriptor >= 0 else { throw unwritable(path) }
   defer { close(descriptor) }
   guard write(descriptor, text, text.utf8.count) == text.utf8.count, fsync(descriptor) == 0,

@@ -63,7 +63,7 @@ final class CheckpointCopies: Sendable {
     (request.node, request.task) = (membership.node, task.rawValue)
     request.cluster = .init(fence.cluster?.bytes ?? [])
     let asked = request
-    return try await membership.masters.withChannel(token: membership.token) {
+    return try await membership.masters.withChannel(credentials: membership.credentials) {
       try await Reeve_V1_Directory.Client(wrapping: $0).findHolders(asked, options: Self.shortCall)
     }
   }
@@ -72,7 +72,7 @@ final class CheckpointCopies: Sendable {
     _ address: String,
     _ body: @escaping @concurrent @Sendable (Node) async throws -> Result
   ) async throws -> Result {
-    try await withChannel(to: try Address(parsing: address), token: membership.token) {
+    try await withChannel(to: try Address(parsing: address), .node, credentials: membership.credentials) {
       try await body(Node(wrapping: $0))
     }
   }

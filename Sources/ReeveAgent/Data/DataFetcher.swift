@@ -10,7 +10,7 @@ import ReeveWire
 /// Fetches files from other agents.
 struct DataFetcher: Sendable {
   let store: DataStore
-  let token: Token
+  let credentials: Credentials
   let log: Logger
   let post: @Sendable (AgentEvent) -> Void
 
@@ -43,7 +43,7 @@ struct DataFetcher: Sendable {
     var options = callOptions
     options.timeout = FetchTimeouts.time(for: item.size)
     let (asked, limits) = (request, options)
-    try await withChannel(to: address, token: token) { channel in
+    try await withChannel(to: address, .node, credentials: credentials) { channel in
       try await Reeve_V1_NodeFiles.Client(wrapping: channel).readData(asked, options: limits) { answer in
         try await FetchTimeouts.withoutSilence { heard in
           var file = try IncomingFile(item, in: store)

@@ -25,7 +25,7 @@ final class TaskData: Sendable {
   ///   - store: The data on this node.
   ///   - directory: The node's directory.
   ///   - attempts: The attempts that the supervisor knows.
-  ///   - token: The cluster's token, for calls to other agents.
+  ///   - credentials: The node's credentials, for calls to other agents.
   ///   - log: The agent's log.
   ///   - post: Posts an event to the core.
   /// - Throws: An error of the file system.
@@ -33,7 +33,7 @@ final class TaskData: Sendable {
     _ store: DataStore,
     directory: String,
     of attempts: Set<AttemptID>,
-    token: Token,
+    credentials: Credentials,
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) throws {
@@ -43,7 +43,7 @@ final class TaskData: Sendable {
       try AttemptFiles(directory: "\(directory)/store/outputs", keeping: attempts),
       of: attempts
     )
-    fetcher = DataFetcher(store: store, token: token, log: log, post: post)
+    fetcher = DataFetcher(store: store, credentials: credentials, log: log, post: post)
     self.post = post
   }
 

@@ -10,8 +10,7 @@ import ReeveWire
 /// Each node has a real agent core and its own stream to a rack scheduler. Its tasks don't run anything. The
 /// nodes end with this process, so nothing is written to disk.
 @concurrent package func runVirtualAgents(_ options: VirtualAgentsOptions) async throws {
-  try checkBindAddress(options.reach.address, insecure: options.reach.insecure)
-  guard let token = options.memberships.first?.token else { return }
+  guard let certificate = options.memberships.first?.certificate else { return }
   raiseFileLimit()
   let log = Logger(label: "reeve.agents")
   let clock = BootClock()
@@ -33,8 +32,9 @@ import ReeveWire
   let lines = VirtualNodeSessions(of: runtimes, log: log)
   let listener = makeListener(
     at: options.reach.address,
+    as: certificate,
     services: [NoFilesService()],
-    check: TokenCheck(token, log: log)
+    check: PeerCheck(ofAgent: log)
   )
   try await serve(listener, reachedAt: options.reach) { own in
     loop.start("agent cores", core: options.fleet(at: own, clock.now())) { effects in

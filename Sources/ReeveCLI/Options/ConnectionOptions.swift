@@ -44,8 +44,9 @@ struct ConnectionOptions: ParsableArguments {
     let end = ContinuousClock.now + (try outagePolicy.limit ?? .zero)
     while true {
       do throws(Refusal) { return try ClusterAddress.find() } catch {
-        let isStarting = error.code == .unavailable && DataDirectory.isHeld(ClusterAddress.dataDirectory())
-        guard isStarting, .now < end else { throw error }
+        // A login socket doesn't answer while its master or agent restarts.
+        let isStarting = error.field == "login" || DataDirectory.isHeld(ClusterAddress.dataDirectory())
+        guard error.code == .unavailable, isStarting, .now < end else { throw error }
         try await Task.sleep(for: .milliseconds(20))
       }
     }

@@ -64,7 +64,7 @@ struct DataDirectory {
     // The address file exists only if the last `reeve up` was killed.
     let text = [address, lastAddress].lazy.compactMap { try? String(contentsOfFile: $0, encoding: .utf8) }
       .first
-    guard let text, let last = try? ClusterAddress.parse(text.filter { !$0.isWhitespace }, field: "address")
+    guard let text, let last = try? [Address](parsing: text.filter { !$0.isWhitespace }, field: "address")
     else { return [] }
     return last.filter { !$0.isIPv6 && Self.becomesFree($0) }
   }

@@ -86,7 +86,7 @@ struct LocalCluster: Sendable {
     var notice = WaitNotice()
     while !roles.isEnding {
       let all =
-        readSmallFile(directory.address).flatMap { try? ClusterAddress.parse($0, field: "address") } ?? []
+        readSmallFile(directory.address).flatMap { try? [Address](parsing: $0, field: "address") } ?? []
       if let own = all.first(where: { !known.contains($0) }) { return own }
       guard roles.deaths(of: name) < Self.startsMax else {
         throw Refusal(
@@ -140,13 +140,13 @@ struct LocalCluster: Sendable {
       "master", "--data", directory.path, "--address", "\(address)", "--snapshot-every", "\(snapshotBytes)B",
       "--exit-with-parent",
     ]
-      + masterOptions + log + (address.isLoopback ? [] : ["--insecure"])
+      + masterOptions + log
   }
 
   private func role(_ verb: String, _ name: String, _ masters: [Address]) -> [String] {
     [
       verb, "--name", name, "--master", masters.list, "--token-file", directory.token, "--address",
-      "127.0.0.1:0", "--exit-with-parent",
+      "\(Address(host: masters[0].host, port: 0))", "--exit-with-parent",
     ] + log
   }
 }

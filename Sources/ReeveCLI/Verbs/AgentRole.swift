@@ -104,7 +104,7 @@ struct AgentRole: Verb {
         node: name,
         rack: rack.first,
         masters: masters,
-        token: token,
+        certificate: ProcessCertificate(ProcessName(.node, name), issuedBy: Authority(token)),
         resources: resources,
         attributes: attributes,
         units: try units.unitsOfMachine()
@@ -120,21 +120,21 @@ struct AgentRole: Verb {
       rights: limits.rights,
       keptOutput: limits.keepOutput ?? LimitOptions.usualOutput
     )
-    try await metrics.tell(token, insecure: role.insecure) { try await runAgent(options) }
+    try await metrics.tell(token) { try await runAgent(options) }
   }
 
   @concurrent private func play(_ attributes: [[TaskTemplate.Variable]]) async throws {
     let (masters, token) = try locator.find()
     let resources = try resources(of: "/")
     let names = VirtualOptions.names(attributes.count, of: name)
-    let units = try units.units()
+    let (units, authority) = (try units.units(), Authority(token))
     let options = VirtualAgentsOptions(
       names.indices.map { i in
         AgentMembership(
           node: names[i],
           rack: rack.isEmpty ? nil : rack[i % rack.count],
           masters: masters,
-          token: token,
+          certificate: ProcessCertificate(ProcessName(.node, names[i]), issuedBy: authority),
           resources: resources,
           attributes: attributes[i],
           units: units
@@ -146,7 +146,7 @@ struct AgentRole: Verb {
       outages: virtual.outages,
       seed: virtual.seed ?? 1
     )
-    try await metrics.tell(token, insecure: role.insecure) { try await runVirtualAgents(options) }
+    try await metrics.tell(token) { try await runVirtualAgents(options) }
   }
 
   /// The machine's resources, unless options replace them.
@@ -159,6 +159,6 @@ struct AgentRole: Verb {
   }
 
   private var agentReach: AgentReach {
-    AgentReach(address: role.address, advertised: reach.advertise, insecure: role.insecure)
+    AgentReach(address: role.address, advertised: reach.advertise)
   }
 }

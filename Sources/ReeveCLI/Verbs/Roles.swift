@@ -20,9 +20,6 @@ struct RoleOptions: ParsableArguments {
   )
   var address = Address(host: "127.0.0.1", port: 0)
 
-  @Flag(help: "Allow connections from other machines, without TLS. Use it only on networks that you trust")
-  var insecure = false
-
   @OptionGroup var log: LogOption
   @OptionGroup var parentDeathPipe: ParentDeathPipeOption
 
@@ -70,11 +67,9 @@ struct MetricsOption: ParsableArguments {
   /// Serves metrics while `body` runs.
   @concurrent func tell(
     _ token: Token,
-    insecure: Bool,
     while body: @escaping @Sendable @concurrent () async throws -> Void
   ) async throws {
     guard let metrics else { return try await body() }
-    try checkBindAddress(metrics, insecure: insecure)
     try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask { try await serveMetrics(at: metrics, token: token, log: Logger(label: "reeve.metrics")) }
       group.addTask { try await body() }
@@ -113,14 +108,14 @@ struct MasterLocator: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "File `token`, or `agent-token` for agents (default: REEVE_TOKEN_FILE, or as in the data directory)",
+      "The cluster's file `token` (default: REEVE_TOKEN_FILE, or as in the data directory)",
       valueName: "file"
     )
   )
   var tokenFile: String?
 
   func find() throws -> (MasterEndpoints, Token) {
-    let addresses = try master.map { try ClusterAddress.parse($0, field: "--master") }
+    let addresses = try master.map { try [Address](parsing: $0, field: "--master") }
     let path = tokenFile ?? ClusterAddress.tokenFile()
     return (
       MasterEndpoints(try addresses ?? ClusterAddress.findMasters().addresses), try Token.readTrusted(path)
@@ -200,6 +195,7 @@ struct MasterRole: Verb {
   @OptionGroup var losses: NodeLossOptions
   @OptionGroup var retention: RetentionOptions
   @OptionGroup var web: WebOptions
+  @OptionGroup var local: LocalAccessOption
   @OptionGroup var role: RoleOptions
 
   @concurrent func perform() async throws -> Int32 {
@@ -217,7 +213,7 @@ struct MasterRole: Verb {
       MasterOptions(
         address: role.address,
         data: data ?? ClusterAddress.dataDirectory(),
-        insecure: role.insecure,
+        localAccess: local.level(default: .user),
         http: http,
         httpNames: web.names,
         store: try store.url,
@@ -274,18 +270,16 @@ struct RackRole: Verb {
   @concurrent func perform() async throws -> Int32 {
     role.begin()
     let (masters, token) = try locator.find()
-    try token.checkIsOfCluster()
     let options = RackOptions(
       names: name,
       masters: masters,
       token: token,
       address: role.address,
       advertised: reach.advertise,
-      insecure: role.insecure,
       locality: locality.locality ?? .prefer,
       localityWait: locality.localityWait ?? LocalityOptions.defaultWait
     )
-    try await metrics.tell(token, insecure: role.insecure) { try await runRack(options) }
+    try await metrics.tell(token) { try await runRack(options) }
     return ExitStatus.done
   }
 }

@@ -10,11 +10,10 @@ struct ServerRole: Verb {
     commandName: "server",
     abstract: "Run a master and a rack scheduler for agents on any machine",
     discussion: """
-      On the server, and on each node with a copy of the server's file `agent-token`:
+      Start the server, and invite each node. The invitation is a command for the node:
 
-        reeve server --address 10.0.0.1:7070 --insecure
-        reeve agent --name n1 --master 10.0.0.1:7070 --token-file agent-token \\
-          --address 10.0.0.2:0 --insecure
+        reeve server --address 10.0.0.1:7070
+        reeve nodes invite
 
       Both processes restart when they die, and log to standard error. The rack scheduler uses the port \
       after that of --address. The web page uses the tenth port after it, if that is free.
@@ -27,9 +26,6 @@ struct ServerRole: Verb {
   )
   var address = Address(host: "127.0.0.1", port: 7070)
 
-  @Flag(help: "Allow connections from other machines, without TLS. Use it only on networks that you trust")
-  var insecure = false
-
   @Option(help: "Data directory (default: REEVE_DATA, or ~/.local/state/reeve)")
   var data: String?
 
@@ -38,6 +34,7 @@ struct ServerRole: Verb {
   @OptionGroup var losses: NodeLossOptions
   @OptionGroup var retention: RetentionOptions
   @OptionGroup var web: WebOptions
+  @OptionGroup var local: LocalAccessOption
   @OptionGroup var locality: LocalityOptions
   @OptionGroup var log: LogOption
 
@@ -59,7 +56,6 @@ struct ServerRole: Verb {
   }
 
   @concurrent func perform() async throws -> Int32 {
-    try checkBindAddress(address, insecure: insecure)
     store.pass()
     let given = data ?? ClusterAddress.dataDirectory()
     try makeDirectory(given)
@@ -84,7 +80,7 @@ struct ServerRole: Verb {
 
   private func masterArguments(_ data: String) -> [String] {
     ["master", "--data", data, "--snapshot-every", "\(snapshots.every)B"] + losses.arguments
-      + retention.arguments + web.arguments + common(address)
+      + retention.arguments + web.arguments + local.arguments(default: .user) + common(address)
   }
 
   private func rackArguments(_ data: String) -> [String] {
@@ -93,7 +89,7 @@ struct ServerRole: Verb {
   }
 
   private func common(_ address: Address) -> [String] {
-    ["--address", "\(address)", "--exit-with-parent"] + log.arguments + (insecure ? ["--insecure"] : [])
+    ["--address", "\(address)", "--exit-with-parent"] + log.arguments
   }
 
   /// Returns when the master answers, or when a signal ends the server.

@@ -30,7 +30,11 @@ struct UI: Verb {
     // A master that listens on all interfaces is reached at the host that this client uses.
     if address.isAnywhere { address.host = cluster.addresses[0].host }
     let end = BootClock().now().wall.microseconds / 1_000_000 + 60 * Self.minutes
-    let pass = cluster.token.pass(for: .login, until: end, nonce: .random(in: 0 ... .max))
+    let pass = try Token.read(ClusterAddress.tokenFile()).pass(
+      for: .login,
+      until: end,
+      nonce: .random(in: 0 ... .max)
+    )
     let link = "http://\(address)/login?code=\(pass)"
     output.report([Field("link", .text(link)), Field("api", .text("http://\(address)/api/v1"))], line: link)
     if !onlyPrints { try await open(link) }

@@ -50,9 +50,6 @@ struct Up: Verb {
   )
   var address: String?
 
-  @Flag(help: "Allow connections from other machines, without TLS. Use it only on networks that you trust")
-  var insecure = false
-
   @Flag(help: "Also stop running tasks when the cluster stops. The next start runs them again")
   var stopTasks = false
 
@@ -63,6 +60,7 @@ struct Up: Verb {
   @OptionGroup var losses: NodeLossOptions
   @OptionGroup var retention: RetentionOptions
   @OptionGroup var web: WebOptions
+  @OptionGroup var local: LocalAccessOption
   @OptionGroup var locality: LocalityOptions
   @OptionGroup var limits: LimitOptions
   @OptionGroup(title: "Health of the nodes") var health: NodeHealthOptions
@@ -99,7 +97,6 @@ struct Up: Verb {
     try limits.rights.validate(for: directory.path)
     var addresses = given.map { [$0] } ?? directory.lastAddresses
     if addresses.isEmpty { addresses = [Address(host: "127.0.0.1", port: 0)] }
-    for address in addresses { try checkBindAddress(address, insecure: insecure) }
     let cluster = LocalCluster(
       directory: directory,
       nodes: nodeCount,
@@ -112,7 +109,9 @@ struct Up: Verb {
       masters: masters,
       addresses: addresses,
       snapshotBytes: snapshots.every,
-      masterOptions: losses.arguments + retention.arguments + web.arguments,
+      masterOptions: losses.arguments + retention.arguments + web.arguments
+        // Without root, tasks of other users would run as this user.
+        + local.arguments(default: geteuid() == 0 ? .user : nil),
       locality: locality.arguments,
       log: log.arguments,
       stopsTasks: stopTasks

@@ -20,3 +20,14 @@ package func publish(_ addresses: [Address], in data: String, warn: (String) -> 
     )
   }
 }
+
+/// Reads the addresses that `publish` has written.
+/// - Throws: `unavailable` if no master has written any yet.
+func publishedAddresses(in data: String) throws(Refusal) -> [Address] {
+  let bytes = FileManager.default.contents(atPath: data + "/address")?.filter { $0 > 0x20 } ?? Data()
+  guard let addresses = try? [Address](parsing: String(decoding: bytes, as: UTF8.self), field: "address")
+  else {
+    throw Refusal(.unavailable, "The master hasn't written its address yet.")
+  }
+  return addresses
+}

@@ -7,11 +7,10 @@ import Synchronization
 
 /// Connections to agents, which serve the files of tasks. Each is opened at the first call and then kept.
 final class NodeChannels: Sendable {
-  private let token: Token
+  private let credentials: Credentials
   private let channels = Mutex<[Address: Channel]>([:])
 
-  /// Calls carry the token for agents. Otherwise each node would learn the cluster's token.
-  init(token: Token) { self.token = token.forAgents }
+  init(_ certificate: ProcessCertificate) { credentials = Credentials(certificate) }
 
   /// The maximum time for an agent to show that it is alive.
   private static let answerTime = Duration.seconds(1)
@@ -55,7 +54,7 @@ final class NodeChannels: Sendable {
   private func channel(to address: Address) throws -> Channel {
     try channels.withLock { channels in
       if let known = channels[address] { return known }
-      let made = try makeChannel(to: address, token: token, noticesSilence: true)
+      let made = try makeChannel(to: address, .node, credentials: credentials, noticesSilence: true)
       Task {
         try? await made.runConnections()
         forget(made, at: address)

@@ -49,8 +49,10 @@ struct SchedulerService: Reeve_V1_Scheduler.SimpleServiceProtocol {
   }
 
   @concurrent func ask(request: Reeve_V1_Query, context: ServerContext) async throws -> Reeve_V1_Answer {
-    if TokenCheck.isAgentCall {
-      guard case .fileNeeds = request.question else { throw Token.agentRefusal }
+    if context.peer.process != nil {
+      guard case .fileNeeds = request.question else {
+        throw Refusal(.denied, field: "certificate", "Agents may only ask which files are still needed.")
+      }
     }
     do { return Reeve_V1_Answer(await runtime.answer(try Query(wire: request))) } catch {
       return Reeve_V1_Answer(.refused(Refusal(ofRequest: error)))

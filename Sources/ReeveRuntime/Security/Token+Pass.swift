@@ -9,8 +9,8 @@ extension Token {
     case login
     /// A cookie in the browser.
     case session
-    /// The token for agents.
-    case agent
+    /// The signature of a `UserToken`.
+    case user
   }
 
   /// Creates a pass.
@@ -34,9 +34,10 @@ extension Token {
     return code.matches(pass[pass.index(after: dot)...].utf8)
   }
 
-  func code(of said: String, for purpose: Purpose) -> String {
+  /// Signs a text with HMAC-SHA-256. Returns 64 hexadecimal digits.
+  package func code(of said: String, for purpose: Purpose) -> String {
     let key = SymmetricKey(data: Data(text.utf8))
     let code = HMAC<SHA256>.authenticationCode(for: Data("reeve \(purpose) \(said)".utf8), using: key)
-    return code.map { String($0 >> 4, radix: 16) + String($0 & 15, radix: 16) }.joined()
+    return code.hexadecimal
   }
 }

@@ -1,17 +1,17 @@
 import CoreFoundation
 import Foundation
 import Glibc
-import ReeveModel
+package import ReeveModel
 
 /// Checks that no other user can have chosen the content of a token file.
 ///
 /// A user that chooses the token of a master or an agent controls that process.
-enum FileTrust {
+package enum FileTrust {
   /// The user of the server in the Debian package. The agent on the same machine runs as root.
   private static let serverUser = "reeve"
 
   /// Checks the file if it exists, its directory, and the directory to which a link leads.
-  static func check(_ path: String) throws(Refusal) {
+  package static func check(_ path: String) throws(Refusal) {
     let file = URL(filePath: path)
     for place in [file, file.resolvingSymlinksInPath()] {
       try check(directory: place.deletingLastPathComponent().path)
@@ -21,8 +21,8 @@ enum FileTrust {
     throw Refusal(
       .denied,
       field: "token",
-      "The token file \"\(path)\" belongs to the user \(name(of: found.st_uid)), which could control the "
-        + "cluster. If you trust it, run: chown \(name(of: geteuid())) \(path). Otherwise, remove it."
+      "The token file \"\(path)\" belongs to the user \(userName(of: found.st_uid)), which could control the "
+        + "cluster. If you trust it, run: chown \(userName(of: geteuid())) \(path). Otherwise, remove it."
     )
   }
 
@@ -34,7 +34,7 @@ enum FileTrust {
       throw Refusal(
         .denied,
         field: "token",
-        "The directory \"\(directory)\" belongs to the user \(name(of: found.st_uid)), which could replace "
+        "The directory \"\(directory)\" belongs to the user \(userName(of: found.st_uid)), which could replace "
           + "the token in it. Start Reeve as that user, or use a directory of your own."
       )
     }
@@ -52,17 +52,14 @@ enum FileTrust {
   }
 
   private static func isTrusted(_ user: uid_t) -> Bool {
-    user == 0 || user == geteuid() || (geteuid() == 0 && name(of: user) == serverUser)
+    user == 0 || user == geteuid() || (geteuid() == 0 && userName(of: user) == serverUser)
   }
 
   /// Whether only the owner is in the file's group. With such groups, many systems use the umask 002.
   private static func hasPrivateGroup(_ file: stat) -> Bool {
-    let owner = name(of: file.st_uid)
+    let owner = userName(of: file.st_uid)
     guard let group = getgrgid(file.st_gid)?.pointee else { return false }
     return String(cString: group.gr_name) == owner && group.gr_mem.pointee == nil
   }
 
-  private static func name(of user: uid_t) -> String {
-    getpwuid(user).map { String(cString: $0.pointee.pw_name) } ?? "\(user)"
-  }
 }

@@ -2,8 +2,7 @@ package import ReeveModel
 import Crypto
 import Foundation
 
-/// The secret of the cluster, which every call carries. Otherwise any user of a machine could connect on
-/// loopback.
+/// The root secret of a cluster. It signs all certificates and all tokens of users.
 package struct Token: Sendable {
   package let text: String
 
@@ -11,6 +10,19 @@ package struct Token: Sendable {
 
   /// Reads a token file. Throws if other users can read the file.
   package static func read(_ path: String) throws(Refusal) -> Token {
+    let text = try readSecret(path)
+    guard !ClusterLogin.isLogin(text), !text.hasPrefix(UserToken.prefix) else {
+      throw Refusal(
+        .denied,
+        field: "token",
+        "\"\(path)\" has the token of a user. Use the file `token` from the data directory of the master."
+      )
+    }
+    return Token(text: text)
+  }
+
+  /// Reads a file with the cluster's token or a login. Throws if other users can read the file.
+  package static func readSecret(_ path: String) throws(Refusal) -> String {
     // The mode of the file itself, because a link always has mode 0777.
     let file = URL(filePath: path).resolvingSymlinksInPath().path
     let attributes = try? FileManager.default.attributesOfItem(atPath: file)
@@ -36,7 +48,7 @@ package struct Token: Sendable {
         "The token file \"\(path)\" can be read by others. Run: chmod 600 \(path)"
       )
     }
-    return Token(text: text)
+    return text
   }
 
   /// Reads the token for a process that accepts calls. Also throws if another user can have written the file.
@@ -48,14 +60,14 @@ package struct Token: Sendable {
 
   /// Reads the token of a data directory. The first call creates the file with mode 0600.
   ///
-  /// The file `agent-token` next to it gets the token for agents.
+  /// The file `ca.pem` next to it gets the authority's certificate.
   package static func readOrCreate(_ path: String) throws(Refusal) -> Token {
     try FileTrust.check(path)
     let descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
     if descriptor >= 0 {
       defer { close(descriptor) }
       var random = SystemRandomNumberGenerator()
-      let text = (0..<4).map { _ in hex(random.next()) }.joined() + "\n"
+      let text = (0..<32).map { _ in random.next() as UInt8 }.hexadecimal + "\n"
       guard write(descriptor, text, text.utf8.count) == text.utf8.count, fsync(descriptor) == 0 else {
         unlink(path)
         throw Refusal(.unavailable, field: "token", "\"\(path)\" cannot be written: is the disk full?")
@@ -68,29 +80,17 @@ package struct Token: Sendable {
       )
     }
     let token = try read(path)
-    try token.checkIsOfCluster()
-    try token.forAgents.save(to: URL(filePath: path).deletingLastPathComponent().path + "/agent-token")
+    try Authority(token).saveCertificate(to: URL(filePath: path).deletingLastPathComponent().path + "/ca.pem")
     return token
   }
 
-  private func save(to path: String) throws(Refusal) {
-    func isSaved() -> Bool { (try? Token.read(path))?.text == text }
-    guard !isSaved() else { return }
-    // Another master may write the same file at the same time.
-    do { try writeWhole(text + "\n", to: path) } catch { if !isSaved() { throw error } }
-  }
-
   /// A hash that shows whether two tokens are equal, without revealing them.
-  package var digest: String {
-    SHA256.hash(data: Data(text.utf8)).prefix(16).map { byte in
-      let digits = String(byte, radix: 16)
-      return digits.count == 1 ? "0" + digits : digits
-    }.joined()
-  }
+  package var digest: String { SHA256.hash(data: Data(text.utf8)).prefix(16).hexadecimal }
 
-  private static func hex(_ n: UInt64) -> String {
-    let digits = String(n, radix: 16)
-    return String(repeating: "0", count: 16 - digits.count) + digits
+  /// Whether an `Authorization` header contains this token.
+  package func isBorne(by header: String?) -> Bool {
+    guard let header, header.hasPrefix("Bearer ") else { return false }
+    return matches(header.utf8.dropFirst("Bearer ".utf8.count))
   }
 
   /// Compares in constant time, so that the duration reveals nothing about the token.

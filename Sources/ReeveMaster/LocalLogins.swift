@@ -1,0 +1,38 @@
+import Foundation
+import Logging
+import ReeveModel
+import ReeveRuntime
+
+/// Gives logins to the users of the master's machine. Standbys do that too.
+struct LocalLogins: Sendable {
+  let issuer: LoginIssuer
+  let data: String
+  /// The level of users other than root and the user of the master. `nil`: they get no login.
+  let access: AccessLevel?
+
+  private static let lifetime = TimeSpan.seconds(3_600)
+
+  /// Serves the login socket until the process ends.
+  func serve(log: Logger) {
+    // systemd sets this variable for `RuntimeDirectory=reeve`.
+    let isService = ProcessInfo.processInfo.environment["RUNTIME_DIRECTORY"] == LoginSocket.serviceDirectory
+    LoginSocket.serve(
+      at: "\(isService ? LoginSocket.serviceDirectory : data)/\(LoginSocket.name)",
+      isPublic: true,
+      onFailure: { log.error("no login socket for local users", metadata: ["reason": "\($0)"]) },
+      handle: { request in request.answer(Result { () throws(Refusal) in try login(of: request.user) }) }
+    )
+  }
+
+  private func login(of user: uid_t) throws(Refusal) -> ClusterLogin {
+    guard let access = user == 0 || user == geteuid() ? .operator : access else {
+      throw Refusal(
+        .denied,
+        "This cluster is only for \(userName(of: geteuid())), because all tasks run as that user. To share it, "
+          + "start it with --local-access user."
+      )
+    }
+    let token = UserToken(caller: Caller(user: userName(of: user), access: access), for: Self.lifetime)
+    return issuer.login(token, at: try publishedAddresses(in: data))
+  }
+}

@@ -1,0 +1,107 @@
+package import GRPCCore
+package import GRPCNIOTransportHTTP2
+package import NIOCore
+import NIOPosix
+import NIOSSL
+import ReeveModel
+
+package typealias Listener = GRPCServer<HTTP2ServerTransport.Custom<TLSListenerFactory>>
+
+/// Creates a server that speaks only TLS, and authenticates every call.
+package func makeListener(
+  at address: Address,
+  as certificate: ProcessCertificate,
+  services: [any RegistrableRPCService],
+  check: PeerCheck
+) -> Listener {
+  var config = HTTP2ServerTransport.Custom<TLSListenerFactory>.Config.defaults
+  config.connection.flushCoalescing = nil
+  config.http2.targetWindowSize = 8 << 20
+  config.http2.maxFrameSize = 1 << 20
+  config.rpc.maxRequestPayloadSize = messageBytesMax
+  // Otherwise the server closes connections of clients that send keepalive pings.
+  config.connection.keepalive.clientBehavior.minPingIntervalWithoutCalls = .seconds(1)
+  config.channelDebuggingCallbacks.onAcceptHTTP2Stream = { [connections = check.connections] stream in
+    stream.eventLoop.makeCompletedFuture { try connections.mark(stream) }
+  }
+  let factory = TLSListenerFactory(address: address, certificate: certificate, connections: check.connections)
+  return GRPCServer(
+    transport: HTTP2ServerTransport.Custom(listenerFactory: factory, config: config),
+    services: services,
+    interceptors: [StatusDetails(), check]
+  )
+}
+
+/// Waits until a server listens, and returns its port. `nil`: the server has failed.
+@concurrent package func listeningPort(of listener: Listener) async -> Int? {
+  let address = await listener.transport.listeningAddress
+  return address?.ipv4?.port ?? address?.ipv6?.port
+}
+
+/// Accepts TLS connections with or without a client certificate.
+///
+/// The transport's own listener either requires certificates or ignores them. Users have none, but share a
+/// port with racks and agents.
+package struct TLSListenerFactory: HTTP2ServerTransport.ListenerFactory {
+  let address: Address
+  let certificate: ProcessCertificate
+  let connections: ConnectionTable
+
+  /// The length of the kernel's queue. All nodes of a cluster can connect at the same moment.
+  private static let backlog: Int32 = 4_096
+
+  package var eventLoopGroup: any EventLoopGroup { .singletonMultiThreadedEventLoopGroup }
+
+  @concurrent package func makeListeningChannel(
+    listenerConfigurator: HTTP2ServerTransport.ListenerConfigurator,
+    connectionConfigurator: HTTP2ServerTransport.ConnectionConfigurator
+  ) async throws -> NIOAsyncChannel<HTTP2ServerTransport.ConnectionConfigurator.ConnectionChannel, Never> {
+    let context = try NIOSSLContext(configuration: configuration())
+    return try await ServerBootstrap(group: eventLoopGroup)
+      .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+      .serverChannelOption(.backlog, value: Self.backlog)
+      .serverChannelInitializer { listenerConfigurator.configure(channel: $0) }
+      .bind(to: NIOCore.SocketAddress(ipAddress: address.host, port: address.port)) { channel in
+        channel.eventLoop.makeCompletedFuture { try secure(channel, context) }.flatMap {
+          connectionConfigurator.configure(channel: channel, tls: .configured(requireALPN: false))
+        }
+      }
+  }
+
+  private func configuration() throws -> TLSConfiguration {
+    let chain: @Sendable () throws -> [NIOSSLCertificateSource] = { [certificate] in
+      [.certificate(try NIOSSLCertificate(bytes: certificate.current(), format: .der))]
+    }
+    let key = NIOSSLPrivateKeySource.privateKey(try NIOSSLPrivateKey(bytes: certificate.key, format: .der))
+    var tls = TLSConfiguration.makeServerConfiguration(certificateChain: try chain(), privateKey: key)
+    tls.minimumTLSVersion = .tlsv13
+    tls.applicationProtocols = ["h2"]
+    tls.certificateVerification = .optionalVerification
+    tls.trustRoots = .certificates([])
+    // Each handshake uses the latest certificate.
+    tls.sslContextCallback = { _, promise in
+      promise.completeWith(
+        Result {
+          var renewed = NIOSSLContextConfigurationOverride()
+          (renewed.certificateChain, renewed.privateKey) = (try chain(), key)
+          return renewed
+        }
+      )
+    }
+    return tls
+  }
+
+  /// The handshake also succeeds with an invalid certificate. All calls then fail, and tell the client why.
+  private func secure(_ channel: any NIOCore.Channel, _ context: NIOSSLContext) throws {
+    let number = connections.add(channel)
+    let handler = NIOSSLServerHandler(
+      context: context,
+      customVerificationCallback: { [connections, authority = certificate.authority] chain, promise in
+        let bytes = (try? chain.first?.toDERBytes()) ?? []
+        connections.record(Result { () throws(Refusal) in try authority.verify(bytes) }, of: number)
+        promise.succeed(.certificateVerified)
+      }
+    )
+    try channel.pipeline.syncOperations.addHandler(handler, name: ConnectionTable.tlsHandlerName)
+  }
+}

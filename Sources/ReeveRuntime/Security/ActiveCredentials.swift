@@ -1,0 +1,36 @@
+import Synchronization
+
+/// The numbers of the listed tokens and node certificates that are valid.
+///
+/// This is an allow list. A credential that the journal doesn't know is rejected.
+package final class ActiveCredentials: Sendable {
+  private struct State {
+    var ids: Set<UInt64> = []
+    var observers: [@Sendable (Set<UInt64>) -> Void] = []
+  }
+
+  private let state = Mutex(State())
+
+  package init() {}
+
+  /// Unlisted credentials have the number 0, and are always valid.
+  package func contains(_ id: UInt64) -> Bool { id == 0 || state.withLock { $0.ids.contains(id) } }
+
+  package func insert(_ id: UInt64) { change { $0.insert(id) } }
+  package func remove(_ id: UInt64) { change { $0.remove(id) } }
+  package func replace(with ids: Set<UInt64>) { change { $0 = ids } }
+
+  /// Calls `observer` with the numbers that are removed from now on.
+  package func observeRemovals(_ observer: @escaping @Sendable (Set<UInt64>) -> Void) {
+    state.withLock { $0.observers.append(observer) }
+  }
+
+  private func change(_ body: (inout Set<UInt64>) -> Void) {
+    let (removed, observers) = state.withLock { state in
+      let before = state.ids
+      body(&state.ids)
+      return (before.subtracting(state.ids), state.observers)
+    }
+    if !removed.isEmpty { for observer in observers { observer(removed) } }
+  }
+}

@@ -1,0 +1,196 @@
+import GRPCCore
+import NIOCore
+import NIOHPACK
+import NIOHTTP2
+import OrderedCollections
+import ReeveModel
+import Synchronization
+
+/// The open connections of a server with their certificates. It limits connections and calls per client.
+final class ConnectionTable: Sendable {
+  private struct Entry {
+    let channel: any NIOCore.Channel
+    /// `nil`: the client has sent no certificate.
+    var certificate: Result<CertifiedProcess, Refusal>?
+    /// The first user that has made a call.
+    var user: String?
+    /// The revocable credentials of its calls.
+    var credentials: Set<UInt64> = []
+  }
+
+  private struct State {
+    var last: UInt64 = 0
+    var numbers: [ObjectIdentifier: UInt64] = [:]
+    var entries: [UInt64: Entry] = [:]
+    /// Connections without a successful login, the oldest first.
+    var strangers = OrderedSet<UInt64>()
+    var connectionsByUser: [String: Int] = [:]
+    var userConnections = 0
+    var calls: [String: Int] = [:]
+  }
+
+  /// Counts as a call of its client until it is released.
+  final class Call: Sendable {
+    private let end: @Sendable () -> Void
+    fileprivate init(end: @escaping @Sendable () -> Void) { self.end = end }
+    deinit { end() }
+  }
+
+  /// Connections without a successful login. Each further one closes the oldest.
+  static let strangersMax = 200
+  /// Connections of one user below the level `operator`. A workflow tool may run a command for each job.
+  static let userConnectionsMax = 2_000
+  /// Calls of one user below the level `operator`.
+  static let userCallsMax = 10_000
+  /// Calls without a login from one machine.
+  static let anonymousCallsMax = 64
+  /// The header that tells the interceptor the connection of a call.
+  private static let header = "reeve-connection"
+
+  private let state = Mutex(State())
+  /// Connections of all users. The other descriptors remain for racks, nodes, HTTP and the journal.
+  private let allUsersMax = fileLimit() / 2
+
+  /// Registers a new connection.
+  /// - Returns: Its number.
+  func add(_ channel: any NIOCore.Channel) -> UInt64 {
+    let key = ObjectIdentifier(channel)
+    let (number, oldest) = state.withLock { state in
+      state.last += 1
+      state.numbers[key] = state.last
+      state.entries[state.last] = Entry(channel: channel)
+      state.strangers.append(state.last)
+      let oldest = state.strangers.count > Self.strangersMax ? state.strangers.removeFirst() : 0
+      return (state.last, state.entries[oldest]?.channel)
+    }
+    if let oldest { Self.abort(oldest) }
+    channel.closeFuture.whenComplete { _ in self.remove(number, key) }
+    return number
+  }
+
+  private func remove(_ number: UInt64, _ key: ObjectIdentifier) {
+    state.withLock { state in
+      state.strangers.remove(number)
+      state.numbers[key] = nil
+      guard let user = state.entries.removeValue(forKey: number)?.user else { return }
+      state.connectionsByUser.decrement(user)
+      state.userConnections -= 1
+    }
+  }
+
+  /// Closes the socket at once. An orderly end of TLS would wait for the client.
+  private static func abort(_ channel: any NIOCore.Channel) {
+    channel.eventLoop.execute {
+      let first = try? channel.pipeline.syncOperations.context(name: tlsHandlerName)
+      if let first { first.close(promise: nil) } else { channel.close(promise: nil) }
+    }
+  }
+
+  /// The name of the TLS handler, which is the first in each pipeline.
+  static let tlsHandlerName = "tls"
+
+  /// Records the result of the check of a client's certificate.
+  ///
+  /// This isn't a login yet, because the client proves only afterwards that it has the key.
+  func record(_ certificate: Result<CertifiedProcess, Refusal>, of number: UInt64) {
+    state.withLock { $0.entries[number]?.certificate = certificate }
+  }
+
+  /// Marks the call of a new stream with the number of its connection. Call it on the stream's event loop.
+  func mark(_ stream: any NIOCore.Channel) throws {
+    let number = stream.parent.flatMap { parent in state.withLock { $0.numbers[ObjectIdentifier(parent)] } }
+    try stream.pipeline.syncOperations.addHandler(Marker(value: "\(number ?? 0)"), position: .first)
+  }
+
+  /// Sets the header, and removes any value that the client has sent for it.
+  private final class Marker: ChannelInboundHandler {
+    typealias InboundIn = HTTP2Frame.FramePayload
+    typealias InboundOut = HTTP2Frame.FramePayload
+    private let value: String
+
+    init(value: String) { self.value = value }
+
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+      guard case .headers(var frame) = unwrapInboundIn(data) else { return context.fireChannelRead(data) }
+      frame.headers.replaceOrAdd(name: ConnectionTable.header, value: value)
+      context.fireChannelRead(wrapInboundOut(.headers(frame)))
+    }
+  }
+
+  private static let closed = Refusal(.unavailable, "The connection was closed.")
+
+  /// The number of a call's connection.
+  func number(in metadata: Metadata) throws(Refusal) -> UInt64 {
+    guard let text = metadata[stringValues: Self.header].first(where: { _ in true }),
+      let number = UInt64(text)
+    else { throw Self.closed }
+    return number
+  }
+
+  /// - Returns: `nil` if the client has sent no certificate.
+  /// - Throws: The reason why the certificate isn't valid.
+  func certificate(of number: UInt64) throws(Refusal) -> CertifiedProcess? {
+    guard let entry = state.withLock({ $0.entries[number] }) else { throw Self.closed }
+    return try entry.certificate?.get()
+  }
+
+  /// Counts a call. With a login, its connection is no longer closed for others.
+  /// - Throws: `unavailable` if the client has too many connections or calls.
+  func begin(on number: UInt64, by peer: Peer) throws(Refusal) -> Call {
+    let (client, limit) = Self.callLimit(of: peer)
+    try state.withLock { state throws(Refusal) in
+      guard state.entries[number] != nil else { throw Self.closed }
+      guard state.calls[client, default: 0] < limit else {
+        throw Refusal(.unavailable, "You have \(limit) open calls, which is the limit. End some of them.")
+      }
+      if let caller = peer.caller, state.entries[number]?.user == nil { try admit(caller, number, &state) }
+      if peer.credential != 0 { state.entries[number]?.credentials.insert(peer.credential) }
+      if peer.identity != .anonymous { state.strangers.remove(number) }
+      state.calls[client, default: 0] += 1
+    }
+    return Call { self.state.withLock { $0.calls.decrement(client) } }
+  }
+
+  private static func callLimit(of peer: Peer) -> (client: String, limit: Int) {
+    switch peer.identity {
+    case .anonymous:
+      (
+        "host \(peer.address[..<(peer.address.lastIndex(of: ":") ?? peer.address.endIndex)])",
+        anonymousCallsMax
+      )
+    case .user(let token):
+      ("user \(token.caller.user)", token.caller.access == .operator ? .max : userCallsMax)
+    case .process: ("processes", .max)
+    }
+  }
+
+  private func admit(_ caller: Caller, _ number: UInt64, _ state: inout State) throws(Refusal) {
+    let isOperator = caller.access == .operator
+    let limit = isOperator ? allUsersMax : min(Self.userConnectionsMax, allUsersMax / 4)
+    guard state.connectionsByUser[caller.user, default: 0] < limit else {
+      throw Refusal(.unavailable, "You have \(limit) connections, which is the limit. Close some of them.")
+    }
+    // Operators must still get in, so that they can revoke tokens.
+    guard state.userConnections < (isOperator ? allUsersMax : allUsersMax * 9 / 10) else {
+      throw Refusal(.unavailable, "The master has too many connections. Raise its limit of open files.")
+    }
+    state.entries[number]?.user = caller.user
+    state.connectionsByUser[caller.user, default: 0] += 1
+    state.userConnections += 1
+  }
+
+  /// Closes the connections that have used one of these revoked credentials.
+  func close(using revoked: Set<UInt64>) {
+    let channels = state.withLock { state in
+      state.entries.values.filter { !$0.credentials.isDisjoint(with: revoked) }.map(\.channel)
+    }
+    for channel in channels { Self.abort(channel) }
+  }
+}
+
+extension [String: Int] {
+  fileprivate mutating func decrement(_ key: String) {
+    let left = self[key, default: 1] - 1
+    self[key] = left == 0 ? nil : left
+  }
+}

@@ -1,0 +1,114 @@
+import Foundation
+import Glibc
+package import ReeveModel
+
+/// A Unix socket that gives logins to local processes. The kernel names the caller, so it needs no secret.
+///
+/// A client connects and reads until the end. It gets a `ClusterLogin`, or the line `error=MESSAGE`. If it
+/// gets nothing, it should try again.
+package enum LoginSocket {
+  package static let name = "login.sock"
+  /// The directory of the socket if the master is a service.
+  package static let serviceDirectory = "/run/reeve"
+
+  /// A client that waits for its answer. Its connection ends with this object.
+  package final class Request: Sendable {
+    package let process: Int32
+    package let user: UInt32
+    private let descriptor: Int32
+
+    fileprivate init?(_ descriptor: Int32) {
+      // The layout of `struct ucred`.
+      var peer: (process: Int32, user: UInt32, group: UInt32) = (0, .max, .max)
+      var size = socklen_t(MemoryLayout.size(ofValue: peer))
+      guard fcntl(descriptor, F_SETFD, FD_CLOEXEC) == 0,
+        getsockopt(descriptor, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0
+      else {
+        close(descriptor)
+        return nil
+      }
+      (process, user, self.descriptor) = (peer.process, peer.user, descriptor)
+    }
+
+    deinit { close(descriptor) }
+
+    /// Never waits, because an answer fits into the socket's buffer.
+    package func answer(_ result: Result<ClusterLogin, Refusal>) {
+      let text =
+        switch result {
+        case .success(let login): login.text
+        case .failure(let refusal): refusal.code == .unavailable ? "" : "error=\(refusal.message)\n"
+        }
+      _ = send(descriptor, text, text.utf8.count, Int32(MSG_NOSIGNAL | MSG_DONTWAIT))
+    }
+  }
+
+  /// Serves the socket on a thread of its own until the process ends.
+  ///
+  /// If several processes share the path, one of them serves it, and the next one takes over at its end.
+  /// - Parameters:
+  ///   - path: The path of the socket, of any length.
+  ///   - isPublic: Whether other users may connect.
+  ///   - onFailure: Gets the reason if the socket can't be made.
+  ///   - handle: Gets each request.
+  package static func serve(
+    at path: String,
+    isPublic: Bool,
+    onFailure: @escaping @Sendable (String) -> Void,
+    handle: @escaping @Sendable (Request) -> Void
+  ) {
+    let thread = Thread {
+      do throws(UnixSocket.Failure) {
+        let lock = open(path + ".lock", O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0o600)
+        guard lock >= 0 else { throw UnixSocket.Failure() }
+        while flock(lock, LOCK_EX) != 0 { guard errno == EINTR else { throw UnixSocket.Failure() } }
+        let listener = try UnixSocket.listen(at: path, mode: isPublic ? 0o666 : 0o600)
+        while true {
+          let connection = accept(listener, nil, nil)
+          // Without free descriptors, the loop would use a whole CPU.
+          if connection < 0 { usleep(10_000) } else if let request = Request(connection) { handle(request) }
+        }
+      } catch { onFailure("\(path): \(error)") }
+    }
+    thread.name = "login socket"
+    thread.start()
+  }
+
+  /// An agent first waits for a master, and the master for the report of the task's start.
+  private static let timeoutSeconds = 15
+
+  /// Requests a login for this process. Blocks until the answer comes.
+  /// - Throws: `denied` if the user or the process gets none, `unavailable` if another try can help.
+  package static func request(at path: String) throws(Refusal) -> ClusterLogin {
+    let text: String
+    do { text = try read(path) } catch {
+      guard error.code == EACCES else { throw noAnswer(from: path, ": \(error)") }
+      throw Refusal(
+        .denied,
+        field: "login",
+        "You may not use \"\(path)\". Ask the cluster's operator for a login from `reeve token create`."
+      )
+    }
+    guard !text.isEmpty else { throw noAnswer(from: path, "") }
+    guard text.hasPrefix("error=") else { return try ClusterLogin(parsing: text, from: path) }
+    throw Refusal(.denied, field: "login", String(text.dropFirst("error=".count).prefix { $0 != "\n" }))
+  }
+
+  private static func noAnswer(from path: String, _ reason: String) -> Refusal {
+    Refusal(.unavailable, field: "login", "no login from \"\(path)\"\(reason). Is the cluster up?")
+  }
+
+  private static func read(_ path: String) throws(UnixSocket.Failure) -> String {
+    let descriptor = try UnixSocket.connect(to: path)
+    defer { close(descriptor) }
+    var timeout = timeval(tv_sec: timeoutSeconds, tv_usec: 0)
+    setsockopt(descriptor, SOL_SOCKET, SO_RCVTIMEO, &timeout, socklen_t(MemoryLayout<timeval>.size))
+    var (bytes, size) = ([UInt8](repeating: 0, count: 16_384), 0)
+    while true {
+      let count = bytes[size...].withUnsafeMutableBytes { Glibc.read(descriptor, $0.baseAddress, $0.count) }
+      if count == 0 { return String(decoding: bytes[..<size], as: UTF8.self) }
+      guard count > 0 || errno == EINTR else { throw UnixSocket.Failure() }
+      size += max(0, count)
+    }
+  }
+}

@@ -1,0 +1,66 @@
+package import GRPCCore
+package import ReeveModel
+
+/// The authenticated client of a call.
+package struct Peer: Sendable, ServerContext.TransportSpecific {
+  package enum Identity: Hashable, Sendable {
+    case anonymous
+    case user(UserToken)
+    case process(CertifiedProcess)
+  }
+
+  /// The classes of clients, for the list of those that may call a method.
+  package enum Category: Hashable, Sendable {
+    case anonymous
+    case user
+    case process(ProcessName.Kind)
+  }
+
+  package var identity: Identity
+  /// The client's address. Behind a standby master, it is that of the standby.
+  package var address: String
+
+  package init(_ identity: Identity, address: String) {
+    self.identity = identity
+    self.address = address
+  }
+
+  /// `nil`: the client isn't a user.
+  package var caller: Caller? { if case .user(let token) = identity { token.caller } else { nil } }
+
+  /// `nil`: the client isn't a process of the cluster.
+  package var process: CertifiedProcess? { if case .process(let process) = identity { process } else { nil } }
+
+  var category: Category {
+    switch identity {
+    case .anonymous: .anonymous
+    case .user: .user
+    case .process(let process): .process(process.name.kind)
+    }
+  }
+
+  /// The number by which the client's token or certificate can be revoked. 0: it has none.
+  var credential: UInt64 {
+    switch identity {
+    case .anonymous: 0
+    case .user(let token): token.id
+    case .process(let process): process.id
+    }
+  }
+
+  /// Throws unless the client is the agent of this node.
+  package func check(isNode node: String) throws(Refusal) {
+    guard process?.name != ProcessName(.node, node) else { return }
+    throw Refusal(
+      .denied,
+      field: "certificate",
+      "The certificate is for \(process?.name.description ?? "no process"), not for node \(node). Start the "
+        + "agent with the name under which it has joined."
+    )
+  }
+}
+
+extension ServerContext {
+  /// The client of this call. `PeerCheck` sets it.
+  package var peer: Peer { transportSpecific as? Peer ?? Peer(.anonymous, address: remotePeer) }
+}

@@ -1,0 +1,143 @@
+package import GRPCCore
+package import Logging
+package import ReeveModel
+import Synchronization
+
+/// Authenticates each call by the connection's certificate or the call's token, and checks the kind of client.
+package final class PeerCheck: ServerInterceptor {
+  /// A call that was rejected before it reached its service.
+  package struct Rejection: Sendable {
+    package var peer: Peer
+    package var method: String
+    package var refusal: Refusal
+  }
+
+  let connections = ConnectionTable()
+  private let tokens: TokenVerifier?
+  private let active: ActiveCredentials?
+  private let allowed: @Sendable (MethodDescriptor) -> Set<Peer.Category>
+  private let onRejection: @Sendable (Rejection) -> Void
+  private let log: Logger
+  /// The number of rejected calls, and the time of the last log line about one.
+  private let rejections = Mutex<(count: Int, logged: Instant?)>((0, nil))
+
+  /// Otherwise a client without a token could fill the disk.
+  private static let logInterval = TimeSpan.seconds(10)
+
+  /// - Parameters:
+  ///   - tokens: Verifies the tokens of users. `nil`: the server has no methods for users.
+  ///   - active: The valid tokens and certificates. `nil`: the server doesn't know of revocations.
+  ///   - log: Gets a line about rejected calls, at most every ten seconds.
+  ///   - onRejection: Gets each rejected call.
+  ///   - allowed: Returns the clients that may call a method.
+  package init(
+    tokens: TokenVerifier? = nil,
+    active: ActiveCredentials? = nil,
+    log: Logger,
+    onRejection: @escaping @Sendable (Rejection) -> Void = { _ in },
+    allowed: @escaping @Sendable (MethodDescriptor) -> Set<Peer.Category>
+  ) {
+    self.tokens = tokens
+    self.active = active
+    self.log = log
+    self.onRejection = onRejection
+    self.allowed = allowed
+    active?.observeRemovals { [connections] in connections.close(using: $0) }
+  }
+
+  @concurrent package func intercept<Input: Sendable, Output: Sendable>(
+    request: StreamingServerRequest<Input>,
+    context: ServerContext,
+    next:
+      @concurrent @Sendable (StreamingServerRequest<Input>, ServerContext) async throws
+      -> StreamingServerResponse<Output>
+  ) async throws -> StreamingServerResponse<Output> {
+    var peer = Peer(.anonymous, address: String(context.remotePeer.drop { $0 != ":" }.dropFirst()))
+    let call: ConnectionTable.Call
+    do throws(Refusal) {
+      let connection = try connections.number(in: request.metadata)
+      let allowed = allowed(context.descriptor)
+      peer.identity = try identify(connection, request.metadata, mayBeAnonymous: allowed.contains(.anonymous))
+      guard allowed.contains(peer.category) else { throw Self.refusal(of: peer, context.descriptor) }
+      call = try connections.begin(on: connection, by: peer)
+      // A revocation during `identify` hasn't found this connection yet.
+      try checkIsActive(peer)
+    } catch {
+      reject(Rejection(peer: peer, method: "\(context.descriptor)", refusal: error))
+      let isUnknown = error.code == .denied && peer.identity == .anonymous
+      return StreamingServerResponse(
+        error: isUnknown ? RPCError(error, as: .unauthenticated) : RPCError(error)
+      )
+    }
+    var context = context
+    context.transportSpecific = peer
+    var response = try await next(request, context)
+    response.accepted = response.accepted.map { contents in
+      var contents = contents
+      contents.producer = { [produce = contents.producer] writer in
+        defer { withExtendedLifetime(call) {} }
+        return try await produce(writer)
+      }
+      return contents
+    }
+    return response
+  }
+
+  private func identify(
+    _ connection: UInt64,
+    _ metadata: Metadata,
+    mayBeAnonymous: Bool
+  ) throws(Refusal) -> Peer.Identity {
+    if let process = try connections.certificate(of: connection) { return .process(process) }
+    let header = metadata[stringValues: "authorization"].first { _ in true }
+    if header == nil, mayBeAnonymous { return .anonymous }
+    guard let tokens else {
+      throw Refusal(.denied, "This port is only for processes of the cluster. Use the address of a master.")
+    }
+    return .user(try tokens.verify(header: header))
+  }
+
+  private func checkIsActive(_ peer: Peer) throws(Refusal) {
+    guard let active, !active.contains(peer.credential) else { return }
+    guard let process = peer.process else { throw Refusal(.denied, field: "token", "The token was revoked.") }
+    throw Refusal(
+      .denied,
+      field: "certificate",
+      "The \(process.name) was removed from the cluster. To add it again, run `reeve nodes invite`."
+    )
+  }
+
+  private static func refusal(of peer: Peer, _ method: MethodDescriptor) -> Refusal {
+    guard let process = peer.process else {
+      return Refusal(
+        .denied,
+        field: "token",
+        "Users can't call \(method). It is for processes of the cluster."
+      )
+    }
+    return Refusal(
+      .denied,
+      field: "certificate",
+      "The certificate is for \(process.name.kind.noun), which can't call \(method). Check the address."
+    )
+  }
+
+  private func reject(_ rejection: Rejection) {
+    onRejection(rejection)
+    let now = BootClock.boot()
+    let count = rejections.withLock { state -> Int? in
+      state.count += 1
+      if let logged = state.logged, now - logged < Self.logInterval { return nil }
+      state.logged = now
+      return state.count
+    }
+    guard let count else { return }
+    log.warning(
+      "call rejected",
+      metadata: [
+        "method": "\(rejection.method)", "peer": "\(rejection.peer.address)",
+        "reason": "\(rejection.refusal.message)", "total": "\(count)",
+      ]
+    )
+  }
+}

@@ -1,0 +1,113 @@
+import Glibc
+package import ReeveModel
+
+/// The content of a user's token. The cluster's token signs it with HMAC, so every master can verify it.
+package struct UserToken: Hashable, Sendable {
+  /// The number by which the token is listed and revoked. 0: the token is short-lived, and isn't listed.
+  package var id: UInt64
+  package var caller: Caller
+  /// The end of its validity, in seconds since 1970.
+  package var expires: Int64
+
+  package init(id: UInt64 = 0, caller: Caller, expires: Int64) {
+    self.id = id
+    self.caller = caller
+    self.expires = expires
+  }
+
+  /// Creates an unlisted token that is valid from now on.
+  package init(caller: Caller, for lifetime: TimeSpan) {
+    self.init(caller: caller, expires: (WallTime.machine + lifetime).wholeSeconds)
+  }
+
+  static let prefix = "reeve1."
+
+  /// Reads a token without checking its signature. `nil`: the text isn't a complete token.
+  package init?(unverified text: String) {
+    let parts = text.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
+      .map { String(decoding: $0, as: UTF8.self) }
+    guard parts.count == 6, text.hasPrefix(Self.prefix), parts[5].utf8.count == 64,
+      let id = UInt64(parts[1], radix: 16), let access = AccessLevel(rawValue: parts[2]),
+      let expires = Int64(parts[3]), let bytes = [UInt8](base64URL: parts[4]),
+      let user = String(validating: bytes, as: UTF8.self)
+    else { return nil }
+    self.init(id: id, caller: Caller(user: user, access: access), expires: expires)
+  }
+
+  /// Returns `reeve1.ID.ACCESS.EXPIRES.USER.SIGNATURE`, with the user in Base64.
+  package func signed(by token: Token) -> String {
+    let user = Array(caller.user.utf8).base64URL
+    let content = "\(Self.prefix)\(String(id, radix: 16)).\(caller.access.rawValue).\(expires).\(user)"
+    return "\(content).\(token.code(of: content, for: .user))"
+  }
+}
+
+/// Checks the tokens that users send to a master.
+package struct TokenVerifier: Sendable {
+  private let token: Token
+  private let owner = Caller(user: userName(of: geteuid()), access: .operator)
+  private let active: ActiveCredentials
+
+  /// - Parameters:
+  ///   - token: The cluster's token. It is valid itself, as an operator with the name of this process's user.
+  ///   - active: The listed tokens that aren't revoked.
+  package init(_ token: Token, active: ActiveCredentials) {
+    self.token = token
+    self.active = active
+  }
+
+  /// Verifies the value of an `Authorization` header.
+  /// - Throws: `denied` with the reason and the next step.
+  package func verify(header: String?) throws(Refusal) -> UserToken {
+    guard let header, header.hasPrefix("Bearer ") else {
+      throw Self.refusal("The request has no token. Send one as `Authorization: Bearer TOKEN`.")
+    }
+    return try verify(String(header.dropFirst("Bearer ".count)))
+  }
+
+  /// Verifies the text of a token.
+  /// - Throws: `denied` with the reason and the next step.
+  package func verify(_ text: String, at now: WallTime = .machine) throws(Refusal) -> UserToken {
+    if token.matches(text.utf8) { return UserToken(caller: owner, expires: .max) }
+    guard let given = UserToken(unverified: text) else {
+      throw Self.refusal(
+        text.hasPrefix(UserToken.prefix)
+          ? "The token is incomplete or damaged. Copy it again."
+          : "This isn't a token of this cluster. \(Self.advice)"
+      )
+    }
+    guard Token(text: given.signed(by: token)).matches(text.utf8) else {
+      throw Self.refusal("The token belongs to another cluster, or was changed. \(Self.advice)")
+    }
+    try check(given, at: now)
+    return given
+  }
+
+  /// Checks that a token with a correct signature has neither expired nor been revoked.
+  package func check(_ given: UserToken, at now: WallTime = .machine) throws(Refusal) {
+    guard now.wholeSeconds < given.expires else {
+      throw Self.refusal(
+        "The token of \(given.caller.user.quoted) expired at \(utcText(given.expires)), and the master's clock "
+          + "shows \(utcText(now.wholeSeconds)). \(Self.advice)"
+      )
+    }
+    guard active.contains(given.id) else {
+      throw Self.refusal("The token of \(given.caller.user.quoted) was revoked. \(Self.advice)")
+    }
+  }
+
+  private static let advice = "An operator can make a new one with `reeve token create`."
+
+  private static func refusal(_ message: String) -> Refusal { Refusal(.denied, field: "token", message) }
+}
+
+/// The name of a user of this machine. If the user has none, its number.
+package func userName(of user: UInt32) -> String {
+  var (entry, found) = (passwd(), UnsafeMutablePointer<passwd>?.none)
+  return withUnsafeTemporaryAllocation(of: CChar.self, capacity: 16_384) { buffer in
+    guard let start = buffer.baseAddress, getpwuid_r(user, &entry, start, buffer.count, &found) == 0,
+      found != nil
+    else { return "\(user)" }
+    return String(cString: entry.pw_name)
+  }
+}

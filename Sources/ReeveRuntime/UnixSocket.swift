@@ -1,0 +1,60 @@
+import Glibc
+
+/// Opens blocking Unix stream sockets, with paths of any length.
+package enum UnixSocket {
+  package struct Failure: Error, CustomStringConvertible {
+    /// The value of `errno`.
+    package var code = errno
+    package var description: String { String(cString: strerror(code)) }
+  }
+
+  /// `O_PATH`, which the module Glibc lacks. This flag works without permission to read the directory.
+  private static let pathOnly: Int32 = 0o10000000
+  /// The size of `sun_path` without the final NUL.
+  private static let longestAddress = 107
+
+  /// - Returns: A descriptor that the caller must close.
+  package static func connect(to path: String) throws(Failure) -> Int32 {
+    try open(path) { Glibc.connect($0, $1, $2) == 0 }
+  }
+
+  /// Replaces any socket at the path.
+  /// - Returns: A descriptor that the caller must close.
+  static func listen(at path: String, mode: mode_t) throws(Failure) -> Int32 {
+    unlink(path)
+    return try open(path) {
+      bind($0, $1, $2) == 0 && chmod(path, mode) == 0 && Glibc.listen($0, SOMAXCONN) == 0
+    }
+  }
+
+  private static func open(
+    _ path: String,
+    _ setUp: (Int32, UnsafePointer<sockaddr>, socklen_t) -> Bool
+  ) throws(Failure) -> Int32 {
+    var (short, directory) = (path, Int32(-1))
+    defer { if directory >= 0 { close(directory) } }
+    if path.utf8.count > longestAddress, let slash = path.lastIndex(of: "/") {
+      // The path is too long for a socket address. The open directory gives it a short one.
+      directory = Glibc.open(String(path[...slash]), pathOnly | O_DIRECTORY | O_CLOEXEC)
+      guard directory >= 0 else { throw Failure() }
+      short = "/proc/self/fd/\(directory)\(path[slash...])"
+    }
+    guard short.utf8.count <= longestAddress else { throw Failure(code: ENAMETOOLONG) }
+    let file = socket(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+    guard file >= 0 else { throw Failure() }
+    var address = sockaddr_un()
+    address.sun_family = sa_family_t(AF_UNIX)
+    withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: short.utf8) }
+    let isOpen = withUnsafePointer(to: &address) { pointer in
+      pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
+        setUp(file, $0, socklen_t(MemoryLayout<sockaddr_un>.size))
+      }
+    }
+    guard isOpen else {
+      let failure = Failure()
+      close(file)
+      throw failure
+    }
+    return file
+  }
+}
