@@ -96,6 +96,7 @@ package func machineLimits(data: String) throws -> Resources {
     loop.start("agent core", core: core) { for effect in $0 { runtime.perform(effect) } }
     processes.handle(found.ended.map { .ended($0) } + found.failed.map { .failed($0) })
     early.open { processes.handle($0) }
+    TaskLogins(membership: options.membership, callers: live.desk.callers).serve(in: options.data, log: log)
     await watch.start()
     await withDiscardingTaskGroup { group in
       keep(shared, watch, sandboxWatch, post, in: &group)

@@ -63,7 +63,8 @@ struct TaskEnvironment {
     defaults = ["PATH=\(path)"] + Self.ofAgent(["LANG", "TZ"] + (account == nil ? Self.identity : []))
     common =
       (account.map { ["HOME=\($0.home)", "USER=\($0.name)", "LOGNAME=\($0.name)"] } ?? [])
-      + ["REEVE_NODE=\(node)"] + (socket.map { ["REEVE_SOCKET=\($0)"] } ?? [])
+      + ["REEVE_NODE=\(node)", "REEVE_LOGIN_SOCKET=\(TaskLogins.path(in: directory))"]
+      + (socket.map { ["REEVE_SOCKET=\($0)"] } ?? [])
     self.directory = directory
     slurm = SlurmCommands(in: directory, cpuMillis: cpuMillis)
     // The operator may know of GPUs that aren't found.

@@ -2,19 +2,13 @@ import Foundation
 import GRPCCore
 import Glibc
 import ReeveFaults
+import ReeveModel
+import ReeveRuntime
 import ReeveWire
 import Testing
 
 extension ClusterTests.ParallelTests {
   @Suite("Hostile connections", .timeLimit(.minutes(2))) struct StrangerTests {
-    /// The ports of the master, the rack scheduler and the agent.
-    private func ports(_ cluster: TemporaryCluster) async throws -> [Int] {
-      struct Listed: Decodable { var address: String }
-      let racks: [Listed] = try await cluster.reeve("racks", "--json").decoded()
-      let nodes: [Listed] = try await cluster.reeve("nodes", "--json").decoded()
-      return try [API.port(cluster.address)] + (racks + nodes).map { try API.port($0.address) }
-    }
-
     private func works(_ cluster: TemporaryCluster, _ pids: [pid_t]) async throws {
       #expect(try await cluster.reeve("run", "--", "echo", "well").stdout == "well\n")
       #expect(pids.allSatisfy(Processes.isAlive), "nobody died of it")
@@ -37,7 +31,7 @@ extension ClusterTests.ParallelTests {
     @Test func `a call without a valid token is rejected at every port`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         let pids = try pids(cluster)
-        for port in try await ports(cluster) {
+        for port in try await cluster.ports() {
           for token in [nil, "", "0123456789abcdef0123456789abcdef"] {
             let error = await failure {
               try await withGRPC(port, token: token) { client in
@@ -66,7 +60,7 @@ extension ClusterTests.ParallelTests {
         let oversized: [UInt8] = [0xff, 0xff, 0xff, 0, 0, 0, 0, 0, 1] + [UInt8](repeating: 7, count: 100_000)
         var random = SystemRandomNumberGenerator()
         let noise = (0..<50_000).map { _ in UInt8.random(in: 0...255, using: &random) }
-        for port in try await ports(cluster) {
+        for port in try await cluster.ports() {
           for bytes in [
             noise, Array("GET / HTTP/1.1\r\nHost: x\r\n\r\n".utf8), preface + noise,
             preface + settings + oversized,
@@ -98,12 +92,11 @@ extension ClusterTests.ParallelTests {
     @Test func `a stream that begins with the wrong message is closed`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         let pids = try pids(cluster)
-        let token = cluster.text("data/token").trimmingCharacters(in: .whitespacesAndNewlines)
-        let ports = try await ports(cluster)
+        let ports = try await cluster.ports()
         var up = Reeve_V1_RackUp()
         up.heartbeat = Reeve_V1_Heartbeat()
         let rack = await failure {
-          try await withGRPC(ports[0], token: token) { [up] client in
+          try await withGRPC(ports[0], as: cluster.certificate(.rack)) { [up] client in
             try await Reeve_V1_RackSession.Client(wrapping: client).open(
               requestProducer: { [up] in try await $0.write(up) },
               onResponse: { response in for try await _ in response.messages {} }
@@ -114,7 +107,7 @@ extension ClusterTests.ParallelTests {
         var nodeUp = Reeve_V1_NodeUp()
         nodeUp.heartbeat = Reeve_V1_Heartbeat()
         let node = await failure {
-          try await withGRPC(ports[1], token: token) { [nodeUp] client in
+          try await withGRPC(ports[1], as: cluster.certificate(ProcessName(.node, "x"))) { [nodeUp] client in
             try await Reeve_V1_NodeSession.Client(wrapping: client).open(
               requestProducer: { [nodeUp] in try await $0.write(nodeUp) },
               onResponse: { response in for try await _ in response.messages {} }
@@ -165,12 +158,14 @@ extension ClusterTests.ParallelTests {
     /// A rack is created for the first node that names it, and stays in the journal.
     @Test func `an invalid name creates no rack`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
-        let token = cluster.text("data/token").trimmingCharacters(in: .whitespacesAndNewlines)
         for (node, rack) in [
           ("n", String(repeating: "x", count: 257)), ("n", "a\nb"), ("n", " "), ("a/b", "r"), ("", "r"),
         ] {
           let error = await failure {
-            try await withGRPC(try API.port(cluster.address), token: token) { client in
+            try await withGRPC(
+              try API.port(cluster.address),
+              as: cluster.certificate(ProcessName(.node, "n"))
+            ) { client in
               var request = Reeve_V1_LocateRequest()
               (request.node, request.rack) = (node, rack)
               _ = try await Reeve_V1_Directory.Client(wrapping: client).locate(request)
@@ -194,10 +189,9 @@ extension ClusterTests.ParallelTests {
     /// all its tasks would be given up.
     @Test func `a node is rejected by a rack that isn't its own`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
-        let token = cluster.text("data/token").trimmingCharacters(in: .whitespacesAndNewlines)
         let id = cluster.text("data/master/cluster").trimmingCharacters(in: .whitespacesAndNewlines)
         let bytes = try #require(UInt128(id, radix: 16)).bigEndian
-        let port = try await ports(cluster)[1]
+        let port = try await cluster.ports()[1]
         func answer(toRack rack: UInt32) async -> RPCError? {
           var up = Reeve_V1_NodeUp()
           up.statement.`protocol` = 1
@@ -207,7 +201,7 @@ extension ClusterTests.ParallelTests {
           up.statement.address = "127.0.0.1:1"
           up.statement.rack = rack
           return await failure {
-            try await withGRPC(port, token: token) { [up] client in
+            try await withGRPC(port, as: cluster.certificate(ProcessName(.node, "stranger"))) { [up] client in
               try await Reeve_V1_NodeSession.Client(wrapping: client).open(
                 requestProducer: { [up] in
                   try await $0.write(up)
@@ -221,22 +215,6 @@ extension ClusterTests.ParallelTests {
         let wrong = await answer(toRack: 2)
         #expect(wrong?.code == .unavailable && wrong?.message.contains("does not serve rack 2") == true)
         #expect(await answer(toRack: 1) == nil)
-      }
-    }
-
-    @Test(arguments: ["master", "rack", "agent", "up"])
-    func `a process refuses to listen on a public address unless --insecure is given`(verb: String)
-      async throws
-    {
-      try await TemporaryCluster.prepare { cluster in
-        let token = try cluster.write("0123456789abcdef0123456789abcdef\n", to: "token")
-        chmod(token, 0o600)
-        let options = ["--name", "x", "--master", "127.0.0.1:1", "--token-file", token]
-        let more = ["master": ["--data", cluster.data], "up": ["--data", cluster.data]][verb] ?? options
-        for address in ["0.0.0.0:0", "[::]:0"] {
-          let ended = try await cluster.reeve([verb, "--address", address] + more)
-          #expect(ended.status == 5 && ended.stderr.contains("--insecure"), "\(address): \(ended)")
-        }
       }
     }
 

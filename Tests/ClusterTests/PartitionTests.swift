@@ -79,7 +79,7 @@ extension ClusterTests {
         try await Network.with(Self.roles, of: cluster) { network in
           let data = "\(cluster.directory)/data"
           func own(_ role: String) -> [String] {
-            ["--insecure", "--address", "\(network.address(role)):\(role == "master" ? 7070 : 0)"]
+            ["--address", "\(network.address(role)):\(role == "master" ? 7070 : 0)"]
           }
           let connection = ["--master", "\(network.address("master")):7070", "--token-file", "\(data)/token"]
           var processes: [String: Program] = [:]

@@ -26,7 +26,7 @@ extension ClusterTests {
           "--master",
           Self.address,
           "--token-file",
-          "\(cluster.directory)/server/agent-token"
+          "\(cluster.directory)/server/token"
         )
         defer { agent.endNow() }
         let environment = ["REEVE_ADDRESS": Self.address, "REEVE_TOKEN_FILE": token]

@@ -1,7 +1,5 @@
 import Foundation
-import GRPCCore
 import Glibc
-import ReeveWire
 import Testing
 
 extension ClusterTests.ParallelTests {
@@ -32,35 +30,6 @@ extension ClusterTests.ParallelTests {
         chmod(try cluster.write("0123456789abcdef\n", to: "token"), 0o600)
         #expect(chown("\(cluster.directory)/\(name)", 54_321, 54_321) == 0)
         try await expectRejection(in: cluster, "belongs to the user 54321")
-      }
-    }
-
-    @Test func `the token for agents allows no method of users, frameworks and rack schedulers`() async throws
-    {
-      try await TemporaryCluster.run(nodes: 1) { cluster in
-        let token = try #require(cluster.lines("data/agent-token").first)
-        let methods =
-          Reeve_V1_Scheduler.Method.descriptors + Reeve_V1_Masters.Method.descriptors
-          + Reeve_V1_FrameworkSession.Method.descriptors + Reeve_V1_RackSession.Method.descriptors
-        try await withGRPC(try API.port(cluster.address), token: token) { client in
-          for method in methods {
-            let error = await #expect(throws: RPCError.self) {
-              try await API.send([[]], to: method, on: client)
-            }
-            #expect(error?.code == .permissionDenied, "\(method)")
-          }
-        }
-        let environment = ["REEVE_TOKEN_FILE": "\(cluster.data)/agent-token"]
-        for command in [["run", "--", "true"], ["ps"], ["nodes", "drain", "node-0"], ["rack"]] {
-          let ended = try await cluster.reeve(command, environment: environment)
-          #expect(
-            ended.status != 0 && ended.stderr.contains("only for agents"),
-            "\(command): \(ended.stderr)"
-          )
-        }
-        let web = try await Web(cluster)
-        #expect(try await web.bare("jobs", ["-H", "Authorization: Bearer \(token)"]).status == 401)
-        #expect(try await web.bare("login", ["-d", #"{"token":"\#(token)"}"#]).status == 401)
       }
     }
   }

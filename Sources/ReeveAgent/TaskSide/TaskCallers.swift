@@ -66,6 +66,16 @@ final class TaskCallers: Sendable {
     return (attempt, metadata)
   }
 
+  /// Finds the attempt of a caller. `nil`: the process belongs to none.
+  func task(of caller: Caller) async -> (AttemptID, AttemptMetadata)? {
+    if let metadata = running[caller.attempt] { return (caller.attempt, metadata) }
+    for attempt in running.all.keys {
+      guard let metadata = await started(attempt), let pid = metadata.pid else { continue }
+      if caller.origin.task(among: [attempt: pid]) != nil { return (attempt, metadata) }
+    }
+    return nil
+  }
+
   /// Waits for the report of an attempt's start, because its first request can arrive earlier.
   private func started(_ attempt: AttemptID) async -> AttemptMetadata? {
     while let metadata = running[attempt], !Task.isCancelled {

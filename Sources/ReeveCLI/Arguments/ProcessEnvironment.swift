@@ -33,7 +33,8 @@ enum ProcessEnvironment {
   /// Checks the variables that Reeve reads itself, most of them paths. An agent also gives some to its tasks.
   static func check(for verb: String?) throws(UsageError) {
     var names = [
-      "REEVE_ADDRESS", "REEVE_DATA", "REEVE_SPAWN", "REEVE_STORE", "REEVE_TOKEN_FILE", "XDG_STATE_HOME",
+      "REEVE_ADDRESS", "REEVE_DATA", "REEVE_LOGIN_SOCKET", "REEVE_SPAWN", "REEVE_STORE", "REEVE_TOKEN_FILE",
+      "XDG_STATE_HOME",
     ]
     if ["agent", "up"].contains(verb) { names += ["HOME", "USER", "LOGNAME", "LANG", "TZ"] }
     if getenv("REEVE_DATA") == nil, getenv("XDG_STATE_HOME") == nil { names.append("HOME") }

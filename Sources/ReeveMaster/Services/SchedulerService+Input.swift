@@ -13,9 +13,10 @@ extension SchedulerService {
     do {
       if request.hasUpload { return try await upload(request) }
       let selector = TaskSelector(job: request.job, task: request.task)
-      guard let (attempt, address) = try await cluster.runtime.runningAttempt(of: selector) else {
+      guard let (task, address) = try await cluster.runtime.runningAttempt(of: selector) else {
         return Reeve_V1_WriteInputReply()
       }
+      let attempt = task.attempt
       var own = request
       if ![0, attempt.rawValue].contains(request.attempt) {
         // The client has to begin again. This only asks how much the new attempt has got.
@@ -49,11 +50,9 @@ extension MasterRuntime {
   private static let patience = Duration.seconds(5)
 
   /// Waits until a task runs.
-  /// - Returns: its attempt and the address of its node. `nil`: it hasn't started in time, or has ended.
+  /// - Returns: the task and the address of its node. `nil`: it hasn't started in time, or has ended.
   /// - Throws: `Refusal` if the task doesn't exist.
-  @concurrent fileprivate func runningAttempt(
-    of task: TaskSelector
-  ) async throws -> (AttemptID, address: String)? {
+  @concurrent func runningAttempt(of task: TaskSelector) async throws -> (TaskView, address: String)? {
     try task.validateNamed()
     let (number, outbox) = listen(follows) { .followOpened($0, task) }
     let clock = Task {
@@ -68,7 +67,7 @@ extension MasterRuntime {
       switch messages.last {
       case .refused(let refusal)?: throw refusal
       case .changed(let view, let address)?:
-        if view.state == .running, !address.isEmpty { return (view.attempt, address) }
+        if view.state == .running, !address.isEmpty { return (view, address) }
         if view.state.isTerminal {
           // Otherwise the client would ask again at once.
           try await Task.sleep(for: .seconds(1))

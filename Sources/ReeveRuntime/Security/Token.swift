@@ -63,25 +63,24 @@ package struct Token: Sendable {
   /// The file `ca.pem` next to it gets the authority's certificate.
   package static func readOrCreate(_ path: String) throws(Refusal) -> Token {
     try FileTrust.check(path)
-    let descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-    if descriptor >= 0 {
-      defer { close(descriptor) }
-      var random = SystemRandomNumberGenerator()
-      let text = (0..<32).map { _ in random.next() as UInt8 }.hexadecimal + "\n"
-      guard write(descriptor, text, text.utf8.count) == text.utf8.count, fsync(descriptor) == 0 else {
-        unlink(path)
-        throw Refusal(.unavailable, field: "token", "\"\(path)\" cannot be written: is the disk full?")
-      }
-    } else if errno != EEXIST {
-      throw Refusal(
-        .unavailable,
-        field: "token",
-        "\"\(path)\" cannot be made: \(String(cString: strerror(errno)))."
-      )
-    }
+    if access(path, F_OK) != 0 { try create(path) }
     let token = try read(path)
     try Authority(token).saveCertificate(to: URL(filePath: path).deletingLastPathComponent().path + "/ca.pem")
     return token
+  }
+
+  /// Writes a random token, unless another master does that first. The file is never seen incomplete.
+  private static func create(_ path: String) throws(Refusal) {
+    var random = SystemRandomNumberGenerator()
+    let temporary = "\(path).\(getpid())"
+    try writeWhole((0..<32).map { _ in random.next() as UInt8 }.hexadecimal + "\n", to: temporary)
+    defer { unlink(temporary) }
+    guard link(temporary, path) != 0, errno != EEXIST else { return }
+    throw Refusal(
+      .unavailable,
+      field: "token",
+      "\"\(path)\" cannot be made: \(String(cString: strerror(errno)))."
+    )
   }
 
   /// A hash that shows whether two tokens are equal, without revealing them.

@@ -17,7 +17,7 @@ package struct UserToken: Hashable, Sendable {
 
   /// Creates an unlisted token that is valid from now on.
   package init(caller: Caller, for lifetime: TimeSpan) {
-    self.init(caller: caller, expires: (WallTime.machine + lifetime).wholeSeconds)
+    self.init(caller: caller, expires: WallTime.machine.wholeSeconds + lifetime.microseconds / 1_000_000)
   }
 
   static let prefix = "reeve1."
@@ -60,7 +60,9 @@ package struct TokenVerifier: Sendable {
   /// - Throws: `denied` with the reason and the next step.
   package func verify(header: String?) throws(Refusal) -> UserToken {
     guard let header, header.hasPrefix("Bearer ") else {
-      throw Self.refusal("The request has no token. Send one as `Authorization: Bearer TOKEN`.")
+      throw Self.refusal(
+        "The request has no token. Set REEVE_TOKEN_FILE, or send `Authorization: Bearer TOKEN`."
+      )
     }
     return try verify(String(header.dropFirst("Bearer ".count)))
   }

@@ -46,10 +46,24 @@ package enum Reeve_V1_Directory: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "LoginTask" metadata.
+        package enum LoginTask: Sendable {
+            /// Request type for "LoginTask".
+            package typealias Input = Reeve_V1_LoginTaskRequest
+            /// Response type for "LoginTask".
+            package typealias Output = Reeve_V1_LoginTaskReply
+            /// Descriptor for "LoginTask".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.v1.Directory"),
+                method: "LoginTask",
+                type: .unary
+            )
+        }
         /// Descriptors for all methods in the "reeve.v1.Directory" service.
         package static let descriptors: [GRPCCore.MethodDescriptor] = [
             Locate.descriptor,
-            FindHolders.descriptor
+            FindHolders.descriptor,
+            LoginTask.descriptor
         ]
     }
 }
@@ -115,6 +129,24 @@ extension Reeve_V1_Directory {
             request: GRPCCore.StreamingServerRequest<Reeve_V1_FindHoldersRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_FindHoldersReply>
+
+        /// Handle the "LoginTask" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns a login for the owner of a task. The task must run on the node that asks.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Reeve_V1_LoginTaskRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Reeve_V1_LoginTaskReply` messages.
+        func loginTask(
+            request: GRPCCore.StreamingServerRequest<Reeve_V1_LoginTaskRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_LoginTaskReply>
     }
 
     /// Service protocol for the "reeve.v1.Directory" service.
@@ -164,6 +196,24 @@ extension Reeve_V1_Directory {
             request: GRPCCore.ServerRequest<Reeve_V1_FindHoldersRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Reeve_V1_FindHoldersReply>
+
+        /// Handle the "LoginTask" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns a login for the owner of a task. The task must run on the node that asks.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_LoginTaskRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Reeve_V1_LoginTaskReply` message.
+        func loginTask(
+            request: GRPCCore.ServerRequest<Reeve_V1_LoginTaskRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Reeve_V1_LoginTaskReply>
     }
 
     /// Simple service protocol for the "reeve.v1.Directory" service.
@@ -211,6 +261,24 @@ extension Reeve_V1_Directory {
             request: Reeve_V1_FindHoldersRequest,
             context: GRPCCore.ServerContext
         ) async throws -> Reeve_V1_FindHoldersReply
+
+        /// Handle the "LoginTask" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns a login for the owner of a task. The task must run on the node that asks.
+        ///
+        /// - Parameters:
+        ///   - request: A `Reeve_V1_LoginTaskRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Reeve_V1_LoginTaskReply` to respond with.
+        func loginTask(
+            request: Reeve_V1_LoginTaskRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Reeve_V1_LoginTaskReply
     }
 }
 
@@ -235,6 +303,17 @@ extension Reeve_V1_Directory.StreamingServiceProtocol {
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_FindHoldersReply>(),
             handler: { request, context in
                 try await self.findHolders(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Reeve_V1_Directory.Method.LoginTask.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_LoginTaskRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_LoginTaskReply>(),
+            handler: { request, context in
+                try await self.loginTask(
                     request: request,
                     context: context
                 )
@@ -267,6 +346,17 @@ extension Reeve_V1_Directory.ServiceProtocol {
         )
         return GRPCCore.StreamingServerResponse(single: response)
     }
+
+    package func loginTask(
+        request: GRPCCore.StreamingServerRequest<Reeve_V1_LoginTaskRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_LoginTaskReply> {
+        let response = try await self.loginTask(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
 }
 
 // Default implementation of methods from 'ServiceProtocol'.
@@ -291,6 +381,19 @@ extension Reeve_V1_Directory.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Reeve_V1_FindHoldersReply> {
         return GRPCCore.ServerResponse<Reeve_V1_FindHoldersReply>(
             message: try await self.findHolders(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func loginTask(
+        request: GRPCCore.ServerRequest<Reeve_V1_LoginTaskRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Reeve_V1_LoginTaskReply> {
+        return GRPCCore.ServerResponse<Reeve_V1_LoginTaskReply>(
+            message: try await self.loginTask(
                 request: request.message,
                 context: context
             ),
@@ -356,6 +459,29 @@ extension Reeve_V1_Directory {
             deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_FindHoldersReply>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_FindHoldersReply>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "LoginTask" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns a login for the owner of a task. The task must run on the node that asks.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_LoginTaskRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_LoginTaskRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_LoginTaskReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func loginTask<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_LoginTaskRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_LoginTaskRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_LoginTaskReply>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_LoginTaskReply>) async throws -> Result
         ) async throws -> Result where Result: Sendable
     }
 
@@ -446,6 +572,40 @@ extension Reeve_V1_Directory {
                 onResponse: handleResponse
             )
         }
+
+        /// Call the "LoginTask" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns a login for the owner of a task. The task must run on the node that asks.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_LoginTaskRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_LoginTaskRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_LoginTaskReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func loginTask<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_LoginTaskRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_LoginTaskRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_LoginTaskReply>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_LoginTaskReply>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_V1_Directory.Method.LoginTask.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
     }
 }
 
@@ -505,6 +665,35 @@ extension Reeve_V1_Directory.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_FindHoldersRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_FindHoldersReply>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "LoginTask" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns a login for the owner of a task. The task must run on the node that asks.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_V1_LoginTaskRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func loginTask<Result>(
+        request: GRPCCore.ClientRequest<Reeve_V1_LoginTaskRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_LoginTaskReply>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.loginTask(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_LoginTaskRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_LoginTaskReply>(),
             options: options,
             onResponse: handleResponse
         )
@@ -574,6 +763,39 @@ extension Reeve_V1_Directory.ClientProtocol {
             metadata: metadata
         )
         return try await self.findHolders(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "LoginTask" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns a login for the owner of a task. The task must run on the node that asks.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func loginTask<Result>(
+        _ message: Reeve_V1_LoginTaskRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_LoginTaskReply>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_V1_LoginTaskRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.loginTask(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -188,7 +188,7 @@ extension BadRequest {
       _ = try await Reeve_V1_Directory.Client(wrapping: $0.stranger).locate(.with { $0.node = "x" })
     },
     call("checkpoints for a node that is none", .invalidArgument, .invalid, "node", "\"a/b\"") {
-      _ = try await Reeve_V1_Directory.Client(wrapping: $0.master).findHolders(.with { $0.node = "a/b" })
+      _ = try await Reeve_V1_Directory.Client(wrapping: $0.asNode).findHolders(.with { $0.node = "a/b" })
     },
     locate("a location for a node that is none", .invalid, "node", "\"a/b\"") { $0.node = "a/b" },
     locate("a location in a rack that is none", .invalid, "rack", "\"a b\"") { $0.rack = "a b" },
@@ -296,7 +296,7 @@ extension BadRequest {
       api in
       var request = Reeve_V1_LocateRequest.with { $0.node = "x" }
       change(&request)
-      _ = try await Reeve_V1_Directory.Client(wrapping: api.master).locate(request)
+      _ = try await Reeve_V1_Directory.Client(wrapping: api.asNode).locate(request)
       Issue.record("\(description): is taken")
       return []
     }

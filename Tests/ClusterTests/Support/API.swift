@@ -2,6 +2,7 @@ import Foundation
 import GRPCCore
 import GRPCNIOTransportHTTP2
 import GRPCProtobuf
+import ReeveModel
 import ReeveRuntime
 import ReeveWire
 import Testing
@@ -10,9 +11,13 @@ import Testing
 struct API: Sendable {
   typealias Client = GRPCClient<HTTP2ClientTransport.Posix>
 
-  /// The connection to the master.
+  /// An operator's connection to the master.
   let master: Client
-  /// The connection to the process that serves the only rack.
+  /// A rack scheduler's connection to the master.
+  let asRack: Client
+  /// The connection of the node `x` to the master.
+  let asNode: Client
+  /// The connection of the node `x` to the process that serves the only rack.
   let rack: Client
   /// A connection to the master without a token.
   let stranger: Client
@@ -29,11 +34,25 @@ struct API: Sendable {
     let token = cluster.text("data/token").trimmingCharacters(in: .whitespacesAndNewlines)
     let id = cluster.text("data/master/cluster").trimmingCharacters(in: .whitespacesAndNewlines)
     let bytes = try #require(UInt128(id, radix: 16)).bigEndian
+    let (node, scheduler) = (try cluster.certificate(ProcessName(.node, "x")), try cluster.certificate(.rack))
     try await withGRPC(masterPort, token: token) { master in
-      try await withGRPC(rackPort, token: token) { rack in
-        try await withGRPC(masterPort) { stranger in
-          let id = withUnsafeBytes(of: bytes) { Data($0) }
-          try await body(API(master: master, rack: rack, stranger: stranger, cluster: id))
+      try await withGRPC(rackPort, as: node) { rack in
+        try await withGRPC(masterPort, as: scheduler) { asRack in
+          try await withGRPC(masterPort, as: node) { asNode in
+            try await withGRPC(masterPort) { stranger in
+              let id = withUnsafeBytes(of: bytes) { Data($0) }
+              try await body(
+                API(
+                  master: master,
+                  asRack: asRack,
+                  asNode: asNode,
+                  rack: rack,
+                  stranger: stranger,
+                  cluster: id
+                )
+              )
+            }
+          }
         }
       }
     }
@@ -63,7 +82,7 @@ struct API: Sendable {
 
   /// Opens the session of a rack, sends the messages, and keeps it open for 2 s.
   func open(rack messages: [Reeve_V1_RackUp]) async throws {
-    try await Reeve_V1_RackSession.Client(wrapping: master).open(
+    try await Reeve_V1_RackSession.Client(wrapping: asRack).open(
       requestProducer: { writer in
         for message in messages { try await writer.write(message) }
         try await Task.sleep(for: .seconds(2))
@@ -83,15 +102,39 @@ struct API: Sendable {
   }
 }
 
-/// Runs `body` with a connection to a local port.
+/// The key and the certificate of a process that a test plays, in DER.
+struct TestCertificate {
+  var key: [UInt8]
+  var bytes: [UInt8]
+
+  init(_ name: ProcessName, of token: Token, at time: WallTime = .machine) throws {
+    let key = ProcessKey()
+    self.key = key.privateBytes
+    bytes = try Authority(token).issue(to: name, publicKey: key.publicBytes, at: time)
+  }
+}
+
+extension TemporaryCluster {
+  /// Makes a certificate of this cluster.
+  func certificate(_ name: ProcessName, at time: WallTime = .machine) throws -> TestCertificate {
+    try TestCertificate(name, of: Token.read("\(data)/token"), at: time)
+  }
+}
+
+/// Runs `body` with a connection to a local port. It accepts any certificate of the server.
 func withGRPC<R: Sendable>(
   _ port: Int,
   token: String? = nil,
+  as certificate: TestCertificate? = nil,
   _ body: @Sendable (API.Client) async throws -> R
 ) async throws -> R {
   let transport = try HTTP2ClientTransport.Posix(
     target: .ipv4(address: "127.0.0.1", port: port),
-    transportSecurity: .plaintext
+    transportSecurity: .tls { tls in
+      tls.serverCertificateVerification = .noVerification
+      tls.certificateChain = certificate.map { [.bytes($0.bytes, format: .der)] } ?? []
+      tls.privateKey = certificate.map { .bytes($0.key, format: .der) }
+    }
   )
   return try await withGRPCClient(
     transport: transport,
