@@ -6,7 +6,8 @@
 #   make fuzz        FUZZ_SECONDS (20) of libFuzzer over what a master may send
 #   make install     PREFIX (/usr/local), DESTDIR
 #
-# Wants Debian's libgrpc-dev, libprotobuf-c-dev and protobuf-c-compiler, or as much from elsewhere.
+# Wants Debian's libgrpc-dev, libprotobuf-c-dev and protobuf-c-compiler, or as much from elsewhere. The tests also need
+# openssl and libssl-dev.
 
 BUILD ?= ../../.build/libreeve
 PREFIX ?= /usr/local
@@ -27,7 +28,7 @@ PROTOS = $(addprefix reeve/v1/,framework_session job rack_session columns schedu
 PB_C = $(PROTOS:%=$(GENERATED)/%.pb-c.c)
 PB_H = $(PB_C:.c=.h)
 
-SOURCES = cluster connection incoming inside news offers outbox requests session slices stream tasks
+SOURCES = cluster connection incoming inside login news offers outbox requests session slices stream tasks unix_socket
 
 all: $(BUILD)/libreeve.a $(BUILD)/libreeve.so
 
@@ -44,7 +45,8 @@ $(BUILD)/$(1)/%.o: %.c $(PB_H)
 endef
 SANITIZE = -O1 -g -fno-omit-frame-pointer -fsanitize=address,undefined -fno-sanitize-recover=all
 $(eval $(call objects,release,$(CC),$(CFLAGS)))
-$(eval $(call objects,checked,$(CC),$(SANITIZE)))
+# The tests must not find a service on this machine, so they use a socket in their own directory.
+$(eval $(call objects,checked,$(CC),$(SANITIZE) -DSERVICE_SOCKET='"service.sock"'))
 
 $(PB_C) &: $(PROTOS:%=$(PROTO)/%.proto)
 	@mkdir -p $(GENERATED)
@@ -61,7 +63,7 @@ $(BUILD)/libreeve.so: $(release_OBJECTS)
 # MARK: Tests
 
 TESTS = ../../Tests/libreeve
-TEST_SOURCES = main master story test_demands test_inside test_nonsense test_requests test_slices test_streams
+TEST_SOURCES = certificates main master story test_demands test_inside test_logins test_nonsense test_requests test_slices test_streams
 TEST_OBJECTS = $(TEST_SOURCES:%=$(BUILD)/checked/tests/%.o)
 -include $(TEST_OBJECTS:.o=.d)
 
@@ -70,12 +72,12 @@ $(BUILD)/checked/tests/%.o: $(TESTS)/%.c $(PB_H)
 	$(CC) $(COMMON) $(WARNINGS) $(SANITIZE) -c -o $@ $<
 
 $(BUILD)/check: $(TEST_OBJECTS) $(checked_OBJECTS)
-	$(CC) $(SANITIZE) -o $@ $^ $(LIBRARIES)
+	$(CC) $(SANITIZE) -o $@ $^ $(LIBRARIES) -lssl -lcrypto
 
 check: $(BUILD)/check
 	$<
 
-$(BUILD)/bench: $(addprefix $(TESTS)/,bench.c master.c story.c) $(TESTS)/story.h $(TESTS)/master.h $(BUILD)/libreeve.a
+$(BUILD)/bench: $(addprefix $(TESTS)/,bench.c certificates.c master.c story.c) $(TESTS)/story.h $(TESTS)/master.h $(BUILD)/libreeve.a
 	$(CC) $(COMMON) $(WARNINGS) $(CFLAGS) -o $@ $(filter %.c %.a,$^) $(LIBRARIES)
 
 bench: $(BUILD)/bench

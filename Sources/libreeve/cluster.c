@@ -11,11 +11,17 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "login.h"
 #include "reeve.h"
 
-#define FILE_BYTES_MAX 4096
-// Shorter is an accident, not a secret: those that masters make have 64.
-#define TOKEN_BYTES_MIN 16
+// The tests choose another path, because the machine may run the service.
+#ifndef SERVICE_SOCKET
+#define SERVICE_SOCKET "/run/reeve/login.sock"
+#endif
+// An agent waits for a master before it answers.
+#define LOGIN_SECONDS_MAX 15
+// Shorter, because the old token may still work, and `reeve_close` waits for it.
+#define RENEWAL_SECONDS_MAX 3
 
 /// A variable of this process; an empty one counts as unset.
 static const char *variable(const char *name) {
@@ -37,22 +43,28 @@ static char *path_in_data_directory(const char *name) {
   return path;
 }
 
+static char *installed_login_path(void) {
+  char *path = NULL;
+  const char *base = variable("XDG_CONFIG_HOME"), *home = variable("HOME");
+  if (base != NULL) {
+    gpr_asprintf(&path, "%s/reeve/login", base);
+  } else {
+    gpr_asprintf(&path, "%s/.config/reeve/login", home == NULL ? "" : home);
+  }
+  return path;
+}
+
+static bool can_access(const char *path, int mode) { return faccessat(AT_FDCWD, path, mode, AT_EACCESS) == 0; }
+
 /// The file's text without white space around it, for `gpr_free`; NULL: `errno` says why.
 static char *read_text(const char *path, struct stat *status) {
   int file = open(path, O_RDONLY | O_CLOEXEC);
   if (file < 0) return NULL;
-  char bytes[FILE_BYTES_MAX + 1];
-  ssize_t count = fstat(file, status) == 0 ? read(file, bytes, FILE_BYTES_MAX) : -1;
+  char *text = fstat(file, status) == 0 ? login_read_text(file) : NULL;
   int error = errno;
   close(file);
   errno = error;
-  if (count < 0) return NULL;
-  bytes[count] = 0;
-  char *begin = bytes + strspn(bytes, " \t\r\n");
-  size_t length = strlen(begin);
-  while (length > 0 && strchr(" \t\r\n", begin[length - 1]) != NULL) length--;
-  begin[length] = 0;
-  return gpr_strdup(begin);
+  return text;
 }
 
 static bool is_address(const char *text) {
@@ -85,10 +97,12 @@ static int parse_addresses(struct cluster *cluster, const char *text, const char
   return result;
 }
 
-static int find_addresses(struct cluster *cluster, const char *given, char *why, size_t why_size) {
+/// Takes the first of: `given`, REEVE_ADDRESS, the addresses of `login`, the file `address`.
+static int find_addresses(struct cluster *cluster, const char *given, const struct login *login, char *why, size_t why_size) {
   if (given != NULL) return parse_addresses(cluster, given, "addresses", why, why_size);
   const char *named = variable("REEVE_ADDRESS");
   if (named != NULL) return parse_addresses(cluster, named, "REEVE_ADDRESS", why, why_size);
+  if (login != NULL) return parse_addresses(cluster, login->addresses, "addresses of the login", why, why_size);
   char *path = path_in_data_directory("address");
   struct stat status;
   char *text = read_text(path, &status);
@@ -107,57 +121,152 @@ static int find_addresses(struct cluster *cluster, const char *given, char *why,
   return result;
 }
 
-/// Whether it can stand in a header. gRPC's core takes no other.
-static bool is_printable(const char *text) {
-  for (; *text != 0; text++) {
-    if (*text <= 0x20 || *text >= 0x7f) return false;
-  }
-  return true;
-}
-
-/// Whether the token is one, and its readers are its owner's only.
-static bool check_token(const char *path, const char *text, mode_t mode, char *why, size_t why_size) {
-  if (text == NULL) {
-    snprintf(
-        why, why_size,
-        "The token file \"%s\" cannot be read (%s). Set REEVE_TOKEN_FILE to the file `token` in the data directory of the "
-        "cluster.",
-        path, strerror(errno));
-    return false;
-  }
-  // First, so that nobody is told to change the mode of /dev/null.
-  if (strlen(text) < TOKEN_BYTES_MIN || !is_printable(text)) {
-    snprintf(why, why_size, "The token file \"%s\" holds no token.", path);
-    return false;
-  }
+static bool is_private(const char *path, mode_t mode, char *why, size_t why_size) {
   if ((mode & 077) == 0) return true;
   snprintf(why, why_size, "The token file \"%s\" can be read by others. Run: chmod 600 %s", path, path);
   return false;
 }
 
-static int find_token(struct cluster *cluster, const char *given, char *why, size_t why_size) {
-  const char *named = given != NULL ? given : variable("REEVE_TOKEN_FILE");
-  char *path = named != NULL ? gpr_strdup(named) : path_in_data_directory("token");
-  struct stat status = {0};
+static void set_token(struct cluster *cluster, const char *token) {
+  gpr_free(cluster->authorization);
+  gpr_asprintf(&cluster->authorization, "Bearer %s", token);
+}
+
+/// Uses the login, and frees it.
+static int take_login(struct cluster *cluster, struct login *login, const char *addresses, char *why, size_t why_size) {
+  set_token(cluster, login->token);
+  cluster->authority = gpr_strdup(login->authority);
+  int result = find_addresses(cluster, addresses, login, why, why_size);
+  login_free(login);
+  return result;
+}
+
+/// Reads `ca.pem` next to the token file, after resolving links.
+static int read_authority(struct cluster *cluster, const char *token_file, char *why, size_t why_size) {
+  char *resolved = realpath(token_file, NULL), *path = NULL;
+  const char *base = resolved == NULL ? token_file : resolved, *slash = strrchr(base, '/');
+  gpr_asprintf(&path, "%.*sca.pem", slash == NULL ? 0 : (int)(slash - base) + 1, base);
+  free(resolved);
+  struct stat status;
   char *text = read_text(path, &status);
-  bool good = check_token(path, text, status.st_mode, why, why_size);
-  if (good) gpr_asprintf(&cluster->authorization, "Bearer %s", text);
+  const char *problem = text == NULL ? strerror(errno) : "it holds no complete certificate";
+  cluster->authority = text == NULL ? NULL : login_certificate(text);
+  if (cluster->authority == NULL) {
+    snprintf(
+        why, why_size,
+        "The cluster's certificate \"%s\" cannot be read (%s). Copy `ca.pem` from the data directory of a master, or use a "
+        "login from `reeve token create`.",
+        path, problem);
+  }
   gpr_free(text);
   gpr_free(path);
-  return good ? 0 : REEVE_DENIED;
+  return cluster->authority == NULL ? REEVE_DENIED : 0;
+}
+
+static int take_token(struct cluster *cluster, const char *path, const char *text, mode_t mode, char *why, size_t why_size) {
+  // First, so that no error advises to change the mode of /dev/null.
+  if (!login_is_token(text)) {
+    snprintf(why, why_size, "The token file \"%s\" holds no token.", path);
+    return REEVE_DENIED;
+  }
+  if (!is_private(path, mode, why, why_size)) return REEVE_DENIED;
+  set_token(cluster, text);
+  return read_authority(cluster, path, why, why_size);
+}
+
+/// Uses a file that holds a login or the cluster token.
+static int use_file(struct cluster *cluster, const char *path, const char *addresses, char *why, size_t why_size) {
+  struct stat status = {0};
+  char *text = read_text(path, &status);
+  if (text == NULL) {
+    snprintf(
+        why, why_size,
+        "The token file \"%s\" cannot be read (%s). Set REEVE_TOKEN_FILE to a login from `reeve token create`, or to the file "
+        "`token` in the data directory of the cluster.",
+        path, strerror(errno));
+    return REEVE_DENIED;
+  }
+  int result;
+  if (login_is_one(text)) {
+    struct login login;
+    result = is_private(path, status.st_mode, why, why_size) ? login_parse(&login, text, path, why, why_size) : REEVE_DENIED;
+    if (result == 0) result = take_login(cluster, &login, addresses, why, why_size);
+  } else {
+    result = find_addresses(cluster, addresses, NULL, why, why_size);
+    if (result == 0) result = take_token(cluster, path, text, status.st_mode, why, why_size);
+  }
+  gpr_free(text);
+  return result;
+}
+
+static int use_socket(struct cluster *cluster, const char *path, const char *addresses, char *why, size_t why_size) {
+  struct login login;
+  int result = login_ask(&login, path, LOGIN_SECONDS_MAX, why, why_size);
+  if (result != 0) return result;
+  // The program may change its directory before the next connection.
+  char *resolved = realpath(path, NULL);
+  cluster->login_socket = gpr_strdup(resolved == NULL ? path : resolved);
+  free(resolved);
+  return take_login(cluster, &login, addresses, why, why_size);
+}
+
+/// Uses the installed login, the service of this machine, or the data directory.
+static int use_defaults(struct cluster *cluster, const char *addresses, char *why, size_t why_size) {
+  char *installed = installed_login_path(), *address = path_in_data_directory("address");
+  char *token = path_in_data_directory("token"), *login_socket = path_in_data_directory("login.sock");
+  bool is_chosen = variable("REEVE_DATA") != NULL;
+  int result;
+  if (!is_chosen && can_access(installed, F_OK)) {
+    result = use_file(cluster, installed, addresses, why, why_size);
+  } else if (!is_chosen && !can_access(address, F_OK) && can_access(SERVICE_SOCKET, F_OK)) {
+    result = use_socket(cluster, SERVICE_SOCKET, addresses, why, why_size);
+  } else if (can_access(token, R_OK)) {
+    result = use_file(cluster, token, addresses, why, why_size);
+  } else if (can_access(login_socket, F_OK)) {
+    result = use_socket(cluster, login_socket, addresses, why, why_size);
+  } else {
+    // A missing cluster explains more than its missing token.
+    result = find_addresses(cluster, addresses, NULL, why, why_size);
+    cluster_free(cluster);
+    if (result == 0) result = use_file(cluster, token, addresses, why, why_size);
+  }
+  gpr_free(installed);
+  gpr_free(address);
+  gpr_free(token);
+  gpr_free(login_socket);
+  return result;
 }
 
 int cluster_find(struct cluster *cluster, const char *addresses, const char *token_file, char *why, size_t why_size) {
   *cluster = (struct cluster){0};
-  int result = find_addresses(cluster, addresses, why, why_size);
-  if (result == 0) result = find_token(cluster, token_file, why, why_size);
+  const char *file = token_file != NULL ? token_file : variable("REEVE_TOKEN_FILE");
+  const char *task_socket = variable("REEVE_LOGIN_SOCKET");
+  int result;
+  if (file != NULL) {
+    result = use_file(cluster, file, addresses, why, why_size);
+  } else if (task_socket != NULL) {
+    result = use_socket(cluster, task_socket, addresses, why, why_size);
+  } else {
+    result = use_defaults(cluster, addresses, why, why_size);
+  }
   if (result != 0) cluster_free(cluster);
   return result;
+}
+
+bool cluster_renew_token(struct cluster *cluster, char *why, size_t why_size) {
+  struct login login;
+  if (login_ask(&login, cluster->login_socket, RENEWAL_SECONDS_MAX, why, why_size) != 0) return false;
+  // The authority stays, so that a session never moves to another cluster.
+  set_token(cluster, login.token);
+  login_free(&login);
+  return true;
 }
 
 void cluster_free(struct cluster *cluster) {
   for (size_t i = 0; i < cluster->address_count; i++) gpr_free(cluster->addresses[i]);
   gpr_free(cluster->addresses);
   gpr_free(cluster->authorization);
+  gpr_free(cluster->authority);
+  gpr_free(cluster->login_socket);
   *cluster = (struct cluster){0};
 }

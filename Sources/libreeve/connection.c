@@ -109,9 +109,19 @@ enum send_result connection_demand(struct connection *c, Reeve__V1__Demand *dema
 
 // MARK: Phases
 
+/// Asks the login socket without the lock, because it may be slow. Only this thread uses the token.
+static void renew_token(struct connection *c) {
+  pthread_mutex_unlock(&c->lock);
+  if (cluster_renew_token(&c->cluster, c->login_failure, sizeof c->login_failure)) *c->login_failure = 0;
+  pthread_mutex_lock(&c->lock);
+}
+
 static void connect(struct connection *c) {
+  // The first stream uses the token that `reeve_open` has just got.
+  if (c->cluster.login_socket != NULL && c->stream_number > 0) renew_token(c);
+  if (c->closing) return;
   c->stream_number++;
-  stream_open(&c->stream, c->cluster.addresses[c->address], c->cluster.authorization);
+  stream_open(&c->stream, c->cluster.addresses[c->address], c->cluster.authority, c->cluster.authorization);
   stream_send(&c->stream, c->subscribe->bytes, c->subscribe->length);
   c->answer_by = now_micros() + ANSWER_WITHIN;
   c->phase = CALLING;
@@ -190,22 +200,6 @@ static void receive(struct connection *c) {
   if (!c->stalled) stream_receive(&c->stream);
 }
 
-/// Whether a master with that answer would give it again.
-static bool is_refusal(grpc_status_code status) {
-  switch (status) {
-    case GRPC_STATUS_ABORTED:  // a newer subscription of the id, or it was torn down
-    case GRPC_STATUS_INVALID_ARGUMENT:
-    case GRPC_STATUS_NOT_FOUND:
-    case GRPC_STATUS_ALREADY_EXISTS:
-    case GRPC_STATUS_PERMISSION_DENIED:
-    case GRPC_STATUS_UNAUTHENTICATED:
-    case GRPC_STATUS_FAILED_PRECONDITION:
-    case GRPC_STATUS_OUT_OF_RANGE:
-    case GRPC_STATUS_UNIMPLEMENTED: return true;
-    default: return false;
-  }
-}
-
 /// Each address is tried once in a round; after a round comes a pause of 0.1 s, doubling to 5 s, of which a random part of up
 /// to a half is left out, so that not all frameworks of a restarted master come at once.
 static int64_t pause_before_retry(struct connection *c) {
@@ -214,6 +208,18 @@ static int64_t pause_before_retry(struct connection *c) {
   int64_t pause = rounds > 6 ? BACKOFF_MAX : BACKOFF_FIRST << (rounds - 1);
   if (pause > BACKOFF_MAX) pause = BACKOFF_MAX;
   return pause - rand_r(&c->seed) % (pause / 2);
+}
+
+/// Whether the master rejected an old token that the login socket can replace.
+static bool needs_new_token(const struct connection *c) {
+  if (c->stream.status != GRPC_STATUS_UNAUTHENTICATED || c->cluster.login_socket == NULL) return false;
+  return *c->login_failure != 0 || c->subscribed_at != 0;
+}
+
+/// Returns the reason for the end of the stream, for `gpr_free`.
+static char *explain_end(const struct connection *c) {
+  if (needs_new_token(c) && *c->login_failure != 0) return gpr_strdup(c->login_failure);
+  return stream_explain_end(&c->stream, c->cluster.addresses[c->address]);
 }
 
 static void stream_has_closed(struct connection *c) {
@@ -228,13 +234,13 @@ static void stream_has_closed(struct connection *c) {
     c->phase = OVER;
     return;
   }
-  const char *reason = *c->stream.reason != 0 ? c->stream.reason : "the master has ended the stream";
-  if (is_refusal(c->stream.status)) {
+  if (stream_was_rejected(&c->stream) && !needs_new_token(c)) {
     c->phase = OVER;
-    push_news(c, (struct news){.kind = NEWS_FAILED, .reason = gpr_strdup(reason)});
+    push_news(c, (struct news){.kind = NEWS_FAILED, .reason = explain_end(c)});
     return;
   }
-  if (!c->told_away) push_news(c, (struct news){.kind = NEWS_AWAY, .reason = gpr_strdup(reason)});
+  // A wrong certificate isn't final, because another program may have the port only while the master restarts.
+  if (!c->told_away) push_news(c, (struct news){.kind = NEWS_AWAY, .reason = explain_end(c)});
   c->told_away = true;
   int64_t now = now_micros();
   bool was_subscribed = c->subscribed_at != 0;

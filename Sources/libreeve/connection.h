@@ -16,8 +16,11 @@
 #include "stream.h"
 
 struct connection {
-  // Set before the thread starts.
+  // Only the thread uses these two.
   struct cluster cluster;
+  char login_failure[512];  // the reason why the token wasn't renewed. Empty: it was
+
+  // Set before the thread starts.
   struct message *subscribe;
   int wake;  // an eventfd: there are news
   pthread_t thread;

@@ -1,50 +1,21 @@
 #define _GNU_SOURCE
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "reeve.h"
 #include "reeve/v1/task.pb-c.h"
+#include "unix_socket.h"
 
 // Nothing here is of gRPC, so that a program that only talks to its node is linked without it.
 
 #define REPLY_BYTES_MAX (1 << 20)
 #define PATIENCE_MS 10000
 #define PAUSE_MS 50
-
-static int connect_to(const char *path) {
-  struct sockaddr_un address = {.sun_family = AF_UNIX};
-  if (strlen(path) >= sizeof address.sun_path) return -1;
-  strcpy(address.sun_path, path);
-  int line = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (line >= 0 && connect(line, (const struct sockaddr *)&address, sizeof address) != 0) {
-    close(line);
-    line = -1;
-  }
-  return line;
-}
-
-/// By way of the open directory if the path is longer than a socket's address can be.
-static int dial(const char *path) {
-  const char *name = strrchr(path, '/');
-  if (name == NULL || strlen(path) < sizeof((struct sockaddr_un *)NULL)->sun_path) return connect_to(path);
-  char *place = strndup(path, (size_t)(name - path) + 1), *way = NULL;
-  int directory = place == NULL ? -1 : open(place, O_PATH | O_DIRECTORY | O_CLOEXEC), line = -1;
-  free(place);
-  if (directory < 0) return -1;
-  if (asprintf(&way, "/proc/self/fd/%d%s", directory, name) >= 0) {
-    line = connect_to(way);
-    free(way);
-  }
-  close(directory);
-  return line;
-}
 
 static int64_t now_ms(void) {
   struct timespec now;
@@ -128,7 +99,7 @@ static int ask(Reeve__V1__TaskRequest *request, Reeve__V1__TaskReply **reply) {
   if (path == NULL || request->attempt == NULL) return REEVE_OK;
   // Each request may arrive twice.
   for (int64_t end = now_ms() + patience_ms();;) {
-    int line = dial(path);
+    int line = unix_socket_connect(path, 0);
     if (line >= 0) {
       int64_t asked = now_ms();
       *reply = exchange(line, request);

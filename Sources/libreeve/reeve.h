@@ -52,7 +52,7 @@ enum reeve_status {
   REEVE_OK = 0,
   REEVE_INVALID = -1,      ///< an argument; nothing was done
   REEVE_UNAVAILABLE = -2,  ///< no cluster is to be found
-  REEVE_DENIED = -3,       ///< the cluster's token cannot be read, or others can
+  REEVE_DENIED = -3,       ///< the login, token or `ca.pem` is unusable, or others can read the token
   REEVE_FULL = -4,         ///< too much waits to be sent: dispatch, and try again when replies have come
   REEVE_ENDED = -5,        ///< the master has refused the subscription: the session is over
 };
@@ -146,19 +146,20 @@ struct reeve_options {
   const char *framework;   ///< its id: 1 to 64 letters, digits, `-`, `_`, `.`
   const char *name;        ///< for people; NULL: its id
   const char *role;        ///< whose share of the cluster it uses; NULL: `default`
-  const char *user;        ///< NULL: who runs this process
+  const char *user;        ///< NULL: the user of the login. The master rejects any other name
   int64_t failover_micros;  ///< after its stream has ended its tasks go on for so long; 0: they end at once
-  /// Of the masters, HOST:PORT, several separated by commas and tried in turn. NULL: `REEVE_ADDRESS`, else the file `address`
-  /// in the data directory (`REEVE_DATA`, else `reeve` in `XDG_STATE_HOME`, else `~/.local/state/reeve`).
+  /// HOST:PORT of the masters, separated by commas and tried in turn. NULL: `REEVE_ADDRESS`, else the addresses of the login,
+  /// else the file `address` in the data directory (`REEVE_DATA`, else `reeve` in `XDG_STATE_HOME`, else `~/.local/state/reeve`).
   const char *addresses;
-  /// With the cluster's secret, readable by its owner only. NULL: `REEVE_TOKEN_FILE`, else `token` in the data directory.
+  /// A login from `reeve token create`, or the cluster's `token` with `ca.pem` next to it. Only its owner may read it.
+  /// NULL: the library logs in as the command line does, for example by `REEVE_TOKEN_FILE`. Connections always use TLS.
   const char *token_file;
   const struct reeve_callbacks *callbacks;  ///< copied
   void *context;                            ///< handed to each callback
 };
 
 /// Begins a session; the connection is made after the call. On failure `*out` is a handle that knows nothing but the error.
-/// Close it in any case.
+/// Close it in any case. If the login comes from a socket, the call waits up to 15 s for it.
 REEVE_API int reeve_open(const struct reeve_options *, reeve **out);
 
 /// Ends the session: waits up to a second for what was said to be sent. NULL is allowed. The framework's tasks go on for

@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <grpc/support/alloc.h>
 #include <grpc/support/string_util.h>
-#include <pwd.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -33,17 +32,6 @@ static bool is_framework_id(const char *id) {
   static const char allowed[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_.";
   size_t length = strlen(id);
   return length > 0 && length <= FRAMEWORK_BYTES_MAX && strspn(id, allowed) == length;
-}
-
-/// The name of whom the process belongs to, for `gpr_free`.
-static char *process_owner(void) {
-  struct passwd entry, *found = NULL;
-  char *text = NULL, buffer[4096];
-  if (getpwuid_r(geteuid(), &entry, buffer, sizeof buffer, &found) == 0 && found != NULL) {
-    return gpr_strdup(entry.pw_name);
-  }
-  gpr_asprintf(&text, "%u", (unsigned)geteuid());
-  return text;
 }
 
 static int check_options(reeve *r, const struct reeve_options *options) {
@@ -76,7 +64,7 @@ static struct message *pack_subscribe(const reeve *r, const struct reeve_options
   subscribe.framework = (char *)options->framework;
   subscribe.name = options->name == NULL ? empty : (char *)options->name;
   subscribe.role = options->role == NULL ? empty : (char *)options->role;
-  subscribe.user = options->user == NULL ? r->user : (char *)options->user;
+  subscribe.user = r->user;
   subscribe.failover_micros = options->failover_micros;
   subscribe.capabilities = capabilities;
   subscribe.n_capabilities = sizeof capabilities / sizeof *capabilities;
@@ -102,7 +90,7 @@ int reeve_open(const struct reeve_options *options, reeve **out) {
   r->callbacks = *options->callbacks;
   r->context = options->context;
   r->framework = gpr_strdup(options->framework);
-  r->user = options->user == NULL ? process_owner() : gpr_strdup(options->user);
+  r->user = gpr_strdup(options->user == NULL ? "" : options->user);
   connection_start(&r->connection, cluster, pack_subscribe(r, options), wake);
   r->is_connected = true;
   return 0;

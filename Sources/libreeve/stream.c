@@ -1,3 +1,4 @@
+#define _GNU_SOURCE
 #include "stream.h"
 
 #include <grpc/byte_buffer.h>
@@ -5,6 +6,7 @@
 #include <grpc/compression.h>
 #include <grpc/grpc_security.h>
 #include <grpc/support/alloc.h>
+#include <grpc/support/string_util.h>
 #include <grpc/support/time.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,8 +21,10 @@ static void start(struct stream *s, const grpc_op *operations, size_t count, uin
   s->outstanding++;
 }
 
-static grpc_channel *open_channel(const char *address) {
+static grpc_channel *open_channel(const char *address, const char *authority) {
   grpc_arg arguments[] = {
+      // Only certificates of masters have this name. It is the same at every address.
+      {.type = GRPC_ARG_STRING, .key = GRPC_SSL_TARGET_NAME_OVERRIDE_ARG, .value.string = "reeve"},
       {.type = GRPC_ARG_INTEGER, .key = GRPC_ARG_MAX_RECEIVE_MESSAGE_LENGTH, .value.integer = MESSAGE_BYTES_MAX},
       {.type = GRPC_ARG_INTEGER, .key = GRPC_ARG_MAX_SEND_MESSAGE_LENGTH, .value.integer = MESSAGE_BYTES_MAX},
       // Masters do not compress: nothing that is small on the wire and huge in memory is let in.
@@ -36,9 +40,9 @@ static grpc_channel *open_channel(const char *address) {
       {.type = GRPC_ARG_INTEGER, .key = GRPC_ARG_ENABLE_HTTP_PROXY, .value.integer = 0},
   };
   grpc_channel_args all = {.num_args = sizeof arguments / sizeof *arguments, .args = arguments};
-  grpc_channel_credentials *plaintext = grpc_insecure_credentials_create();
-  grpc_channel *channel = grpc_channel_create(address, plaintext, &all);
-  grpc_channel_credentials_release(plaintext);
+  grpc_channel_credentials *tls = grpc_ssl_credentials_create(authority, NULL, NULL, NULL);
+  grpc_channel *channel = grpc_channel_create(address, tls, &all);
+  grpc_channel_credentials_release(tls);
   return channel;
 }
 
@@ -52,8 +56,8 @@ void stream_destroy(struct stream *s) {
   gpr_free(s->reason);
 }
 
-void stream_open(struct stream *s, const char *address, const char *authorization) {
-  s->channel = open_channel(address);
+void stream_open(struct stream *s, const char *address, const char *authority, const char *authorization) {
+  s->channel = open_channel(address, authority);
   s->call = grpc_channel_create_call(
       s->channel, NULL, GRPC_PROPAGATE_DEFAULTS, s->queue,
       grpc_slice_from_static_string("/reeve.v1.FrameworkSession/Open"), NULL, gpr_inf_future(GPR_CLOCK_MONOTONIC), NULL);
@@ -145,6 +149,39 @@ enum stream_event stream_settle(struct stream *s, grpc_event event) {
     return STREAM_CLOSED;
   }
   return result;
+}
+
+bool stream_was_rejected(const struct stream *s) {
+  switch (s->status) {
+    case GRPC_STATUS_ABORTED:  // a newer subscription of the id, or it was torn down
+    case GRPC_STATUS_INVALID_ARGUMENT:
+    case GRPC_STATUS_NOT_FOUND:
+    case GRPC_STATUS_ALREADY_EXISTS:
+    case GRPC_STATUS_PERMISSION_DENIED:
+    case GRPC_STATUS_UNAUTHENTICATED:
+    case GRPC_STATUS_FAILED_PRECONDITION:
+    case GRPC_STATUS_OUT_OF_RANGE:
+    case GRPC_STATUS_UNIMPLEMENTED: return true;
+    default: return false;
+  }
+}
+
+/// gRPC has no status for a failed TLS handshake. Its text differs between versions.
+static bool has_handshake_failed(const struct stream *s) {
+  if (s->status != GRPC_STATUS_UNAVAILABLE) return false;
+  return strcasestr(s->reason, "ssl handshake failed") != NULL || strcasestr(s->reason, "tls handshake failed") != NULL ||
+         strstr(s->reason, "is not in peer certificate") != NULL || strcasestr(s->reason, "hostname verification") != NULL;
+}
+
+char *stream_explain_end(const struct stream *s, const char *address) {
+  if (!has_handshake_failed(s)) return gpr_strdup(*s->reason != 0 ? s->reason : "the master has ended the stream");
+  char *reason = NULL;
+  gpr_asprintf(
+      &reason,
+      "%s has no valid certificate of a master of this cluster. Check that the address and the login or token belong to the "
+      "same cluster, and that the clocks are right. (%s)",
+      address, s->reason);
+  return reason;
 }
 
 grpc_slice stream_bytes(grpc_byte_buffer *buffer) {

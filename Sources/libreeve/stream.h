@@ -38,8 +38,8 @@ void stream_create(struct stream *);
 /// After STREAM_SHUT_DOWN.
 void stream_destroy(struct stream *);
 
-/// Calls a master. Failures come as STREAM_CLOSED.
-void stream_open(struct stream *, const char *address, const char *authorization);
+/// Calls a master over TLS, and trusts only the certificate `authority`. Failures come as STREAM_CLOSED.
+void stream_open(struct stream *, const char *address, const char *authority, const char *authorization);
 
 /// Not while `sending`. The bytes are copied.
 void stream_send(struct stream *, const void *bytes, size_t length);
@@ -56,6 +56,11 @@ void stream_shut_down(struct stream *);
 /// Waits for something to happen, at most until `deadline_micros` of the monotonic clock.
 grpc_event stream_next(struct stream *, int64_t deadline_micros);
 enum stream_event stream_settle(struct stream *, grpc_event);
+
+/// After STREAM_CLOSED: whether the master would give the same answer again.
+bool stream_was_rejected(const struct stream *);
+/// After STREAM_CLOSED: the reason for users, for `gpr_free`.
+char *stream_explain_end(const struct stream *, const char *address);
 
 /// What was received in one piece, for `grpc_slice_unref`. Frees the buffer; wants no lock.
 grpc_slice stream_bytes(grpc_byte_buffer *);

@@ -1,4 +1,6 @@
+#define _GNU_SOURCE
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "tests.h"
@@ -17,12 +19,17 @@ void run_test(const char *name, void (*test)(void)) {
 // A test that fails ends all. An argument is part of the names of those to be run.
 int main(int count, char **arguments) {
   only = count > 1 ? arguments[1] : NULL;
+  // The tests must not find the cluster of the shell or task that runs them.
+  const char *names[] = {
+      "REEVE_ADDRESS", "REEVE_TOKEN_FILE", "REEVE_LOGIN_SOCKET", "REEVE_DATA", "XDG_CONFIG_HOME", "XDG_STATE_HOME"};
+  for (size_t i = 0; i < sizeof names / sizeof *names; i++) unsetenv(names[i]);
   run_slice_tests();
   run_request_tests();
   run_demand_tests();
   run_stream_tests();
   run_nonsense_tests();
   run_inside_tests();
+  run_login_tests();
   printf("%d passed, 0 failed\n", passed);
   return passed == 0;
 }

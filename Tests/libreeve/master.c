@@ -31,7 +31,9 @@ static int perform(struct master *m, const grpc_op *operations, size_t count) {
   return await(m, m->call);
 }
 
-void master_start(struct master *m, int port) {
+void master_start(struct master *m, int port) { master_start_as(m, port, &certificates()->master); }
+
+void master_start_as(struct master *m, int port, const struct identity *identity) {
   *m = (struct master){0};
   grpc_init();
   grpc_arg arguments[] = {
@@ -43,9 +45,10 @@ void master_start(struct master *m, int port) {
   m->server = grpc_server_create(&all, NULL);
   grpc_server_register_completion_queue(m->server, m->queue, NULL);
   snprintf(m->address, sizeof m->address, "127.0.0.1:%d", port);
-  grpc_server_credentials *plaintext = grpc_insecure_server_credentials_create();
-  m->port = grpc_server_add_http2_port(m->server, m->address, plaintext);
-  grpc_server_credentials_release(plaintext);
+  grpc_ssl_pem_key_cert_pair pair = {.private_key = identity->key, .cert_chain = identity->certificate};
+  grpc_server_credentials *tls = grpc_ssl_server_credentials_create(NULL, &pair, 1, 0, NULL);
+  m->port = grpc_server_add_http2_port(m->server, m->address, tls);
+  grpc_server_credentials_release(tls);
   CHECK(m->port > 0);
   snprintf(m->address, sizeof m->address, "127.0.0.1:%d", m->port);
   grpc_server_start(m->server);

@@ -7,6 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "certificates.h"
 #include "reeve/v1/framework_session.pb-c.h"
 
 #define CHECK(condition) check((condition), #condition, __FILE__, __LINE__)
@@ -23,6 +24,8 @@ struct master {
 
 /// `port` 0: any.
 void master_start(struct master *, int port);
+/// Starts a server that shows another certificate than that of the master.
+void master_start_as(struct master *, int port, const struct identity *);
 /// Cuts what is open; nobody listens any more.
 void master_stop(struct master *);
 

@@ -102,9 +102,12 @@ void expect(struct story *s, const char *line) {
   free(told);
 }
 
-void expect_away(struct story *s) {
+void expect_away(struct story *s) { expect_away_for(s, ""); }
+
+void expect_away_for(struct story *s, const char *words) {
   char *told = next_line(s, "away: …");
-  CHECK(strncmp(told, "away: ", 6) == 0);
+  if (strstr(told, words) == NULL) fprintf(stderr, "expected \"%s\" in \"%s\"\n", words, told);
+  CHECK(strncmp(told, "away: ", 6) == 0 && strstr(told, words) != NULL);
   free(told);
 }
 
@@ -123,15 +126,22 @@ void expect_error(struct story *s, int result, int status, const char *sentence)
 
 // MARK: Beginning and end
 
+void write_file(struct story *s, const char *name, const char *text) {
+  char path[256];
+  snprintf(path, sizeof path, "%s/%s", s->directory, name);
+  FILE *file = fopen(path, "w");
+  CHECK(file != NULL && fputs(text, file) >= 0 && fclose(file) == 0);
+  CHECK(chmod(path, 0600) == 0);
+}
+
 void story_begin(struct story *s) {
   *s = (struct story){.told = strdup("")};
   master_start(&s->master, 0);
   strcpy(s->directory, "/tmp/libreeve-test-XXXXXX");
   CHECK(mkdtemp(s->directory) != NULL);
   snprintf(s->token_file, sizeof s->token_file, "%s/token", s->directory);
-  FILE *file = fopen(s->token_file, "w");
-  CHECK(file != NULL && fputs("0123456789abcdef\n", file) >= 0 && fclose(file) == 0);
-  CHECK(chmod(s->token_file, 0600) == 0);
+  write_file(s, "token", "0123456789abcdef\n");
+  write_file(s, "ca.pem", certificates()->authority.certificate);
   s->callbacks = (struct reeve_callbacks){
       .size = sizeof s->callbacks,
       .subscribed = subscribed,
@@ -173,8 +183,7 @@ void story_end(struct story *s) {
   // First the master, who would otherwise be waited for.
   master_stop(&s->master);
   reeve_close(s->r);
-  unlink(s->token_file);
-  rmdir(s->directory);
+  remove_directory(s->directory);
   free(s->told);
 }
 

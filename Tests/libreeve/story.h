@@ -21,11 +21,15 @@ void story_subscribe(struct story *);
 /// Hears another subscription of it.
 void story_subscribe_again(struct story *);
 void story_end(struct story *);
+/// Writes a file with mode 0600 into the story's directory.
+void write_file(struct story *, const char *name, const char *text);
 
 /// The next line that is told is this one.
 void expect(struct story *, const char *line);
 /// So it is, of a stream that has broken for a reason in gRPC's own words.
 void expect_away(struct story *);
+/// The stream has broken, and the reason contains these words.
+void expect_away_for(struct story *, const char *words);
 /// Nothing is told that was not expected.
 void expect_no_more(struct story *);
 

@@ -1,6 +1,8 @@
 // What no master should send.
 #define _GNU_SOURCE
 #include <netinet/in.h>
+#include <openssl/ssl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -162,15 +164,45 @@ static void messages_up_to_64_MiB_are_taken(void) {
   story_end(&s);
 }
 
-/// A server that sends these bytes to whoever calls, reads some, and hangs up.
+static int choose_http2(SSL *tls, const uint8_t **chosen, uint8_t *length, const uint8_t *offered, unsigned count, void *context) {
+  (void)tls, (void)offered, (void)count, (void)context;
+  *chosen = (const uint8_t *)"h2";
+  *length = 2;
+  return SSL_TLSEXT_ERR_OK;
+}
+
+/// Makes the TLS handshake as the master.
+static SSL *accept_tls(int connection) {
+  SSL_CTX *context = SSL_CTX_new(TLS_server_method());
+  SSL_CTX_set_alpn_select_cb(context, choose_http2, NULL);
+  SSL *tls = SSL_new(context);
+  SSL_CTX_free(context);
+  BIO *text = BIO_new(BIO_s_mem());
+  BIO_puts(text, certificates()->master.certificate);
+  BIO_puts(text, certificates()->master.key);
+  X509 *certificate = PEM_read_bio_X509(text, NULL, NULL, NULL);
+  EVP_PKEY *key = PEM_read_bio_PrivateKey(text, NULL, NULL, NULL);
+  CHECK(SSL_use_cert_and_key(tls, certificate, key, NULL, 1) == 1);
+  X509_free(certificate);
+  EVP_PKEY_free(key);
+  BIO_free(text);
+  CHECK(SSL_set_fd(tls, connection) == 1 && SSL_accept(tls) == 1);
+  return tls;
+}
+
+/// A server that accepts one connection, reads some bytes, sends these, and hangs up.
 static void half_answer(int listener, const void *bytes, size_t length) {
+  signal(SIGPIPE, SIG_IGN);
   int connection = accept(listener, NULL, NULL);
   CHECK(connection >= 0);
+  SSL *tls = accept_tls(connection);
   char heard[4096];
-  CHECK(read(connection, heard, sizeof heard) > 0);
-  CHECK(write(connection, bytes, length) == (ssize_t)length);
+  CHECK(SSL_read(tls, heard, sizeof heard) > 0);
+  CHECK(SSL_write(tls, bytes, (int)length) == (int)length);
   usleep(100000);
+  SSL_free(tls);
   close(connection);
+  signal(SIGPIPE, SIG_DFL);
 }
 
 /// The framework goes on to the next address when the first has answered so.

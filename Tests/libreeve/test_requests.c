@@ -344,8 +344,8 @@ static void what_cannot_be_opened_says_why(void) {
   setenv("REEVE_TOKEN_FILE", "/nowhere/token", 1);
   expect_no_open(
       &s, REEVE_DENIED,
-      "The token file \"/nowhere/token\" cannot be read (No such file or directory). Set REEVE_TOKEN_FILE to the file "
-      "`token` in the data directory of the cluster.");
+      "The token file \"/nowhere/token\" cannot be read (No such file or directory). Set REEVE_TOKEN_FILE to a login from "
+      "`reeve token create`, or to the file `token` in the data directory of the cluster.");
   s.options.size = 0;
   expect_no_open(&s, REEVE_INVALID, "size: 0 is no size of options; set it to sizeof (struct reeve_options)");
   unsetenv("REEVE_DATA");

@@ -10,3 +10,4 @@ void run_demand_tests(void);
 void run_stream_tests(void);
 void run_nonsense_tests(void);
 void run_inside_tests(void);
+void run_login_tests(void);
