@@ -70,6 +70,9 @@ class ReeveExecutor(Executor):
     longer, the results are still there, and those calls that failed are run anew. `id` names the framework for people and for
     logs; it is used up when the executor is shut down.
 
+    Workers run as the user of the login, and get no token of the cluster. Their environment holds a secret for the socket.
+    Operators can read it, and so can other tasks if all tasks run as one user. With it, they can run code in this process.
+
     Raises `ReeveError` where there is no cluster, or where it refuses.
     """
 

@@ -121,6 +121,7 @@ async def admit(reader: asyncio.StreamReader, writer: asyncio.StreamWriter, secr
 
     What `multiprocessing.connection` does; its functions block, and have no form for asyncio.
     """
+    secret = _bind(secret, worker=writer.get_extra_info("peername"), executor=writer.get_extra_info("sockname"))
     nonce = secrets.token_bytes(_NONCE_BYTES)
     writer.write(nonce)
     answer = await reader.readexactly(2 * _NONCE_BYTES)
@@ -132,12 +133,25 @@ async def admit(reader: asyncio.StreamReader, writer: asyncio.StreamWriter, secr
 
 def enter(connection: socket.socket, secret: bytes) -> None:
     """The worker's side of `admit`."""
+    secret = _bind(secret, worker=connection.getsockname(), executor=connection.getpeername())
     nonce = _receive_exactly(connection, _NONCE_BYTES)
     counter_nonce = secrets.token_bytes(_NONCE_BYTES)
     connection.sendall(_proof(secret, b"worker", nonce) + counter_nonce)
     proof = _receive_exactly(connection, _NONCE_BYTES)
     if not hmac.compare_digest(proof, _proof(secret, b"executor", counter_nonce)):
         raise PermissionError("an executor without the pool's secret")
+
+
+def _bind(secret: bytes, *, worker: tuple[str, int] | None, executor: tuple[str, int]) -> bytes:
+    """Binds the secret to one loopback connection. Between machines, NAT may change the addresses.
+
+    Otherwise another user could take the port while the executor restarts, and relay the proof of a worker to it.
+    """
+    if worker is None:
+        raise ConnectionResetError
+    if not executor[0].startswith("127.") and executor[0] != "::1":
+        return secret
+    return hmac.digest(secret, f"{worker[:2]} {executor[:2]}".encode(), "sha256")
 
 
 def _proof(secret: bytes, side: bytes, nonce: bytes) -> bytes:

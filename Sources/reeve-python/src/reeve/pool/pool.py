@@ -223,7 +223,7 @@ class Pool:
                 "PYTHONUNBUFFERED": "1",  # what calls print is in the task's log when they print it
                 **self._settings.environment,
                 "REEVE_POOL_ADDRESS": self._reception.address,
-                # Seen by those who have the cluster's token, who may run whatever they like anyway.
+                # Only the owner of the task and operators see it. It opens this pool, and is no token of the cluster.
                 "REEVE_POOL_SECRET": self._reception.secret.hex(),
                 "REEVE_POOL_PATIENCE": str(self._settings.patience),
             },

@@ -1,5 +1,6 @@
 """What of a pool outlives its process, in a directory that it is given."""
 
+import os
 import secrets
 import sqlite3
 from collections.abc import Iterable
@@ -20,6 +21,21 @@ def new_identity() -> str:
     return f"executor-{secrets.token_hex(5)}"
 
 
+def _make_private(directory: Path) -> Path:
+    """Returns the database's file. Other users must not read its secret or write its pickles, because both run code."""
+    directory.mkdir(mode=0o700, parents=True, exist_ok=True)
+    status = directory.stat()
+    if status.st_uid not in (0, os.geteuid()) or status.st_mode & 0o002:
+        raise ReeveError("denied", f'Other users can write to "{directory}". Use a directory of your own.', "state")
+    path = directory / "pool.db"
+    if not path.exists():
+        path.touch(mode=0o600)
+    # Earlier versions made readable files. SQLite gives new files the mode of the database.
+    for file in directory.glob("pool.db*"):
+        file.chmod(0o600)
+    return path
+
+
 class Record:
     """The pool's names, its workers' tasks and the results of its calls.
 
@@ -27,9 +43,7 @@ class Record:
     """
 
     def __init__(self, directory: Path) -> None:
-        # It holds the pool's secret, and pickles that are believed.
-        directory.mkdir(mode=0o700, parents=True, exist_ok=True)
-        self._database = sqlite3.connect(directory / "pool.db", check_same_thread=False, timeout=0)
+        self._database = sqlite3.connect(_make_private(directory), check_same_thread=False, timeout=0)
         try:
             self._database.execute("pragma locking_mode = exclusive")
             self._database.execute("pragma journal_mode = wal")
