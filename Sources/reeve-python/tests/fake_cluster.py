@@ -10,7 +10,8 @@ from contextlib import contextmanager, suppress
 from typing import Any
 
 import grpc
-from fake_master import TOKEN, add_session_service, updates
+from certificates import server_credentials
+from fake_master import add_session_service, cluster_at, updates
 
 from reeve import Cluster, State
 from reeve.v1 import framework_session_pb2 as pb
@@ -170,7 +171,7 @@ def fake_cluster(slots: int) -> Iterator[tuple[FakeCluster, Cluster]]:
     async def serve() -> None:
         server = grpc.aio.server()
         add_session_service(server, fake.handle)
-        started.set_result(server.add_insecure_port("127.0.0.1:0"))
+        started.set_result(server.add_secure_port("127.0.0.1:0", server_credentials()))
         await server.start()
         ready.set()
         await stopping.wait()
@@ -181,7 +182,7 @@ def fake_cluster(slots: int) -> Iterator[tuple[FakeCluster, Cluster]]:
     thread.start()
     ready.wait()
     try:
-        yield fake, Cluster([f"127.0.0.1:{started.result()}"], TOKEN)
+        yield fake, cluster_at(started.result())
     finally:
         fake.loop.call_soon_threadsafe(stopping.set)
         thread.join()

@@ -6,6 +6,7 @@ from contextlib import asynccontextmanager
 from typing import Any
 
 import grpc
+from certificates import authority, server_credentials
 
 from reeve import Cluster, State
 from reeve.v1 import framework_session_pb2 as pb
@@ -14,6 +15,10 @@ from reeve.wire import pack
 
 TOKEN = "0123456789abcdef0123456789abcdef"
 WAIT = 5.0
+
+
+def cluster_at(port: int) -> Cluster:
+    return Cluster([f"127.0.0.1:{port}"], TOKEN, authority().certificate)
 
 
 class MasterStream:
@@ -122,7 +127,8 @@ class FakeMaster:
 
     def __init__(self) -> None:
         self._streams: asyncio.Queue[MasterStream] = asyncio.Queue()
-        self.cluster = Cluster([], "")
+        self.cluster = cluster_at(1)
+        self.was_called = False
 
     async def stream(self) -> MasterStream:
         """The next stream that a framework opens."""
@@ -130,20 +136,21 @@ class FakeMaster:
             return await self._streams.get()
 
     async def handle(self, requests: AsyncIterator[pb.FrameworkUp], context: Any) -> None:
+        self.was_called = True
         stream = MasterStream(context, dict(context.invocation_metadata()))
         self._streams.put_nowait(stream)
         await stream.run(requests)
 
 
 @asynccontextmanager
-async def fake_master() -> AsyncIterator[FakeMaster]:
+async def fake_master(credentials: grpc.ServerCredentials | None = None) -> AsyncIterator[FakeMaster]:
     """A master on a port of its own."""
     master = FakeMaster()
     server = grpc.aio.server()
     add_session_service(server, master.handle)
-    port = server.add_insecure_port("127.0.0.1:0")
+    port = server.add_secure_port("127.0.0.1:0", credentials or server_credentials())
     await server.start()
-    master.cluster = Cluster([f"127.0.0.1:{port}"], TOKEN)
+    master.cluster = cluster_at(port)
     try:
         yield master
     finally:

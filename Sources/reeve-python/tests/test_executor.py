@@ -2,6 +2,7 @@
 
 import os
 import signal
+import socket
 import subprocess
 import sys
 import time
@@ -11,8 +12,10 @@ from pathlib import Path
 
 import pytest
 from fake_cluster import FakeCluster, fake_cluster
+from fake_login import login_text, write_private
 
 from reeve import Cluster, FrameworkGone, ReeveError, ReeveExecutor, WorkerLost
+from reeve.pool import frames
 from reeve.pool.record import Record
 
 
@@ -182,7 +185,7 @@ def test_workers_that_do_not_start_are_told_with_their_reason(cluster: tuple[Fak
 
 PROGRAM = """
 import os, sys, time
-from reeve import Cluster, ReeveExecutor
+from reeve import ReeveExecutor
 
 def work(n):
     with open(sys.argv[2], "a") as runs:
@@ -191,8 +194,8 @@ def work(n):
     return n * n
 
 work.__module__ = "__main__"
-with ReeveExecutor(max_workers=2, state=sys.argv[1], failover=20, cluster=Cluster([sys.argv[3]], sys.argv[4])) as pool:
-    print(sum(pool.map(work, range(int(sys.argv[5])))), flush=True)
+with ReeveExecutor(max_workers=2, state=sys.argv[1], failover=20) as pool:
+    print(sum(pool.map(work, range(int(sys.argv[3])))), flush=True)
 """
 
 
@@ -200,10 +203,14 @@ def test_a_program_that_is_killed_goes_on_where_it_was(cluster: tuple[FakeCluste
     program = tmp_path / "program.py"
     program.write_text(PROGRAM.replace("sys.argv[2]", repr(str(tmp_path / "runs"))))
     runs = tmp_path / "runs"
-    arguments = [str(tmp_path / "state"), str(runs), cluster[1].addresses[0], cluster[1].token, "12"]
+    arguments = [str(tmp_path / "state"), str(runs), "12"]
+    login = write_private(tmp_path / "login", login_text("named", cluster[1].addresses[0]))
+    environment = {**os.environ, "REEVE_TOKEN_FILE": login, "REEVE_ADDRESS": ""}
 
     def start() -> "subprocess.Popen[str]":
-        return subprocess.Popen([sys.executable, str(program), *arguments], stdout=subprocess.PIPE, text=True)
+        return subprocess.Popen(
+            [sys.executable, str(program), *arguments], env=environment, stdout=subprocess.PIPE, text=True
+        )
 
     for count in (2, 5, 8):
         process = start()
@@ -252,3 +259,35 @@ def test_a_state_directory_is_one_executors_at_a_time(cluster: tuple[FakeCluster
         pytest.raises(ReeveError, match="another executor"),
     ):
         ReeveExecutor(state=tmp_path, cluster=cluster[1])
+
+
+def test_other_users_cannot_read_or_write_the_state(tmp_path: Path) -> None:
+    tmp_path.chmod(0o755)
+    record = Record(tmp_path)
+    record.secret()
+    assert {file.stat().st_mode & 0o777 for file in tmp_path.iterdir()} == {0o600}
+    record.close()
+    tmp_path.chmod(0o1777)
+    with pytest.raises(ReeveError, match="Other users can write"):
+        Record(tmp_path)
+
+
+def test_workers_get_no_token(pool: ReeveExecutor, cluster: tuple[FakeCluster, Cluster]) -> None:
+    seen = pool.submit(lambda: repr((dict(os.environ), sys.orig_argv))).result()
+    assert "REEVE_POOL_ADDRESS" in seen and cluster[1].token not in seen
+
+
+def test_the_proof_of_a_worker_cannot_be_relayed(pool: ReeveExecutor) -> None:
+    address, secret = pool.submit(lambda: (os.environ["REEVE_POOL_ADDRESS"], os.environ["REEVE_POOL_SECRET"])).result()
+    with (
+        socket.create_server(("127.0.0.1", 0)) as listener,
+        socket.create_connection(listener.getsockname(), timeout=5) as worker,
+        listener.accept()[0] as from_worker,
+        socket.create_connection(("127.0.0.1", int(address.rpartition(":")[2])), timeout=5) as to_executor,
+    ):
+        from_worker.sendall(to_executor.recv(32))
+        from_worker.shutdown(socket.SHUT_WR)
+        with pytest.raises(EOFError):
+            frames.enter(worker, bytes.fromhex(secret))
+        to_executor.sendall(from_worker.recv(64))
+        assert to_executor.recv(32) == b""

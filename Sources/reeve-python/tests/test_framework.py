@@ -7,7 +7,7 @@ from typing import Any
 
 import grpc
 import pytest
-from fake_master import FakeMaster, MasterStream, fake_master
+from fake_master import FakeMaster, MasterStream, cluster_at, fake_master
 
 from reeve import (
     Demand,
@@ -463,9 +463,7 @@ async def test_a_master_that_ends_the_stream_when_it_is_to_tear_down_has_done_so
 
 @story
 async def test_a_master_that_is_not_there_is_told_with_its_address() -> None:
-    from reeve import Cluster
-
-    framework = Framework("f", cluster=Cluster(["127.0.0.1:1"], "x" * 16), connect_timeout=0.5)
+    framework = Framework("f", cluster=cluster_at(1), connect_timeout=0.5)
     with pytest.raises(ReeveError, match=r"127\.0\.0\.1:1") as error:
         await framework.__aenter__()
     assert error.value.code == "unavailable"

@@ -3,6 +3,7 @@
 from pathlib import Path
 
 import pytest
+from certificates import authority
 
 from reeve import Cluster, Constraint, Demand, ReeveError, Resources, quantity, wire
 
@@ -84,8 +85,9 @@ def test_a_cluster_is_found_in_the_data_directory(tmp_path: Path) -> None:
     token = tmp_path / "token"
     token.write_text("0123456789abcdef\n")
     token.chmod(0o600)
+    (tmp_path / "ca.pem").write_text(authority().certificate)
     cluster = Cluster.find({"REEVE_DATA": str(tmp_path), "REEVE_ADDRESS": ""})
-    assert cluster == Cluster(["127.0.0.1:7070"], "0123456789abcdef")
+    assert cluster == Cluster(["127.0.0.1:7070"], "0123456789abcdef", authority().certificate)
     assert "0123456789abcdef" not in repr(cluster)
     several = Cluster.find({"REEVE_DATA": str(tmp_path), "REEVE_ADDRESS": "127.0.0.1:1, [::1]:2"})
     assert several.addresses == ["127.0.0.1:1", "[::1]:2"]
@@ -94,7 +96,7 @@ def test_a_cluster_is_found_in_the_data_directory(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("environment", "code", "message"),
     [
-        ({"HOME": "/nowhere"}, "unavailable", "/nowhere/.local/state/reeve/address"),
+        ({}, "unavailable", "/nowhere/.local/state/reeve/address"),
         ({"REEVE_ADDRESS": "here"}, "invalid", '"here" is not HOST:PORT'),
         ({"REEVE_ADDRESS": "a:70000"}, "invalid", '"a:70000" is not HOST:PORT'),
         ({"REEVE_ADDRESS": ","}, "invalid", "No address"),
@@ -102,9 +104,12 @@ def test_a_cluster_is_found_in_the_data_directory(tmp_path: Path) -> None:
         ({"REEVE_ADDRESS": "a:1", "REEVE_TOKEN_FILE": "/dev/null"}, "denied", "holds no token"),
     ],
 )
-def test_a_cluster_that_is_not_there_is_told(environment: dict[str, str], code: str, message: str) -> None:
+def test_a_cluster_that_is_not_there_is_told(
+    environment: dict[str, str], code: str, message: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("reeve.cluster.SERVICE_SOCKET", Path("/nowhere"))
     with pytest.raises(ReeveError, match=message.replace("[", r"\[")) as error:
-        Cluster.find(environment)
+        Cluster.find({"HOME": "/nowhere", **environment})
     assert error.value.code == code
 
 

@@ -1,4 +1,4 @@
-"""Where a cluster's masters are, and its secret."""
+"""The masters of a cluster, and the credentials for them."""
 
 import os
 import stat
@@ -7,29 +7,98 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from .errors import ReeveError
+from .login import Login, certificate, is_login, is_token
+
+SERVICE_SOCKET = Path("/run/reeve/login.sock")
 
 
 @dataclass(frozen=True, slots=True)
 class Cluster:
-    """The masters' addresses, `HOST:PORT`, tried in turn, and the token that every call carries."""
+    """The masters' addresses, `HOST:PORT`, tried in turn, and the token that every call carries.
+
+    `authority` is the text of the cluster's `ca.pem`. Connections use TLS, and trust only this certificate.
+    If `login_socket` is set, each connection gets a new token from it.
+    """
 
     addresses: Sequence[str]
     token: str = field(repr=False)
+    authority: str = field(repr=False)
+    login_socket: Path | None = None
+
+    def __post_init__(self) -> None:
+        # Otherwise gRPC might trust the authorities of the system.
+        if not certificate(self.authority):
+            raise ReeveError("invalid", "It holds no certificate. Pass the text of the cluster's ca.pem.", "authority")
 
     @classmethod
     def find(cls, environment: Mapping[str, str] = os.environ) -> "Cluster":
-        """The cluster that `REEVE_ADDRESS` and `REEVE_TOKEN_FILE` name.
+        """Finds the cluster as the command line does. The first of these sources is used:
 
-        What they leave open is read from the files `address` and `token` of the data directory: `REEVE_DATA`, else
-        `reeve` where the user's programs keep their state. An empty variable counts as unset.
+        1. `REEVE_TOKEN_FILE`: a login, or the cluster's `token` with `ca.pem` next to it.
+        2. Inside a task: the agent, at `REEVE_LOGIN_SOCKET`.
+        3. Without `REEVE_DATA`: the login that `reeve login` has installed.
+        4. Without `REEVE_DATA`, and if the data directory has no `address`: the service on this machine.
+        5. The data directory: its `token` if you can read it, else its `login.sock`.
 
-        Raises `ReeveError`: `unavailable` where no cluster is found, `denied` where its token cannot be read.
+        `REEVE_ADDRESS` always replaces the addresses. An empty variable counts as unset.
+
+        Raises `ReeveError`: `unavailable` if no cluster is found, `denied` if the credentials are unusable.
         """
+        if named := environment.get("REEVE_TOKEN_FILE"):
+            return _from_file(Path(named), environment)
+        if named := environment.get("REEVE_LOGIN_SOCKET"):
+            return _from_socket(Path(named), environment)
         data = _data_directory(environment)
-        text = environment.get("REEVE_ADDRESS")
-        source = "REEVE_ADDRESS" if text else str(data / "address")
-        addresses = _parse(text or _read_address(data / "address"), source)
-        return cls(addresses, _read_token(Path(environment.get("REEVE_TOKEN_FILE") or data / "token")))
+        if not environment.get("REEVE_DATA"):
+            if os.path.exists(installed := _installed_login(environment)):
+                return _from_file(installed, environment)
+            if not os.path.exists(data / "address") and os.path.exists(SERVICE_SOCKET):
+                return _from_socket(SERVICE_SOCKET, environment)
+        if not os.access(data / "token", os.R_OK, effective_ids=True):
+            if os.path.exists(data / "login.sock"):
+                return _from_socket(data / "login.sock", environment)
+            # A missing cluster explains more than its missing token.
+            _addresses(environment)
+        return _from_file(data / "token", environment)
+
+
+def _from_socket(path: Path, environment: Mapping[str, str]) -> Cluster:
+    login = Login.ask(path)
+    return Cluster(_addresses(environment, login), login.token, login.authority, path.absolute())
+
+
+def _from_file(path: Path, environment: Mapping[str, str]) -> Cluster:
+    try:
+        mode, text = stat.S_IMODE(path.stat().st_mode), path.read_text(errors="replace").strip()
+    except OSError as error:
+        raise ReeveError(
+            "denied",
+            f'The token file "{path}" cannot be read ({error.strerror}). Set REEVE_TOKEN_FILE to a login from '
+            "`reeve token create`, or to the file `token` in the data directory of the cluster.",
+            "token",
+        ) from None
+    # First, so that no error advises to change the mode of /dev/null.
+    if not is_login(text) and not is_token(text):
+        raise ReeveError("denied", f'The token file "{path}" holds no token.', "token")
+    if mode & 0o077:
+        raise ReeveError("denied", f'The token file "{path}" can be read by others. Run: chmod 600 {path}', "token")
+    if not is_login(text):
+        return Cluster(_addresses(environment), text, _read_authority(path.resolve().with_name("ca.pem")))
+    login = Login.parse(text, path)
+    return Cluster(_addresses(environment, login), login.token, login.authority)
+
+
+def _addresses(environment: Mapping[str, str], login: Login | None = None) -> list[str]:
+    if text := environment.get("REEVE_ADDRESS"):
+        return _parse(text, "REEVE_ADDRESS")
+    if login:
+        return _parse(login.addresses, "addresses of the login")
+    path = _data_directory(environment) / "address"
+    return _parse(_read_address(path), str(path))
+
+
+def _installed_login(environment: Mapping[str, str]) -> Path:
+    return Path(environment.get("XDG_CONFIG_HOME") or f"{environment.get('HOME', '')}/.config", "reeve/login")
 
 
 def _data_directory(environment: Mapping[str, str]) -> Path:
@@ -62,19 +131,15 @@ def _read_address(path: Path) -> str:
         ) from None
 
 
-def _read_token(path: Path) -> str:
+def _read_authority(path: Path) -> str:
     try:
-        mode, token = stat.S_IMODE(path.stat().st_mode), path.read_text().strip()
+        if authority := certificate(path.read_text(errors="replace")):
+            return authority
+        problem = "it holds no complete certificate"
     except OSError as error:
-        raise ReeveError(
-            "denied",
-            f'The token file "{path}" cannot be read ({error.strerror}). '
-            "Set REEVE_TOKEN_FILE to the file `token` in the data directory of the cluster.",
-            "token",
-        ) from None
-    # First, so that nobody is told to change the mode of /dev/null.
-    if len(token) < 16:
-        raise ReeveError("denied", f'The token file "{path}" holds no token.', "token")
-    if mode & 0o077:
-        raise ReeveError("denied", f'The token file "{path}" can be read by others. Run: chmod 600 {path}', "token")
-    return token
+        problem = error.strerror or str(error)
+    raise ReeveError(
+        "denied",
+        f'The cluster\'s certificate "{path}" cannot be read ({problem}). '
+        "Copy `ca.pem` from the data directory of a master, or use a login from `reeve token create`.",
+    )

@@ -1,5 +1,6 @@
 """What a cluster refuses, and what a session ends with."""
 
+import re
 from concurrent.futures import BrokenExecutor
 
 import grpc
@@ -19,6 +20,10 @@ _CODES = {
     grpc.StatusCode.UNIMPLEMENTED: "conflict",
     grpc.StatusCode.RESOURCE_EXHAUSTED: "too-large",
 }
+# gRPC has no status for a failed TLS handshake. Its text differs between versions.
+_FAILED_HANDSHAKE = re.compile(
+    "(ssl|tls) handshake failed|is not in peer certificate|hostname verification", re.IGNORECASE
+)
 
 
 class ReeveError(Exception):
@@ -66,7 +71,14 @@ def from_status(error: grpc.RpcError) -> ReeveError:
             code, field = info.reason, info.metadata.get("field", "")
     message = error.details() or error.code().name
     if error.code() is grpc.StatusCode.UNAVAILABLE and not status:
-        message = f"The master cannot be reached: {message}"
+        if _FAILED_HANDSHAKE.search(message):
+            # This isn't final, because another program may have the port only while the master restarts.
+            message = (
+                "The server has no valid certificate of a master of this cluster. Check that the address and the login "
+                f"or token belong to the same cluster, and that the clocks are right. ({message})"
+            )
+        else:
+            message = f"The master cannot be reached: {message}"
     return _kind(error.code())(code, message, field)
 
 

@@ -4,8 +4,6 @@ import asyncio
 import contextlib
 import itertools
 import logging
-import os
-import pwd
 import random
 import secrets
 import time
@@ -46,6 +44,7 @@ class Framework:
                 await framework.accept(offers, [Task("frame-1", ["render", "1"])])
 
     `id` names it for good: the same one brings back what it had, from another process as well; random if left out.
+    Its tasks belong to the user of the login. Leave `user` empty, because the master rejects any other name.
     For `failover` (seconds, or a text such as "1m") after its connection ends its tasks go on; 0: they end at once.
     A stream that breaks is opened again until the master refuses it; requests that are unanswered are then sent again,
     and so is the demand. All methods raise `ReeveError`, and `SessionEnded` once the master will have no more of it.
@@ -77,7 +76,7 @@ class Framework:
             framework=self.id,
             name=name,
             role=role,
-            user=user or _user(),
+            user=user,
             failover_micros=quantity.micros(failover, "failover"),
             capabilities=_CAPABILITIES,
         )
@@ -384,10 +383,3 @@ class Framework:
         ids = self._acknowledgements.take()
         if ids and self.term:
             self._stream.send(pb.FrameworkUp(acknowledge=pb.AcknowledgeUpdates(ids=ids)))
-
-
-def _user() -> str:
-    try:
-        return pwd.getpwuid(os.getuid()).pw_name
-    except KeyError:
-        return str(os.getuid())

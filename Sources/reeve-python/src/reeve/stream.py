@@ -11,12 +11,15 @@ import grpc
 
 from .cluster import Cluster
 from .errors import ReeveError, from_status
+from .login import Login
 from .v1 import framework_session_pb2 as pb
 from .v1 import rack_session_pb2
 
 _METHOD = "/reeve.v1.FrameworkSession/Open"
 _MESSAGE_BYTES_MAX = 64 << 20
 _OPTIONS = [
+    # Only certificates of masters have this name. It is the same at every address.
+    ("grpc.ssl_target_name_override", "reeve"),
     ("grpc.max_receive_message_length", _MESSAGE_BYTES_MAX),
     ("grpc.max_send_message_length", _MESSAGE_BYTES_MAX),
     # Another try is this module's to make: a connection shared with the try before would wait for its back-off.
@@ -27,6 +30,8 @@ _OPTIONS = [
 _FIRST_HEARTBEAT = 0.2
 _FIRST_SILENT_BEATS_MAX = 75
 _SILENT_BEATS_MAX = 3
+# Short, because the old token may still work.
+_RENEWAL_SECONDS_MAX = 3
 
 
 class Stream:
@@ -70,17 +75,16 @@ class Stream:
                 ended.set_exception(error)
 
         def listen() -> None:
-            # The loop may be closed before the last words arrive.
-            with suppress(RuntimeError):
-                try:
-                    for message in call:
-                        loop.call_soon_threadsafe(take_in, message)
-                    loop.call_soon_threadsafe(note_end, ReeveError("unavailable", "The master ended the stream."))
-                except grpc.RpcError as error:
-                    loop.call_soon_threadsafe(note_end, from_status(error))
+            # The loop or the channel may be closed meanwhile.
+            with suppress(RuntimeError, ValueError):
+                loop.call_soon_threadsafe(
+                    note_end, _converse(channel, cluster, iter(self._outbox.get, None), hand_over)
+                )
 
-        channel = grpc.insecure_channel(address, _OPTIONS)
-        call = _open(channel, cluster.token, iter(self._outbox.get, None))
+        def hand_over(message: pb.FrameworkDown) -> None:
+            loop.call_soon_threadsafe(take_in, message)
+
+        channel = grpc.secure_channel(address, grpc.ssl_channel_credentials(cluster.authority.encode()), _OPTIONS)
         threading.Thread(target=listen, name="reeve-stream", daemon=True).start()
         beating = asyncio.create_task(self._beat())
         try:
@@ -104,6 +108,31 @@ class Stream:
         raise ReeveError(
             "unavailable", f"The master was silent for {_SILENT_BEATS_MAX} heartbeats of {self.heartbeat} s."
         )
+
+
+def _converse(
+    channel: grpc.Channel, cluster: Cluster, messages: Iterator[Any], receive: Callable[[pb.FrameworkDown], None]
+) -> ReeveError:
+    """Logs in, and blocks until the stream ends. Returns the reason for its end."""
+    token, login_failure, was_accepted = cluster.token, None, False
+    if cluster.login_socket:
+        # Tokens from sockets last an hour. The authority stays, so that a session never moves to another cluster.
+        try:
+            token = Login.ask(cluster.login_socket, _RENEWAL_SECONDS_MAX).token
+        except ReeveError as error:
+            login_failure = error
+    try:
+        for message in _open(channel, token, messages):
+            was_accepted = True
+            receive(message)
+    except grpc.RpcError as error:
+        end = from_status(error)
+        is_token_old = cluster.login_socket is not None and (login_failure is not None or was_accepted)
+        if is_token_old and error.code() is grpc.StatusCode.UNAUTHENTICATED:
+            # The session continues, because the next stream can get a new token.
+            return login_failure or ReeveError(end.code, end.message, end.field)
+        return end
+    return ReeveError("unavailable", "The master ended the stream.")
 
 
 def _open(channel: grpc.Channel, token: str, messages: Iterator[Any]) -> Iterator[pb.FrameworkDown]:

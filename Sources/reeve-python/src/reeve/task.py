@@ -18,7 +18,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from datetime import timedelta
 
-from . import quantity
+from . import quantity, unix_socket
 from .v1 import job_pb2, task_pb2
 
 
@@ -89,8 +89,6 @@ def warning() -> Warning | None:
 # How long an agent that restarts is waited for.
 _PATIENCE = "10s"
 _PAUSE = 0.05
-# Bytes that the system takes as a socket's address, without the NUL.
-_ADDRESS_MAX = 107
 
 
 def _ask(request: task_pb2.TaskRequest) -> task_pb2.TaskReply | None:
@@ -107,7 +105,7 @@ def _ask(request: task_pb2.TaskRequest) -> task_pb2.TaskReply | None:
         asked = time.monotonic()
         try:
             with socket.socket(socket.AF_UNIX) as line:
-                _connect(line, path)
+                unix_socket.connect(line, path)
                 may_have_arrived = True
                 reply = _exchange(line, request)
             break
@@ -122,18 +120,6 @@ def _ask(request: task_pb2.TaskRequest) -> task_pb2.TaskReply | None:
     if reply.error:
         raise TaskError(reply.error)
     return reply
-
-
-def _connect(line: socket.socket, path: str) -> None:
-    if len(os.fsencode(path)) <= _ADDRESS_MAX:
-        return line.connect(path)
-    # By way of the open directory, whose own name may be of any length.
-    place, name = os.path.split(path)
-    directory = os.open(place, os.O_PATH | os.O_DIRECTORY)
-    try:
-        line.connect(f"/proc/self/fd/{directory}/{name}")
-    finally:
-        os.close(directory)
 
 
 def _exchange(line: socket.socket, request: task_pb2.TaskRequest) -> task_pb2.TaskReply:

@@ -1,0 +1,155 @@
+"""Sources of credentials, their order, and servers that aren't the master."""
+
+import asyncio
+from pathlib import Path
+
+import grpc
+import pytest
+from certificates import authority, server_credentials
+from fake_login import login_socket, login_text, write_private
+from fake_master import TOKEN, FakeMaster, MasterStream, fake_master
+
+from reeve import Cluster, Framework, ReeveError, SessionEnded
+
+
+def test_each_source_of_credentials_takes_precedence_over_the_later_ones(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("reeve.cluster.SERVICE_SOCKET", tmp_path / "service.sock")
+    data = tmp_path / ".local/state/reeve"
+    environment = {"HOME": str(tmp_path)}
+    write_private(data / "token", "0123456789abcdef.file")
+    write_private(data / "ca.pem", authority().certificate)
+
+    def expect(ending: str, address: str = "login:1") -> None:
+        cluster = Cluster.find(environment)
+        assert cluster.token.endswith(ending)
+        assert (cluster.addresses, cluster.authority) == ([address], authority().certificate)
+        assert Cluster.find({**environment, "REEVE_ADDRESS": "named:2"}).addresses == ["named:2"]
+
+    with (
+        login_socket(tmp_path / "service.sock"),
+        login_socket(data / "login.sock"),
+        login_socket(tmp_path / "task.sock") as task,
+    ):
+        # Without `address`, the token in the data directory is stale.
+        expect("service.sock-1")
+        write_private(data / "address", "data:1")
+        expect("file", "data:1")
+        (data / "token").unlink()
+        expect("login.sock-1")
+        write_private(tmp_path / ".config/reeve/login", login_text("installed"))
+        expect("installed")
+        write_private(tmp_path / "config/reeve/login", login_text("configured"))
+        environment["XDG_CONFIG_HOME"] = str(tmp_path / "config")
+        expect("configured")
+        (data / "address").unlink()
+        environment["REEVE_DATA"] = str(data)
+        expect("login.sock-3")
+        environment["REEVE_LOGIN_SOCKET"] = task
+        expect("task.sock-1")
+        environment["REEVE_TOKEN_FILE"] = write_private(tmp_path / "login", login_text("named"))
+        expect("named")
+
+
+def test_the_certificate_is_next_to_the_token_after_resolving_links(tmp_path: Path) -> None:
+    (tmp_path / "link").symlink_to(write_private(tmp_path / "data/token", TOKEN))
+    environment = {"REEVE_ADDRESS": "a:1", "REEVE_TOKEN_FILE": str(tmp_path / "link")}
+    with pytest.raises(ReeveError, match=r'data/ca.pem" cannot be read \(No such file or directory\). Copy `ca.pem`'):
+        Cluster.find(environment)
+    write_private(tmp_path / "data/ca.pem", "")
+    with pytest.raises(ReeveError, match="holds no complete certificate"):
+        Cluster.find(environment)
+    write_private(tmp_path / "data/ca.pem", authority().certificate)
+    assert Cluster.find(environment).authority == authority().certificate
+
+
+def test_a_cluster_needs_an_authority() -> None:
+    with pytest.raises(ReeveError, match=r"ca\.pem"):
+        Cluster(["a:1"], TOKEN, "")
+
+
+def test_a_login_that_is_truncated_or_public_is_rejected(tmp_path: Path) -> None:
+    text, path = login_text("named"), tmp_path / "login"
+    for length in range(1, len(text) - 1):
+        with pytest.raises(ReeveError, match="is truncated: it has no ") as error:
+            Cluster.find({"REEVE_TOKEN_FILE": write_private(path, text[:length])})
+        assert "0123456789" not in str(error.value)
+    write_private(path, text)
+    path.chmod(0o640)
+    with pytest.raises(ReeveError, match="chmod 600"):
+        Cluster.find({"REEVE_TOKEN_FILE": str(path)})
+
+
+def test_failures_of_a_login_socket_are_explained(tmp_path: Path) -> None:
+    path = tmp_path / "login.sock"
+    environment = {"REEVE_DATA": str(tmp_path)}
+    with (
+        login_socket(path, answer="error=User 1234 has no name.\n"),
+        pytest.raises(ReeveError, match="failed: User 1234"),
+    ):
+        Cluster.find(environment)
+    with login_socket(path, answer="addresses="), pytest.raises(ReeveError, match="the answer is truncated"):
+        Cluster.find(environment)
+    with pytest.raises(ReeveError, match=r"\(Connection refused\). Check that the cluster is running"):
+        Cluster.find(environment)
+
+
+def test_a_login_socket_that_says_nothing_is_asked_again(tmp_path: Path) -> None:
+    with login_socket(tmp_path / "task.sock", answer="") as path:
+        assert Cluster.find({"REEVE_LOGIN_SOCKET": path}).token.endswith("task.sock-2")
+
+
+async def next_stream(master: FakeMaster, token: str) -> MasterStream:
+    stream = await master.stream()
+    assert stream.metadata["authorization"] == f"Bearer reeve1.0123456789.{token}"
+    return stream
+
+
+def test_each_connection_gets_a_new_token_and_outlasts_the_socket(tmp_path: Path) -> None:
+    path = tmp_path / ("long" * 30) / "task.sock"
+
+    async def run() -> None:
+        async with fake_master() as master:
+            with login_socket(path, master.cluster.addresses[0]):
+                framework = Framework(cluster=Cluster.find({"REEVE_LOGIN_SOCKET": str(path)}))
+                entering = asyncio.create_task(framework.__aenter__())
+                stream = await next_stream(master, "task.sock-2")
+                assert (await stream.subscribe()).user == ""
+                await entering
+                stream.end(grpc.StatusCode.UNAUTHENTICATED, "The token has expired.")
+                stream = await next_stream(master, "task.sock-3")
+            stream.end()
+            stream = await next_stream(master, "task.sock-1")
+            with login_socket(path):
+                stream.end(grpc.StatusCode.UNAUTHENTICATED, "The token has expired.")
+                # A new token that is rejected ends the session.
+                (await master.stream()).end(grpc.StatusCode.UNAUTHENTICATED, "The token is from another cluster.")
+                with pytest.raises(SessionEnded, match="another cluster"):
+                    await anext(framework.offers())
+            await framework.__aexit__(None, None, None)
+
+    asyncio.run(asyncio.wait_for(run(), 20))
+
+
+def test_a_revoked_login_ends_the_session_with_the_message_of_the_master() -> None:
+    async def run() -> None:
+        async with fake_master() as master:
+            entering = asyncio.create_task(Framework(cluster=master.cluster).__aenter__())
+            (await master.stream()).end(grpc.StatusCode.UNAUTHENTICATED, "Token 7 was revoked.")
+            with pytest.raises(SessionEnded, match="Token 7 was revoked") as error:
+                await entering
+            assert error.value.code == "denied"
+
+    asyncio.run(asyncio.wait_for(run(), 20))
+
+
+@pytest.mark.parametrize(("cluster", "host"), [("foreign", "reeve"), ("own", "node")])
+def test_a_server_without_the_certificate_of_a_master_gets_no_token(cluster: str, host: str) -> None:
+    async def run() -> None:
+        async with fake_master(server_credentials(cluster, host)) as master:
+            with pytest.raises(ReeveError, match="no valid certificate of a master of this cluster"):
+                await Framework(cluster=master.cluster, connect_timeout=2).__aenter__()
+            assert not master.was_called
+
+    asyncio.run(asyncio.wait_for(run(), 20))
