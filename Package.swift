@@ -296,7 +296,7 @@ let package = Package(
     ),
     .testTarget(
       name: "ReeveReplicationTests",
-      dependencies: ["ReeveModel", "ReeveReplication", "ReeveRuntime", "ReeveEtcd"],
+      dependencies: ["ReeveModel", "ReeveReplication", "ReeveRuntime", "ReeveEtcd", "ReeveFaults"],
       swiftSettings: tests
     ),
     .testTarget(

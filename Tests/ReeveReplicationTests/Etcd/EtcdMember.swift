@@ -1,18 +1,21 @@
 import Foundation
 import Glibc
 import ReeveEtcd
+import ReeveFaults
 
 /// An etcd cluster with one member and its own directory. Both end with the value.
 final class EtcdMember {
   let directory = FileManager.default.temporaryDirectory.path + "/reeve-etcd-" + UUID().uuidString
   private let process = Process()
-  private let port = Int.random(in: 12_000..<31_000)
+  private let port: Int
   private let scheme: String
 
   /// Starts the member. If it `isSecured`, clients need TLS and a certificate.
   init(isSecured: Bool = false) throws {
+    let ports = Loopback.freePorts(2)
+    port = ports[0]
     scheme = isSecured ? "https" : "http"
-    let (client, peer) = ("\(scheme)://127.0.0.1:\(port)", "http://127.0.0.1:\(port + 1)")
+    let (client, peer) = ("\(scheme)://127.0.0.1:\(port)", "http://127.0.0.1:\(ports[1])")
     var arguments = [
       "--data-dir", directory + "/data", "--listen-client-urls", client, "--advertise-client-urls", client,
       "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster",
