@@ -31,8 +31,14 @@
 #define HELD_FAILURE_PART 20
 #define HELD_SUCCESS_PART 50
 #define HELD_SUCCESS_MAX_MS 100
+// Short tasks are held for a larger part, up to this time. A sender needs it to get from one process to the next.
+#define HELD_SHORT_PART 10
+#define HELD_SHORT_MAX_MS 10
+// A tenth of a shorter run time protects nothing, and reading /proc would slow such tasks down.
+#define HANDLER_LOOK_MIN_MS 20
 
 static uint32_t draining, adopted;
+static uint32_t awaiting;  // ends that are held until the supervisor has read its signals
 static uint64_t next_look_ms = UINT64_MAX, next_adopted_look_ms = UINT64_MAX;
 static uint64_t look_delay_ms = DRAIN_LOOK_MIN_MS;
 
@@ -55,6 +61,20 @@ static bool answers_term(pid_t pid) {
   return (answered >> (SIGTERM - 1) & 1) != 0;
 }
 
+/// Whether the supervisor has got SIGTERM, and hasn't read it yet.
+static bool is_term_pending(void) {
+  sigset_t pending;
+  return sigpending(&pending) == 0 && sigismember(&pending, SIGTERM) == 1;
+}
+
+/// Whether an exit with 0 may be the answer to SIGTERM. The process must not have been reaped.
+static bool may_have_answered(const struct task *task) {
+  // The handlers prove nothing then: Python, for example, removes them before it exits.
+  if (tasks_shutting_down() == REASON_SHUTDOWN || is_term_pending()) return true;
+  bool is_worth_a_look = tasks_shutting_down() != 0 || boot_ms() - task->started_ms >= HANDLER_LOOK_MIN_MS;
+  return is_worth_a_look && answers_term(task->pid);
+}
+
 /// Whether a signal that others send has ended it, or one of its children: shells exit with 128 and its number.
 static bool shows_signal(int status) {
   int code = WIFEXITED(status) ? WEXITSTATUS(status) : 0;
@@ -70,12 +90,22 @@ static uint64_t hold_ms(const struct task *task) {
     part = ran / HELD_FAILURE_PART;
     return part < HELD_FOR_SIGNAL_MS ? part : HELD_FOR_SIGNAL_MS;
   }
-  part = task->answers_term ? ran / HELD_SUCCESS_PART : 0;
-  return part < HELD_SUCCESS_MAX_MS ? part : HELD_SUCCESS_MAX_MS;
+  if (!task->answers_term) return 0;
+  part = ran / HELD_SUCCESS_PART;
+  if (part >= HELD_SHORT_MAX_MS) return part < HELD_SUCCESS_MAX_MS ? part : HELD_SUCCESS_MAX_MS;
+  part = ran / HELD_SHORT_PART + 1;
+  return part < HELD_SHORT_MAX_MS ? part : HELD_SHORT_MAX_MS;
 }
 
 /// Whether it may have ended for the shutdown.
 static bool may_be_cut_short(const struct task *task) { return task->status != 0 || task->answers_term; }
+
+void endings_signals_read(void) {
+  for (struct task *task = living.first; awaiting > 0 && task != NULL; task = task->next) {
+    if (task->tell_at_ms == UINT64_MAX) task->tell_at_ms = 0;
+  }
+  awaiting = 0;
+}
 
 void endings_shut_down(uint8_t reason) {
   for (struct task *task = living.first; task != NULL; task = task->next) {
@@ -153,6 +183,11 @@ static void drain(struct buffer *out) {
       is_any_left = true;
       continue;
     }
+    // On a busy machine, the hold can be over before the supervisor has read its signal.
+    if (task->tell_at_ms != 0 && task->tell_at_ms <= now && is_term_pending()) {
+      awaiting++;
+      task->tell_at_ms = UINT64_MAX;
+    }
     if (task->tell_at_ms > now) {
       if (task->tell_at_ms < next) next = task->tell_at_ms;
       continue;
@@ -191,7 +226,7 @@ static void reap(const siginfo_t *info) {
     bool is_long = boot_ms() - task->started_ms >= SHORT_TASK_MS;
     if (is_long) task->session_strays = kill_strays(pid);
     bool has_succeeded = info->si_code == CLD_EXITED && info->si_status == 0;
-    if (has_succeeded && (is_long || tasks_shutting_down())) task->answers_term = answers_term(pid);
+    if (has_succeeded) task->answers_term = may_have_answered(task);
   } else {
     task = table_find_pid(getsid(pid));
   }

@@ -15,6 +15,9 @@ void endings_take_reaped(struct buffer *out);
 /// A task of the supervisor before this one. The guard reaps it.
 void endings_adopt(struct task *task);
 
+/// Releases the ends that have waited for a pending signal. Call `tasks_reap` afterwards.
+void endings_signals_read(void);
+
 /// The node shuts down: what has just failed may have failed for that.
 void endings_shut_down(uint8_t reason);
 

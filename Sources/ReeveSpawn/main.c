@@ -128,6 +128,7 @@ static void take_signals(void) {
   for (ssize_t i = 0; i < count / (ssize_t)sizeof found[0]; i++) {
     if (found[i].ssi_signo != SIGCHLD) take_order_to_end(&found[i]);
   }
+  endings_signals_read();
   tasks_reap(&agent_out);
 }
 

@@ -31,7 +31,7 @@ struct task {
   bool is_adopted;               // an earlier supervisor has started it, and the guard reaps it
   bool is_missing;               // its process was gone at the last look, and the guard has not told of it
   bool is_gone;                  // nothing of it is left
-  bool answers_term;             // its main process caught or ignored TERM
+  bool answers_term;             // its exit with 0 may be an answer to TERM
   bool gets_oom_score;           // see oom_scores.h
   uint64_t tell_at_ms;           // its end is held back until then
   uint32_t grace_ms;

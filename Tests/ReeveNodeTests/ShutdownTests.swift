@@ -1,6 +1,7 @@
 import Foundation
 import Glibc
 import ReeveNode
+import Synchronization
 import Testing
 
 /// Tests a shutdown by `reboot`, a service manager or a cloud. All processes get SIGTERM at once.
@@ -44,6 +45,36 @@ import Testing
       let reasons = Dictionary(uniqueKeysWithValues: events.ends.map { ($0.attempt, $0.reason) })
       let cut = ProcessEnd.shutdown
       #expect(reasons == [1: 0, 2: 0, 3: cut, 4: cut, 5: cut, 6: cut], "\(events.ends)")
+    }
+  }
+
+  @Test func `a short task that removes its handler and exits with 0 is cut short`() async throws {
+    try await TestNode.run { node in
+      try node.makeSlots()
+      let events = Events()
+      let (supervisor, _) = try node.connect(events)
+      supervisor.spawn([node.shell(1, "trap 'trap - TERM; exit 0' TERM; echo; sleep 1000 & wait")])
+      let task = try await events.pid(of: 1)
+      try await waitUntil("the trap is set") { node.text("slots/1/stdout") == "\n" }
+      for pid in [try #require(node.supervisorPID), task] { kill(pid, SIGTERM) }
+      #expect(try await events.end(of: 1).reason == ProcessEnd.shutdown)
+      try await waitUntil("the supervisor is gone") { events.all.contains(.disconnected) }
+    }
+  }
+
+  @Test func `the success of a short task that catches SIGTERM is held back`() async throws {
+    try await TestNode.run { node in
+      try node.makeSlots()
+      let events = Events()
+      let arrival = Mutex(0.0)
+      let (supervisor, _) = try Supervisor.connect(directory: node.directory, executable: node.executable) {
+        arrival.withLock { $0 = Date().timeIntervalSince1970 }
+        events.add($0)
+      }
+      supervisor.spawn([node.shell(1, "trap 'exit 0' TERM; sleep 0.1; exit 0")])
+      let end = try await events.end(of: 1)
+      #expect(end.reason == 0)
+      #expect(arrival.withLock { $0 } - Double(end.endedMicros) / 1e6 >= 0.008)
     }
   }
 
