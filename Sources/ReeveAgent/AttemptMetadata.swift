@@ -26,6 +26,8 @@ struct AttemptMetadata: Equatable, Sendable {
   var outputFiles: OutputFiles
   /// The name `JOB/TASK`, under which the attempt's files are kept.
   var name: String
+  /// The name of the account with which the attempt runs. Empty: that of the agent.
+  var user = ""
   /// The directory that the task has requested, for messages. It isn't stored. `nil`: unknown, or the
   /// sandbox.
   var directory: String?
@@ -39,23 +41,23 @@ struct AttemptMetadata: Equatable, Sendable {
   /// Whether the agent has to process files after the end of the attempt.
   var hasFiles: Bool { hasData || checkpoint != nil }
 
-  /// Format 6: a version byte, nineteen little-endian words, the claims, the checkpoint directory, the output
-  /// files and the name. The twelfth, the sixteenth and the last two words are the lengths of the texts before
-  /// the name. The second word also has a flag, in a bit that older versions ignore.
+  /// Format 7: a version byte, twenty little-endian words, the claims, the checkpoint directory, the output
+  /// files, the user and the name. The twelfth, the sixteenth and the last three words are the lengths of the
+  /// texts before the name. The second word also has a flag, in a bit that older versions ignore.
   ///
-  /// Older formats lack some words at the end. Format 5 lacks the output files (two words), 4 also the maximum
-  /// memory (one word), 3 also checkpoints (four words), 2 also data and claims (three words), and 1 also
-  /// warnings (two words).
-  private static let version: UInt8 = 6
+  /// Older formats lack some words at the end. Format 6 lacks the user (one word), 5 also the output files (two
+  /// words), 4 also the maximum memory (one word), 3 also checkpoints (four words), 2 also data and claims
+  /// (three words), and 1 also warnings (two words).
+  private static let version: UInt8 = 7
   private static let memoryLimitFlag: UInt64 = 1 << 32
-  private static let wordCounts: [UInt8: Int] = [1: 7, 2: 9, 3: 12, 4: 16, 5: 17, 6: 19]
+  private static let wordCounts: [UInt8: Int] = [1: 7, 2: 9, 3: 12, 4: 16, 5: 17, 6: 19, 7: 20]
 
   var bytes: [UInt8] {
     let claims = units.map(\.text) + (antiAffinity.isEmpty ? [] : [Self.apartMark + antiAffinity])
     let units = claims.joined(separator: " ").utf8
     let (limit, ahead) = (timeLimit?.microseconds ?? 0, warning?.before.microseconds ?? 0)
     let directory = (checkpoint?.directory ?? "").utf8
-    let files = [outputFiles.stdout ?? "", outputFiles.stderr ?? ""]
+    let texts = [outputFiles.stdout ?? "", outputFiles.stderr ?? "", user]
     let saved: [Int64] = [
       checkpoint?.interval.microseconds ?? 0, Int64(checkpoint?.warning?.signal ?? 0),
       checkpoint?.warning?.before.microseconds ?? 0,
@@ -69,13 +71,13 @@ struct AttemptMetadata: Equatable, Sendable {
     let words: [UInt64] =
       [task.rawValue, place] + signed.map(UInt64.init(bitPattern:)) + flags
       + [UInt64(units.count)] + saved.map(UInt64.init(bitPattern:)) + [UInt64(directory.count)]
-      + [UInt64(bitPattern: memoryMax ?? 0)] + files.map { UInt64($0.utf8.count) }
+      + [UInt64(bitPattern: memoryMax ?? 0)] + texts.map { UInt64($0.utf8.count) }
     var bytes = [Self.version]
     bytes.reserveCapacity(1 + 8 * words.count + units.count + directory.count + name.utf8.count)
     for word in words { withUnsafeBytes(of: word.littleEndian) { bytes += $0 } }
     bytes += units
     bytes += directory
-    for file in files { bytes += file.utf8 }
+    for text in texts { bytes += text.utf8 }
     bytes += name.utf8
     return bytes
   }
@@ -120,7 +122,7 @@ struct AttemptMetadata: Equatable, Sendable {
     let words = (0..<count).map { Self.word(bytes[(1 + 8 * $0)...]) }
     var rest = bytes[(1 + 8 * count)...]
     var texts: [String] = []
-    for word in [11, 15, 17, 18] {
+    for word in [11, 15, 17, 18, 19] {
       let length = count > word ? Int(clamping: words[word]) : 0
       guard length <= rest.count else { return nil }
       texts.append(String(decoding: rest.prefix(length), as: UTF8.self))
@@ -160,6 +162,7 @@ struct AttemptMetadata: Equatable, Sendable {
       ),
       name: String(decoding: rest, as: UTF8.self)
     )
+    user = texts[4]
     hasMemoryLimit = words[1] & Self.memoryLimitFlag != 0
   }
 

@@ -40,32 +40,42 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
     context: ServerContext
   ) async throws {
     if request.hasFiles { return try await readSandbox(request, to: response) }
-    do { try await read(request, to: response) } catch let error as MissingOutput {
+    var source = request.source
+    do {
+      if source.file != nil { source.account = try sandboxes.accounts.account(of: request.user) }
+      try await read(source, request, to: response)
+    } catch let error as MissingOutput {
       throw RPCError(code: .notFound, message: "\(error)")
+    } catch let error as FileError where error.errno == EACCES {
+      // The master doesn't ask again after this code.
+      throw RPCError(code: .notFound, message: "\(error)")
+    } catch is TaskAccounts.Unusable {
+      throw RPCError(code: .notFound, message: "its node doesn't run tasks of \(request.user.quoted)")
     }
   }
 
   @concurrent private func read(
+    _ source: AttemptStream,
     _ request: Reeve_V1_ReadLogRequest,
     to response: RPCWriter<Reeve_V1_LogChunk>
   ) async throws {
     let attempt = AttemptID(request.attempt)
     var offset = request.offset
     if request.last > 0 {
-      let size = sandboxes.size(of: request.source)
+      let size = sandboxes.size(of: source)
       offset = max(offset, size - min(size, request.last))
     }
     if request.lastLines > 0 {
-      let size = sandboxes.size(of: request.source)
+      let size = sandboxes.size(of: source)
       // Each line has at least one byte.
       if size > request.lastLines {
         let lines = Int(clamping: request.lastLines)
-        offset = max(offset, try sandboxes.start(ofLast: lines, in: request.source))
+        offset = max(offset, try sandboxes.start(ofLast: lines, in: source))
       }
       // An empty part says that all output is new. The reader shows only the last lines of existing output.
       if request.follow, size == 0 { try await response.write(Reeve_V1_LogChunk()) }
     }
-    guard request.follow else { return try await send(request, to: response, from: &offset) }
+    guard request.follow else { return try await send(source, request, to: response, from: &offset) }
     let changes = Outbox<Bool>()
     sandboxes.follow(attempt, changes)
     let clock = Task {
@@ -78,22 +88,23 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
       clock.cancel()
       sandboxes.unfollow(attempt, changes)
     }
-    try await send(request, to: response, from: &offset)
+    try await send(source, request, to: response, from: &offset)
     while let news = await changes.next() {
-      try await send(request, to: response, from: &offset)
+      try await send(source, request, to: response, from: &offset)
       if news.contains(true) { return }
     }
   }
 
   /// Sends the available output from `offset` on.
   @concurrent private func send(
+    _ source: AttemptStream,
     _ request: Reeve_V1_ReadLogRequest,
     to response: RPCWriter<Reeve_V1_LogChunk>,
     from offset: inout UInt64
   ) async throws {
     while true {
       let piece = try sandboxes.read(
-        request.source,
+        source,
         from: offset,
         count: request.limit == 0 ? Self.chunk : min(Self.chunk, Int(request.limit))
       )
@@ -101,7 +112,7 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
       var chunk = Reeve_V1_LogChunk()
       chunk.offset = piece.offset
       chunk.data = Data(piece.bytes)
-      chunk.size = sandboxes.size(of: request.source)
+      chunk.size = sandboxes.size(of: source)
       try await response.write(chunk)
       if request.limit > 0 { return }
       offset = piece.offset + UInt64(piece.bytes.count)

@@ -14,9 +14,11 @@ extension ProcessExecutor {
     data.queue.async { [self] in
       do {
         let work = sandboxes.workDirectory(of: spawn.attempt, name: spawn.keptAs)
-        try data.unpackUploads(of: spawn, into: work, as: rights.account)
+        try data.unpackUploads(of: spawn, into: work, as: request.rights.account)
         var request = request
-        if request.input == .pipe, try live.inputs.takeUpload(of: spawn.attempt, from: work) {
+        if request.input == .pipe,
+          try live.inputs.takeUpload(of: spawn.attempt, from: work, of: request.rights.account)
+        {
           request.input = .file
         }
         restore(spawn, on: node, for: request)
@@ -31,7 +33,11 @@ extension ProcessExecutor {
       let directory = "\(sandboxes.workDirectory(of: attempt, name: name))/\(rule.directory)"
       do {
         try found.get()
-        try live.checkpoints.restore(attempt, into: directory)
+        try live.checkpoints.restore(
+          attempt,
+          into: directory,
+          with: CheckpointArchive(of: request.rights.account)
+        )
         start(spawn, on: node, request, problem: nil)
       } catch { start(spawn, on: node, request, problem: "Its checkpoint cannot be read: \(error).") }
     }

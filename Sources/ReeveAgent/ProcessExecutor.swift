@@ -9,7 +9,6 @@ import Synchronization
 /// Runs tasks as processes under the supervisor, each in its own slot.
 final class ProcessExecutor: Executor {
   private let options: AgentOptions
-  let rights: ProcessRights
   let supervisor: Supervisor
   let sandboxes: Sandboxes
   let data: TaskData
@@ -31,7 +30,6 @@ final class ProcessExecutor: Executor {
   init(
     _ supervisor: Supervisor,
     _ options: AgentOptions,
-    _ rights: ProcessRights,
     _ sandboxes: Sandboxes,
     _ data: TaskData,
     _ live: RunningTasks,
@@ -39,7 +37,6 @@ final class ProcessExecutor: Executor {
     post: @escaping @Sendable ([AgentEvent]) -> Void
   ) {
     self.options = options
-    self.rights = rights
     self.supervisor = supervisor
     self.sandboxes = sandboxes
     self.data = data
@@ -48,7 +45,6 @@ final class ProcessExecutor: Executor {
       node: options.membership.node,
       in: options.data,
       socket: TaskSocket.path(in: options.data),
-      account: rights.account,
       units: options.membership.units,
       cpuMillis: options.membership.resources.cpuMillis
     )
@@ -90,18 +86,19 @@ final class ProcessExecutor: Executor {
   /// - Throws: The reason why the attempt can't be started.
   private func prepare(_ spawn: AgentEffect.Spawn, on node: NodeNumber) throws -> SpawnRequest? {
     try live.supervision.validate(spawn.template.outputFiles)
+    let account = try sandboxes.accounts.account(of: spawn.shared.user)
     let hasFiles = TaskData.concerns(spawn.template) || spawn.template.checkpoint != nil
-    let slot = try sandboxes.take(for: spawn.attempt, isOwn: hasFiles && rights.account != nil)
+    let slot = try sandboxes.take(for: spawn.attempt, of: account, isOwn: hasFiles && account != nil)
     let work = "\(options.data)/\(slot.path)/work"
     guard try data.prepare(spawn, in: work) else {
       // The sandbox is still empty.
       sandboxes.giveBack(spawn.attempt, [], name: spawn.keptAs, hasFailed: true)
       return nil
     }
-    if hasFiles { try rights.account?.own(work) }
-    var request = request(for: spawn, on: node, in: slot)
+    if hasFiles { try account?.own(work) }
+    var request = request(for: spawn, on: node, in: slot, as: account)
     try request.validate()
-    request.input = try live.inputs.prepare(spawn.template.standardInput, for: spawn.attempt)
+    request.input = try live.inputs.prepare(spawn.template.standardInput, for: spawn.attempt, of: account)
     return request
   }
 
@@ -129,15 +126,22 @@ final class ProcessExecutor: Executor {
     else { return post([.checkpointMade(attempt)]) }
     queue.async { [self] in
       let waiting = live.desk.savers(of: attempt)
-      let problem = live.checkpoints.save(attempt, directory: directory(of: attempt, tag, rule))
+      let problem = save(attempt, tag, rule)
       for one in waiting { one.post(problem) }
       post([.checkpointMade(attempt)])
     }
   }
 
-  /// The directory of an attempt that is saved.
-  private func directory(of attempt: AttemptID, _ tag: AttemptMetadata, _ rule: CheckpointRule) -> String {
-    "\(sandboxes.workDirectory(of: attempt, name: tag.name))/\(rule.directory)"
+  /// Saves the checkpoint directory with the rights of the attempt.
+  /// - Returns: The reason why that failed. Empty: it succeeded.
+  @discardableResult private func save(_ attempt: AttemptID, _ tag: AttemptMetadata, _ rule: CheckpointRule)
+    -> String
+  {
+    do {
+      let archive = CheckpointArchive(of: try sandboxes.accounts.account(startedWith: tag))
+      let directory = "\(sandboxes.workDirectory(of: attempt, name: tag.name))/\(rule.directory)"
+      return live.checkpoints.save(attempt, directory: directory, with: archive)
+    } catch { return "\(error)" }
   }
 
   private func order(
@@ -178,7 +182,9 @@ final class ProcessExecutor: Executor {
 
   func drop(_ names: [DataName]) { data.store.drop(names) }
 
-  private func request(for spawn: AgentEffect.Spawn, on node: NodeNumber, in slot: Slot) -> SpawnRequest {
+  private func request(for spawn: AgentEffect.Spawn, on node: NodeNumber, in slot: Slot, as account: Account?)
+    -> SpawnRequest
+  {
     let template = spawn.template
     var placeholders = spawn.placeholders
     placeholders.node = options.membership.node
@@ -201,6 +207,7 @@ final class ProcessExecutor: Executor {
       outputFiles: files.relative(to: directory),
       name: spawn.keptAs
     )
+    tag.user = account?.name ?? ""
     tag.directory = directory
     tag.hasMemoryLimit = template.memoryLimit != nil
     tag.processors = live.pin(spawn.attempt, template.resources)
@@ -210,7 +217,7 @@ final class ProcessExecutor: Executor {
       slot: slot.path,
       directory: directory ?? "",
       arguments: placeholders.expand(all: template.command + spawn.arguments),
-      environment: environment.variables(of: spawn, placeholders, in: slot),
+      environment: environment.variables(of: spawn, placeholders, in: slot, as: account),
       tag: tag.bytes,
       limits: options.limits.limits(of: template, output: UInt64(clamping: options.keptOutput)),
       timeLimit: template.timeLimit.map { limit in
@@ -219,7 +226,7 @@ final class ProcessExecutor: Executor {
       }
     )
     request.limits.processors = tag.processors
-    request.rights = rights
+    request.rights = ProcessRights(account: account, hasOwnTmp: options.rights.hasOwnTmp)
     request.outputFiles = files
     return request
   }
@@ -304,7 +311,7 @@ final class ProcessExecutor: Executor {
     guard end.reason != .none else { return live.checkpoints.succeeded(attempt) }
     // A program that exits after SIGTERM has written its state. A killed one may have left it incomplete.
     if case .code = process.exit, process.hasSavedItself(by: end.reason) {
-      live.checkpoints.save(attempt, directory: directory(of: attempt, tag, rule))
+      save(attempt, tag, rule)
     }
     guard let saved = live.checkpoints[attempt]?.saved else { return }
     let tenths = max(0, end.ended.microseconds - saved.microseconds) / 100_000

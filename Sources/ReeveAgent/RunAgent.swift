@@ -48,7 +48,7 @@ package func machineLimits(data: String) throws -> Resources {
     executable: options.supervisor,
     onEvents: { early.handle($0) }
   )
-  let rights = try options.rights.give(in: options.data, by: found.controls)
+  let accounts = try options.rights.accounts(in: options.data, with: found.controls)
   let archive = try AttemptArchive(directory: options.data) { WallTime(Date()) }
   let recovered = Recovered(found, archive, missingLimits: options.missingLimits(found, log))
   let store = try DataStore(directory: options.data)
@@ -56,7 +56,7 @@ package func machineLimits(data: String) throws -> Resources {
   let sandboxes = try Sandboxes(
     directory: options.data,
     archive: archive,
-    owner: rights.account?.user,
+    accounts: accounts,
     running: recovered.slots,
     log: log
   )
@@ -65,7 +65,7 @@ package func machineLimits(data: String) throws -> Resources {
   let post: @Sendable (AgentEvent) -> Void = { loop.post($0) }
   let data = try TaskData(store, of: options, recovered, found, log: log, post: post)
   let supervision = SupervisorWatch(supervisor, found, log: log, post: post)
-  let inputs = try TaskInputs(supervisor, found, in: options.data, account: rights.account)
+  let inputs = try TaskInputs(supervisor, found, in: options.data)
   let live = try RunningTasks(
     recovered.tags,
     options,
@@ -74,12 +74,11 @@ package func machineLimits(data: String) throws -> Resources {
     data,
     sandboxes,
     inputs,
-    account: rights.account,
     fence: fence,
     log: log,
     post: post
   )
-  let processes = ProcessExecutor(supervisor, options, rights, sandboxes, data, live, log) { loop.post($0) }
+  let processes = ProcessExecutor(supervisor, options, sandboxes, data, live, log) { loop.post($0) }
   let runtime = AgentRuntime(options.membership, tasks: processes, fence: fence, log: log, post: post)
   let cleaner = FileCleaner(sandboxes, store, options, node: runtime.node, log: log, post: post)
   let listener = options.listener(for: live, sandboxes, store, cleaner, log: log, post: post)
@@ -101,7 +100,7 @@ package func machineLimits(data: String) throws -> Resources {
     await withDiscardingTaskGroup { group in
       keep(shared, watch, sandboxWatch, post, in: &group)
       group.addTask { await cleaner.keep() }
-      group.addTask { await live.keep(in: options.data, owner: rights.account?.user, log: log) }
+      group.addTask { await live.keep(in: options.data, log: log) }
       group.addTask { await NodeSessionClient(runtime: runtime, log: log).keep() }
     }
   }

@@ -11,6 +11,8 @@ struct AttemptStream {
   var stream: OutputLog.Stream
   /// The file that the task has chosen. Relative paths start at the sandbox. `nil`: the output is in the slot.
   var file: String?
+  /// The user with whose rights `file` is opened. `nil`: the agent's user.
+  var account: Account?
   /// When the attempt ended. `.none`: it is running, or unknown.
   var ended = WallTime.none
   var hasFailed = false
@@ -38,25 +40,31 @@ extension Sandboxes {
     // The lock isn't held for other file systems, which may not answer.
     if file.hasPrefix("/") {
       let isRunning = withLocation(of: source.attempt, name: source.name) { _, isRunning in isRunning }
-      return try read(file, from: offset, count: count, isRunning: isRunning)
+      return try read(
+        OutputLog.ChosenFile(file, of: source.account),
+        from: offset,
+        count: count,
+        isRunning: isRunning
+      )
     }
     return try withLocation(of: source.attempt, name: source.name) { location, isRunning in
-      let path = "\(output.workDirectory(at: location))/\(file)"
-      do { return try read(path, from: offset, count: count, isRunning: isRunning) } catch is MissingOutput {
+      let chosen = OutputLog.ChosenFile(file, in: output.workDirectory(at: location), of: source.account)
+      do { return try read(chosen, from: offset, count: count, isRunning: isRunning) } catch is MissingOutput
+      {
         throw MissingOutput(description: absence(ofOutput: source) ?? "\(file) isn't there any more")
       }
     }
   }
 
   private func read(
-    _ path: String,
+    _ file: OutputLog.ChosenFile,
     from offset: UInt64,
     count: Int,
     isRunning: Bool
   ) throws -> OutputLog.Piece {
-    if let piece = try OutputLog.read(file: path, owner: owner, from: offset, atMost: count) { return piece }
+    if let piece = try OutputLog.read(file, from: offset, atMost: count) { return piece }
     // A task that has just started may not have made the file.
-    guard isRunning else { throw MissingOutput(description: "\(path) isn't there any more") }
+    guard isRunning else { throw MissingOutput(description: "\(file.path) isn't there any more") }
     return OutputLog.Piece(offset: offset, bytes: [])
   }
 
@@ -83,10 +91,13 @@ extension Sandboxes {
 
   /// The current size in bytes.
   func size(of source: AttemptStream) -> UInt64 {
-    if let file = source.file, file.hasPrefix("/") { return OutputLog.size(ofFile: file) }
+    if let file = source.file, file.hasPrefix("/") {
+      return OutputLog.size(of: OutputLog.ChosenFile(file, of: source.account))
+    }
     return withLocation(of: source.attempt, name: source.name) { location, _ in
-      source.file.map { OutputLog.size(ofFile: "\(output.workDirectory(at: location))/\($0)") }
-        ?? output.size(of: source.stream, at: location)
+      guard let file = source.file else { return output.size(of: source.stream, at: location) }
+      let sandbox = output.workDirectory(at: location)
+      return OutputLog.size(of: OutputLog.ChosenFile(file, in: sandbox, of: source.account))
     }
   }
 
@@ -112,7 +123,8 @@ extension Sandboxes {
             return try output.tail(stream, at: .kept(task: tag.name, attempt: attempt))
           }) ?? []
       }
-      let source = AttemptStream(attempt: attempt, name: tag.name, stream: stream, file: file)
+      var source = AttemptStream(attempt: attempt, name: tag.name, stream: stream, file: file)
+      do { source.account = try accounts.account(startedWith: tag) } catch { return [] }
       let size = size(of: source)
       let length = min(size, UInt64(OutputLog.tailBytes))
       return (try? read(source, from: size - length, count: Int(length)).bytes) ?? []

@@ -24,8 +24,7 @@ final class Sandboxes: Sendable {
   }
 
   private let directory: String
-  /// The user that runs the tasks. `nil`: the agent's user.
-  let owner: UInt32?
+  let accounts: TaskAccounts
   private let state: Mutex<State>
   /// The files of ended attempts.
   let archive: AttemptArchive
@@ -37,12 +36,12 @@ final class Sandboxes: Sendable {
   init(
     directory: String,
     archive: AttemptArchive,
-    owner: UInt32?,
+    accounts: TaskAccounts,
     running: [AttemptID: Slot],
     log: Logger
   ) throws {
     self.directory = directory
-    self.owner = owner
+    self.accounts = accounts
     self.archive = archive
     let slots = try SlotPool(directory: directory, archive: archive, inUse: Set(running.values))
     state = Mutex(State(slots: slots, running: running))
@@ -53,12 +52,13 @@ final class Sandboxes: Sendable {
   /// Assigns an empty slot to an attempt.
   /// - Parameters:
   ///   - attempt: The attempt.
+  ///   - account: The user that runs the attempt. `nil`: the agent's user.
   ///   - isOwn: Whether earlier tasks must have had no access to the slot.
   /// - Returns: The slot.
   /// - Throws: An error if no slot can be created.
-  func take(for attempt: AttemptID, isOwn: Bool) throws -> Slot {
+  func take(for attempt: AttemptID, of account: Account?, isOwn: Bool) throws -> Slot {
     try state.withLock { state in
-      let slot = try state.slots.take(isOwn: isOwn)
+      let slot = try state.slots.take(for: account?.user, isOwn: isOwn)
       state.running[attempt] = slot
       return slot
     }

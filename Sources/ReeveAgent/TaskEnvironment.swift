@@ -20,6 +20,7 @@ struct TaskEnvironment {
 
   private struct SharedVariables: Sendable {
     var inherited: [TaskTemplate.Variable]
+    var account: Account?
     var variables: [String]
     /// Whether the variables say how many threads programs start.
     var hasThreads: Bool
@@ -48,22 +49,19 @@ struct TaskEnvironment {
   ///   - node: The name of the node.
   ///   - directory: The node's directory, which contains the slots.
   ///   - socket: The path of the socket for requests of tasks.
-  ///   - account: The user that runs the tasks. `nil`: the agent's user.
   ///   - units: The custom resources of the node.
   ///   - cpuMillis: The CPUs of the node.
   init(
     node: String,
     in directory: String,
     socket: String?,
-    account: Account?,
     units: [CustomResourceAmount],
     cpuMillis: Int64
   ) {
     let path = Self.searchPath("/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")
-    defaults = ["PATH=\(path)"] + Self.ofAgent(["LANG", "TZ"] + (account == nil ? Self.identity : []))
+    defaults = ["PATH=\(path)"] + Self.ofAgent(["LANG", "TZ"] + Self.identity)
     common =
-      (account.map { ["HOME=\($0.home)", "USER=\($0.name)", "LOGNAME=\($0.name)"] } ?? [])
-      + ["REEVE_NODE=\(node)", "REEVE_LOGIN_SOCKET=\(TaskLogins.path(in: directory))"]
+      ["REEVE_NODE=\(node)", "REEVE_LOGIN_SOCKET=\(TaskLogins.path(in: directory))"]
       + (socket.map { ["REEVE_SOCKET=\($0)"] } ?? [])
     self.directory = directory
     slurm = SlurmCommands(in: directory, cpuMillis: cpuMillis)
@@ -75,11 +73,17 @@ struct TaskEnvironment {
   ///   - spawn: The attempt to start.
   ///   - placeholders: The values for placeholders in the task's own variables.
   ///   - slot: The slot of the attempt.
+  ///   - account: The user that runs the task. `nil`: the agent's user.
   /// - Returns: All variables, as `NAME=value`.
-  func variables(of spawn: AgentEffect.Spawn, _ placeholders: Placeholders, in slot: Slot) -> [String] {
+  func variables(
+    of spawn: AgentEffect.Spawn,
+    _ placeholders: Placeholders,
+    in slot: Slot,
+    as account: Account?
+  ) -> [String] {
     let sandbox = "\(directory)/\(slot.path)/work"
     let cores = max(1, spawn.template.resources.cpuMillis / 1_000)
-    let inherited = shared(inheriting: spawn.template.inheritedEnvironment)
+    let inherited = shared(inheriting: spawn.template.inheritedEnvironment, as: account)
     var variables = inherited.variables
     variables += [
       "REEVE_JOB_ID=\(spawn.job)", "REEVE_TASK_ID=\(spawn.name)", "REEVE_ATTEMPT=\(spawn.attempt)",
@@ -104,14 +108,17 @@ struct TaskEnvironment {
   }
 
   /// The variables of the process that submitted the task, with those that all tasks have.
-  private func shared(inheriting inherited: [TaskTemplate.Variable]) -> SharedVariables {
-    if let latest = latest.value, latest.inherited == inherited { return latest }
+  private func shared(inheriting inherited: [TaskTemplate.Variable], as account: Account?) -> SharedVariables
+  {
+    if let latest = latest.value, latest.inherited == inherited, latest.account == account { return latest }
     let texts = inherited.filter { !$0.name.hasPrefix("REEVE_") && $0.name != "PWD" }.map { variable in
       "\(variable.name)=\(variable.name == "PATH" ? Self.searchPath(variable.value) : variable.value)"
     }
+    let identity = account.map { ["HOME=\($0.home)", "USER=\($0.name)", "LOGNAME=\($0.name)"] } ?? []
     let shared = SharedVariables(
       inherited: inherited,
-      variables: defaults.overridden(by: texts).overridden(by: common),
+      account: account,
+      variables: defaults.overridden(by: texts).overridden(by: identity + common),
       hasThreads: inherited.contains { $0.name == Self.threads }
     )
     latest.value = shared

@@ -4,12 +4,15 @@ package import ReeveModel
 
 /// The operator's settings for all tasks of a node: their user and their view of `/tmp`.
 package struct TaskRights: Sendable {
-  /// The name of the user that runs the tasks. `nil`: the agent's user.
+  /// The name of the user that runs the tasks. `nil`: the owner of the job, or the user of an agent without root.
   package var runAs: String?
+  /// Whether an agent of root runs the tasks of root.
+  package var allowsRoot: Bool
   /// Whether each task has its own `/tmp` in memory.
   package var hasOwnTmp: Bool
 
-  package init(runAs: String? = nil, hasOwnTmp: Bool = false) {
+  package init(runAs: String? = nil, allowsRoot: Bool = false, hasOwnTmp: Bool = false) {
+    self.allowsRoot = allowsRoot
     self.runAs = runAs
     self.hasOwnTmp = hasOwnTmp
   }
@@ -43,15 +46,16 @@ package struct TaskRights: Sendable {
     throw Refusal(.notFound, field: "--run-as", "There is no user \(name.quoted) on this machine.")
   }
 
-  /// Gives the tasks' user access to the node's directory.
+  /// Checks that the running supervisor supports the settings. It may be older than this agent.
+  ///
+  /// An agent of root also lets all users pass through the data directory.
   /// - Parameters:
   ///   - directory: The node's directory, two levels below the data directory.
-  ///   - supervisor: The features of the running supervisor, which may be older than this agent.
-  /// - Returns: The rights for all tasks.
+  ///   - supervisor: The features of the supervisor.
+  /// - Returns: The accounts for the node's tasks.
   /// - Throws: `Refusal` with a solution.
-  func give(in directory: String, by supervisor: HostControls) throws -> ProcessRights {
-    guard runAs != nil || hasOwnTmp else { return ProcessRights() }
-    guard supervisor.contains(.rights) else {
+  func accounts(in directory: String, with supervisor: HostControls) throws(Refusal) -> TaskAccounts {
+    guard supervisor.contains(.rights) || runAs == nil && !hasOwnTmp else {
       throw Refusal(
         .unavailable,
         field: runAs == nil ? "--private-tmp" : "--run-as",
@@ -59,10 +63,9 @@ package struct TaskRights: Sendable {
           + "its tasks have ended."
       )
     }
-    guard let runAs else { return ProcessRights(hasOwnTmp: hasOwnTmp) }
-    let account = try account(named: runAs)
-    for path in [directory, "\(directory)/..", "\(directory)/../.."] { try account.letIn(to: path) }
-    return ProcessRights(account: account, hasOwnTmp: hasOwnTmp)
+    // Local users need the data directory for `login.sock`, before their first task. That task reports a failure.
+    if geteuid() == 0 { try? NodeDirectory(directory).openToTasks() }
+    return TaskAccounts(self, in: directory, canChangeUser: supervisor.contains(.rights))
   }
 
   private func checkOwnTmp(beside directory: String) throws(Refusal) {

@@ -55,6 +55,13 @@ extension MasterRuntime {
     name.isEmpty ? "" : await nodeAddresses()[name] ?? ""
   }
 
+  /// The owner of a job. Empty: the job doesn't exist, or an older version has accepted it.
+  func owner(ofJob job: JobID) async -> String {
+    let query = Query.jobs(Query.JobFilter(job: job))
+    guard case .jobs(let jobs, _) = await look(answers, { .asked($0, query) }).value else { return "" }
+    return jobs.first?.user ?? ""
+  }
+
   /// Whether a node is lost or was removed, so that it doesn't help to wait for its address.
   func isGone(node name: String) async -> Bool {
     guard !name.isEmpty, case .nodes(let nodes) = await look(answers, { .asked($0, .nodes) }).value else {

@@ -26,17 +26,30 @@ package struct Account: Equatable, Sendable {
 
   /// - Returns: `nil` if there is no such user.
   package init?(named name: String) {
-    guard let found = getpwnam(name) else { return nil }
-    let (user, main) = (found.pointee.pw_uid, found.pointee.pw_gid)
+    guard let found = Self.lookUp(name) else { return nil }
+    let (user, main) = (found.user, found.group)
     var count = Int32(Self.groupsMax)
     let groups = [gid_t](unsafeUninitializedCapacity: Self.groupsMax) { room, used in
       getgrouplist(name, main, room.baseAddress, &count)
       used = min(Int(count), Self.groupsMax)
     }
     self.name = name
-    home = String(cString: found.pointee.pw_dir)
+    home = found.home
     self.user = user
     self.groups = groups
+  }
+
+  /// Several threads look users up, so `getpwnam` can't be used.
+  private static func lookUp(_ name: String) -> (user: UInt32, group: UInt32, home: String)? {
+    var room = [CChar](repeating: 0, count: 64 << 10)
+    return room.withUnsafeMutableBufferPointer { room in
+      var entry = passwd()
+      var result: UnsafeMutablePointer<passwd>?
+      guard let start = room.baseAddress, getpwnam_r(name, &entry, start, room.count, &result) == 0,
+        result != nil
+      else { return nil }
+      return (entry.pw_uid, entry.pw_gid, String(cString: entry.pw_dir))
+    }
   }
 
   /// Returns the first directory above a path that is missing or closed to this user.
@@ -54,20 +67,6 @@ package struct Account: Equatable, Sendable {
     guard stat(directory, &found) == 0 else { return true }
     let bit = found.st_uid == user ? S_IXUSR : groups.contains(found.st_gid) ? S_IXGRP : S_IXOTH
     return user != 0 && found.st_mode & bit == 0
-  }
-
-  /// Lets this user enter a directory that only its owner could enter. The user still can't list it.
-  /// - Throws: also if others have rights to the directory and this user hasn't. Rights of others are not
-  ///   changed.
-  package func letIn(to directory: String) throws(FileError) {
-    guard isClosed(directory) else { return }
-    var found = stat()
-    guard stat(directory, &found) == 0, found.st_mode & (S_IRWXG | S_IRWXO) == 0 else {
-      throw FileError(action: "let \(name) into \(directory), which is open to others", errno: EACCES)
-    }
-    guard chown(directory, uid_t.max, groups[0]) == 0, chmod(directory, 0o710) == 0 else {
-      throw FileError(action: "let \(name) into \(directory)", errno: errno)
-    }
   }
 
   /// Makes this user the owner of a directory and its content.

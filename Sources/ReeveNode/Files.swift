@@ -10,15 +10,22 @@ package struct FileError: Error, CustomStringConvertible {
 
 /// Calls to the file system.
 enum Files {
-  /// Creates a directory, unless it exists already.
+  /// Creates a directory that only this user can enter, unless it exists already.
   static func makeDirectory(_ path: String) throws(FileError) {
-    guard mkdir(path, 0o755) == 0 || errno == EEXIST else {
+    guard mkdir(path, 0o700) == 0 || errno == EEXIST else {
       throw FileError(action: "make the directory \(path)", errno: errno)
     }
   }
 
+  /// Creates a directory that all users can pass through, but not list. An existing one gets this mode, too.
+  static func makePassage(_ path: String) throws(FileError) {
+    try makeDirectory(path)
+    // Links are not followed, because a task of this user may have put one there.
+    fchmodat(AT_FDCWD, path, 0o711, AT_SYMLINK_NOFOLLOW)
+  }
+
   static func makeEmptyFile(_ path: String) throws(FileError) {
-    let file = Glibc.open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0o644)
+    let file = Glibc.open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0o600)
     guard file >= 0 else { throw FileError(action: "make \(path)", errno: errno) }
     close(file)
   }

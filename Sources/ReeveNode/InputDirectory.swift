@@ -85,9 +85,12 @@ package final class InputDirectory: Sendable {
   /// - Parameters:
   ///   - attempt: the attempt.
   ///   - file: the input, in the node's directory. It is moved, because copying a large one takes long.
+  ///   - owner: the user that must own the file, because the supervisor opens it. `nil`: any user.
   /// - Returns: `false` if the file doesn't exist. The pipe then stays.
-  /// - Throws: if it can't be moved.
-  package func replacePipe(of attempt: UInt64, with file: String) throws(FileError) -> Bool {
+  /// - Throws: if it can't be moved, or belongs to another user.
+  package func replacePipe(of attempt: UInt64, with file: String, owner: Account? = nil) throws(FileError)
+    -> Bool
+  {
     guard rename(file, path(attempt)) == 0 else {
       if errno == ENOENT { return false }
       throw FileError(action: "move \(file) to \(path(attempt))", errno: errno)
@@ -95,6 +98,12 @@ package final class InputDirectory: Sendable {
     state.withLock { state in
       state.pipes[attempt] = nil
       state.files.insert(attempt)
+    }
+    guard let owner else { return true }
+    var found = stat()
+    guard lstat(path(attempt), &found) == 0, found.st_mode & S_IFMT == S_IFREG, found.st_uid == owner.user
+    else {
+      throw FileError(action: "use \(file), which isn't a file of \(owner.name)", errno: EACCES)
     }
     return true
   }

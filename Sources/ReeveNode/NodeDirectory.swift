@@ -1,6 +1,6 @@
 import Glibc
 
-/// Checks that the node's directory is writable and has free space.
+/// Checks that the node's directory is writable and has free space, and lets tasks into it.
 package struct NodeDirectory: Sendable {
   /// Bytes that an unprivileged process can use.
   package struct FreeSpace: Equatable, Sendable {
@@ -15,6 +15,34 @@ package struct NodeDirectory: Sendable {
   private let path: String
 
   package init(_ path: String) { self.path = path }
+
+  /// Lets all users reach their sandboxes and the node's sockets. They can't list any directory on the way.
+  ///
+  /// The node's directory is `agent/NAME` in the data directory. Private directories in both are closed first,
+  /// because they may have relied on the mode of their parent.
+  package func openToTasks() throws(FileError) {
+    let parts = path.split(separator: "/")
+    let (agents, data) = (parts.dropLast(), parts.dropLast(2))
+    try Self.allowPassage(through: path, closing: ["finished", "store", "input", "checkpoints", "copies"])
+    try Self.allowPassage(through: "/" + agents.joined(separator: "/"), closing: [])
+    try Self.allowPassage(
+      through: "/" + data.joined(separator: "/"),
+      closing: ["master", "masters", "log", "checkpoints"]
+    )
+  }
+
+  private static func allowPassage(through directory: String, closing names: [String]) throws(FileError) {
+    var found = stat()
+    guard stat(directory, &found) == 0, found.st_mode & 0o011 != 0o011 else { return }
+    for name in names {
+      let inner = "\(directory)/\(name)"
+      guard Files.isUsableDirectory(inner), chmod(inner, 0o700) != 0 else { continue }
+      throw FileError(action: "change the mode of \(inner)", errno: errno)
+    }
+    guard chmod(directory, found.st_mode & 0o7777 | 0o011) == 0 else {
+      throw FileError(action: "change the mode of \(directory)", errno: errno)
+    }
+  }
 
   /// Writes a block and syncs it. This detects read-only file systems and failing disks.
   package func write() throws(FileError) {

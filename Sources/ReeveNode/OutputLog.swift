@@ -104,41 +104,60 @@ package struct OutputLog: Sendable {
     return try piece(of: file, path, found, from: offset, atMost: count)
   }
 
-  /// Reads a file to which a task writes its output, anywhere on the node.
-  ///
-  /// - Parameters:
-  ///   - path: the absolute path. The task may have put anything there.
-  ///   - owner: the user that must own the file. Otherwise tasks could have files read that they can't read
-  ///     themselves. `nil`: any user.
-  ///   - offset: the position of the first byte.
-  ///   - count: the maximum number of bytes.
+  /// A file to which a task writes its output, anywhere on the node.
+  package struct ChosenFile: Sendable {
+    /// The task may have put anything there.
+    package var path: String
+    /// The directory at which a relative path starts.
+    package var sandbox: String
+    /// The user that runs the task. `nil`: the user of this process.
+    package var account: Account?
+
+    package init(_ path: String, in sandbox: String = "/", of account: Account?) {
+      (self.path, self.sandbox, self.account) = (path, sandbox, account)
+    }
+
+    /// Opens the file with the rights of the task, and calls `body` with it.
+    /// - Returns: `nil` if there is no such file.
+    fileprivate func with<R>(_ body: (Int32, stat) throws(FileError) -> R) throws(FileError) -> R? {
+      // The user can't reach the sandbox of an ended task, so this process opens it.
+      let directory = open(sandbox, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+      defer { if directory >= 0 { close(directory) } }
+      let flags = O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC
+      let file =
+        directory < 0 ? -1 : account?.open(path, in: directory, flags) ?? openat(directory, path, flags)
+      guard file >= 0 else {
+        if [ENOENT, ENOTDIR].contains(errno) { return nil }
+        throw FileError(action: "open \(path)", errno: errno)
+      }
+      defer { close(file) }
+      var found = stat()
+      // Paths below /proc/self lead to the files of this process, even with the rights of another user.
+      guard fstat(file, &found) == 0,
+        account == nil || found.st_uid == account?.user || found.st_mode & S_IFMT != S_IFREG
+      else { throw FileError(action: "read \(path), which belongs to another user", errno: EACCES) }
+      return try body(file, found)
+    }
+  }
+
+  /// Reads up to `count` bytes from `offset` on.
   /// - Returns: `nil` if there is no such file.
-  /// - Throws: if the file can't be read.
+  /// - Throws: if the task's user can't read the file, or doesn't own it.
   package static func read(
-    file path: String,
-    owner: UInt32?,
+    _ chosen: ChosenFile,
     from offset: UInt64,
     atMost count: Int
   ) throws(FileError) -> Piece? {
-    let file = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC)
-    guard file >= 0 else {
-      if [ENOENT, ENOTDIR].contains(errno) { return nil }
-      throw FileError(action: "open \(path)", errno: errno)
+    try chosen.with { (file, found) throws(FileError) in
+      // Devices such as /dev/null keep nothing.
+      guard found.st_mode & S_IFMT == S_IFREG else { return Piece(offset: offset, bytes: []) }
+      return try piece(of: file, chosen.path, found, from: offset, atMost: count)
     }
-    defer { close(file) }
-    var found = stat()
-    guard fstat(file, &found) == 0, owner == nil || found.st_uid == owner else {
-      throw FileError(action: "read \(path), which belongs to another user", errno: EACCES)
-    }
-    // Devices such as /dev/null keep nothing.
-    guard found.st_mode & S_IFMT == S_IFREG else { return Piece(offset: offset, bytes: []) }
-    return try piece(of: file, path, found, from: offset, atMost: count)
   }
 
-  /// Returns the size of a file to which a task writes its output. 0: there is none.
-  package static func size(ofFile path: String) -> UInt64 {
-    var found = stat()
-    return stat(path, &found) == 0 && found.st_mode & S_IFMT == S_IFREG ? UInt64(found.st_size) : 0
+  /// Returns the size of a file to which a task writes its output. 0: it can't be read.
+  package static func size(of chosen: ChosenFile) -> UInt64 {
+    (try? chosen.with { _, found in found.st_mode & S_IFMT == S_IFREG ? UInt64(found.st_size) : 0 }) ?? 0
   }
 
   private static func piece(

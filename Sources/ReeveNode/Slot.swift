@@ -32,6 +32,20 @@ package struct Slot: Hashable, Sendable {
     try Files.makeDirectory(work)
   }
 
+  /// Replaces everything in the slot, before a task of another user gets it.
+  ///
+  /// A process that has escaped from an earlier task may still have the old files open.
+  /// - Throws: if `work/` isn't empty.
+  func replaceFiles(in directory: String) throws(FileError) {
+    try renew(in: directory)
+    for name in ["stdout", "stderr"] {
+      let file = "\(directory)/\(path)/\(name)"
+      guard unlink(file) == 0 else { throw FileError(action: "remove \(file)", errno: errno) }
+      try Files.makeEmptyFile(file)
+    }
+    try Files.makePassage("\(directory)/\(path)")
+  }
+
   /// The file with messages to the task, one per line.
   ///
   /// The first message creates the file, because most tasks get none and creating it is expensive. Because

@@ -11,6 +11,9 @@ package struct SlotPool {
   private var free: [Slot] = []
   private var unmade: [Slot] = []
   private var next = 0
+  /// The user of the last task in each slot, by its number. Slots of an earlier agent are missing.
+  private var users: [Int: UInt32] = [:]
+  private let ownUser = geteuid()
 
   /// Finds the slots that earlier agents have left.
   ///
@@ -23,7 +26,7 @@ package struct SlotPool {
   package init(directory: String, archive: AttemptArchive, inUse: Set<Slot>) throws {
     self.directory = directory
     self.archive = archive
-    try Files.makeDirectory("\(directory)/slots")
+    try Files.makePassage("\(directory)/slots")
     let found = Set(try Files.list("\(directory)/slots").compactMap { Slot(path: "slots/\($0)") })
     next = (found.union(inUse).map(\.number).max() ?? -1) + 1
     for slot in found.subtracting(inUse).sorted(by: { $0.number > $1.number }) {
@@ -40,12 +43,15 @@ package struct SlotPool {
 
   /// Takes a slot with an empty `work/`, `stdout` and `stderr`.
   ///
-  /// - Parameter isOwn: whether this process must own `work/`, see `Slot.renew`.
-  /// - Returns: a slot that no task has deleted, locked or replaced.
+  /// - Parameters:
+  ///   - user: the user of the task. `nil`: the user of this process.
+  ///   - isOwn: whether this process must own `work/`, see `Slot.renew`.
+  /// - Returns: a slot that no task has deleted, locked or replaced, and that no other user has open.
   /// - Throws: if no slot can be created.
-  package mutating func take(isOwn: Bool = false) throws -> Slot {
-    while let slot = free.popLast() {
-      if isSound(slot), hasStreams(slot), !isOwn || (try? slot.renew(in: directory)) != nil { return slot }
+  package mutating func take(for user: UInt32? = nil, isOwn: Bool = false) throws -> Slot {
+    let user = user ?? ownUser
+    while let slot = takeFree(preferring: user) {
+      if isSound(slot), hasStreams(slot), (try? prepare(slot, for: user, isOwn: isOwn)) != nil { return slot }
       // A task has changed this slot since it became free. If it can't be moved away, it is never used again.
       // Otherwise the next task would find the changes.
       do {
@@ -56,16 +62,32 @@ package struct SlotPool {
     let slot = unmade.last ?? Slot(number: next)
     try make(slot)
     if unmade.popLast() == nil { next += 1 }
+    users[slot.number] = user
     return slot
+  }
+
+  /// Prefers a slot of the same user, because it needs no new files.
+  private mutating func takeFree(preferring user: UInt32) -> Slot? {
+    guard let index = free.lastIndex(where: { users[$0.number] == user }) else { return free.popLast() }
+    return free.remove(at: index)
+  }
+
+  private mutating func prepare(_ slot: Slot, for user: UInt32, isOwn: Bool) throws(FileError) {
+    guard users[slot.number] == user else {
+      try slot.replaceFiles(in: directory)
+      users[slot.number] = user
+      return
+    }
+    if isOwn { try slot.renew(in: directory) }
   }
 
   private func make(_ slot: Slot) throws {
     let path = "\(directory)/\(slot.path)"
     // A task may have deleted or locked the parent of all slots.
     if !Files.isUsableDirectory("\(directory)/slots") {
-      if !Files.unlock("\(directory)/slots") { try Files.makeDirectory("\(directory)/slots") }
+      if !Files.unlock("\(directory)/slots") { try Files.makePassage("\(directory)/slots") }
     }
-    try Files.makeDirectory(path)
+    try Files.makePassage(path)
     try Files.makeDirectory("\(path)/work")
     for name in ["stdout", "stderr"] { try Files.makeEmptyFile("\(path)/\(name)") }
   }

@@ -33,6 +33,10 @@ package enum LocalClusterNotice {
       + ["  Stop the cluster:   Ctrl-C\(tasks)"]
   }
 
+  /// The line for a cluster that runs without root.
+  package static let oneAccount =
+    "reeve: without root, all tasks run as your user and aren't protected from each other"
+
   /// Says which limits of tasks the nodes can't enforce, and the reason in their words. Empty: none.
   package static func missingLimits(of nodes: [NodeView], reason: String?, isRoot: Bool) -> [String] {
     let missing = nodes.lazy.compactMap { node in

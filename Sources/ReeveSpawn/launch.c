@@ -37,7 +37,8 @@ struct launch {
   int error;
   uint8_t step;
   struct surroundings around;
-  const char *program;
+  const char *program;    // NULL: the child looks for it in `search_path`
+  const char *search_path;
   const char *directory;  // by its name; NULL: its own
   char *output_file, *error_file;  // NULL: the slot's
   bool appends;
@@ -145,6 +146,12 @@ static int find_program(struct launch *l) {
   const char *name = l->arguments[0];
   int error = ENOENT;
   if (*name == 0) return ENOENT;
+  // The supervisor's rights say nothing about those of another user.
+  if (l->around.account.group_count > 0) {
+    l->program = strchr(name, '/') != NULL ? name : NULL;
+    l->search_path = path_of(l->environment);
+    return 0;
+  }
   if (strchr(name, '/') != NULL) {
     l->program = name;
     return faccessat(l->around.work, name, X_OK, 0) == 0 ? 0 : errno;
@@ -195,8 +202,6 @@ static void child_hide_tmp(struct launch *l) {
 }
 
 /// For good: no program such as sudo gives it more rights again.
-///
-/// The supervisor has opened the directory with its own rights: whether this user gets there shows only now.
 static void child_become(struct launch *l, const struct account *who) {
   long group = who->groups[0], user = who->user;
   child_fail(l, bare_call(SYS_setgroups, who->group_count, (long)who->groups, 0, 0, 0), STEP_FORK);
@@ -230,6 +235,32 @@ static void child_redirect(struct launch *l, char *path, int stream) {
   child_fail(l, bare_call(SYS_dup3, file, stream, 0, 0, 0), STEP_OUTPUT);
 }
 
+/// Writes the path of the program in the first directory of a PATH to `path`. It is empty if it would be too long.
+/// Returns the rest of the PATH, or NULL after the last directory.
+static const char *child_next_path(const char *entry, const char *name, volatile char *path) {
+  size_t length = 0;
+  for (; *entry != 0 && *entry != ':'; entry++) {
+    if (length < PATH_BYTES_MAX - 2) path[length++] = *entry;
+  }
+  if (length > 0) path[length++] = '/';
+  for (; *name != 0 && length < PATH_BYTES_MAX - 1; name++) path[length++] = *name;
+  path[*name == 0 ? length : 0] = 0;
+  return *entry == 0 ? NULL : entry + 1;
+}
+
+/// Looks the program up with the rights of the task's user, and becomes it. Returns the error if that fails.
+static long child_search(struct launch *l) {
+  long error = -ENOENT;
+  for (const char *entry = l->search_path; entry != NULL;) {
+    entry = child_next_path(entry, l->arguments[0], l->strings);
+    // Shells skip directories that the user can't enter, too.
+    if (bare_call(SYS_faccessat, AT_FDCWD, (long)l->strings, F_OK, 0, 0) != 0) continue;
+    error = bare_call(SYS_execve, (long)l->strings, (long)l->arguments, (long)l->environment, 0, 0);
+    if (error != -EACCES) break;
+  }
+  return error;
+}
+
 /// The child, until it is another program. No C library here: see system.h.
 static int child_run(void *pointer) {
   struct launch *l = pointer;
@@ -249,6 +280,7 @@ static int child_run(void *pointer) {
   child_redirect(l, l->output_file, 1);
   child_redirect(l, l->error_file, 2);
   bare_call(SYS_rt_sigprocmask, SIG_SETMASK, (long)&no_signals, 0, sizeof no_signals, 0);
+  if (l->program == NULL) child_fail(l, child_search(l), STEP_EXEC);
   child_fail(l, bare_call(SYS_execve, (long)l->program, (long)l->arguments, (long)l->environment, 0, 0), STEP_EXEC);
   return 127;
 }

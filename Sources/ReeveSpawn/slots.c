@@ -60,7 +60,7 @@ static bool drop_oldest(void) {
 /// Opens, giving up idle slots as long as descriptors run out.
 static int open_somehow(int at, const char *path, int flags) {
   for (;;) {
-    int file = openat(at, path, flags | O_CLOEXEC, 0644);
+    int file = openat(at, path, flags | O_CLOEXEC, 0600);
     if (file >= 0 || (errno != EMFILE && errno != ENFILE)) return file;
     if (!drop_oldest()) {
       errno = EMFILE;
@@ -70,9 +70,9 @@ static int open_somehow(int at, const char *path, int flags) {
 }
 
 /// Opens a directory, made if it isn't there. A link or a file that a task has put in its place is removed.
-static int open_directory(int at, const char *name) {
+static int open_directory(int at, const char *name, mode_t mode) {
   for (int tries = 0; tries < 2; tries++) {
-    if (mkdirat(at, name, 0755) != 0 && errno != EEXIST) break;
+    if (mkdirat(at, name, mode) != 0 && errno != EEXIST) break;
     int directory = open_somehow(at, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
     if (directory >= 0) return directory;
     if ((errno != ENOTDIR && errno != ELOOP) || unlinkat(at, name, 0) != 0) break;
@@ -108,9 +108,9 @@ static int reopen_output(int place, const char *name) {
 
 static int slot_open(struct slot *slot, uint8_t *step) {
   *step = STEP_SLOT;
-  int place = open_directory(AT_FDCWD, slot->path);
+  int place = open_directory(AT_FDCWD, slot->path, 0711);
   if (place < 0) return errno;
-  slot->work = open_directory(place, "work");
+  slot->work = open_directory(place, "work", 0700);
   if (slot->work < 0) *step = STEP_DIRECTORY;
   else if ((slot->output = open_output(place, "stdout")) >= 0) slot->error = open_output(place, "stderr");
   int error = slot->error < 0 ? errno : 0;

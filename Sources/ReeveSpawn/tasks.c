@@ -47,7 +47,8 @@ void tasks_leave_group(struct task *task) {
 
 /// Where the task is to run, as a descriptor; -1 and errno if there is no such directory.
 static int working_directory(const struct command *command, const struct slot *slot) {
-  if (command->directory.length == 0) return slot->work;
+  // A task of another user enters the directory itself, with its own rights.
+  if (command->directory.length == 0 || command->account.group_count > 0) return slot->work;
   char path[PATH_BYTES_MAX + 1];
   memcpy(path, command->directory.bytes, command->directory.length);
   path[command->directory.length] = '\0';

@@ -81,19 +81,14 @@ import Testing
     }
   }
 
-  @Test func `only files of the given user are read`() async throws {
+  @Test func `the file is read back, and a missing one or a device has no output`() async throws {
     try await TestNode.run { node in
       _ = try await run(["seq 3"], OutputFiles(stdout: "out"), directory: node.directory, in: node)
-      let path = "\(node.directory)/out"
-      #expect(OutputLog.size(ofFile: path) == 6)
-      #expect(
-        try OutputLog.read(file: path, owner: geteuid(), from: 2, atMost: 2)?.bytes == Array("2\n".utf8)
-      )
-      #expect(throws: FileError.self) {
-        try OutputLog.read(file: path, owner: geteuid() + 1, from: 0, atMost: 9)
-      }
-      #expect(try OutputLog.read(file: "\(path).gone", owner: nil, from: 0, atMost: 9) == nil)
-      #expect(try OutputLog.read(file: "/dev/null", owner: nil, from: 0, atMost: 9)?.bytes == [])
+      func file(_ path: String) -> OutputLog.ChosenFile { .init(path, in: node.directory, of: nil) }
+      #expect(OutputLog.size(of: file("\(node.directory)/out")) == 6)
+      #expect(try OutputLog.read(file("out"), from: 2, atMost: 2)?.bytes == Array("2\n".utf8))
+      #expect(try OutputLog.read(file("gone"), from: 0, atMost: 9) == nil)
+      #expect(try OutputLog.read(file("/dev/null"), from: 0, atMost: 9)?.bytes == [])
     }
   }
 }

@@ -254,6 +254,7 @@ extension RandomValues {
         number: TemplateNumber($0.u32()),
         job: $0.job(),
         role: RoleNumber($0.u32()),
+        user: $0.word(),
         template: $0.template()
       )
     }

@@ -227,7 +227,11 @@ final class CheckpointCopies: Sendable {
 
   /// Fetches a checkpoint from another agent. The store gets the complete file or nothing.
   func take(_ checkpoint: Checkpoint, of task: TaskNumber, from address: String) async throws {
-    try FileManager.default.createDirectory(atPath: incoming, withIntermediateDirectories: true)
+    try FileManager.default.createDirectory(
+      atPath: incoming,
+      withIntermediateDirectories: true,
+      attributes: [.posixPermissions: 0o700]
+    )
     let part = "\(incoming)/\(UUID().uuidString)"
     defer { unlink(part) }
     try await receive(Reeve_V1_Checkpoint(checkpoint, of: task), from: address, into: part)

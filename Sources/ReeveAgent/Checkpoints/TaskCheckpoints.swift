@@ -36,7 +36,6 @@ final class TaskCheckpoints: Sendable {
   }
 
   private let store: any CheckpointStore
-  private let archive: CheckpointArchive
   /// The copies on other nodes. `nil`: all nodes share one store.
   private let others: CheckpointCopies?
   /// The directory for copies of directories that tasks keep changing.
@@ -52,7 +51,6 @@ final class TaskCheckpoints: Sendable {
 
   /// - Parameters:
   ///   - store: The store for checkpoints, on this node or shared by all.
-  ///   - archive: Packs and unpacks directories.
   ///   - others: The copies on other nodes. `nil`: the store is shared.
   ///   - directory: The node's directory.
   ///   - running: Attempts that an earlier agent started. They continue, in case that agent had paused them
@@ -61,7 +59,6 @@ final class TaskCheckpoints: Sendable {
   ///   - log: The agent's log.
   init(
     _ store: any CheckpointStore,
-    archive: CheckpointArchive,
     copiedTo others: CheckpointCopies?,
     directory: String,
     running: [AttemptID: AttemptMetadata],
@@ -69,15 +66,14 @@ final class TaskCheckpoints: Sendable {
     log: Logger
   ) {
     self.store = store
-    self.archive = archive
     self.others = others
     self.signal = signal
     self.log = log
     let copies = Self.copies(in: directory)
-    // This is a separate directory, because the tasks' user can access it.
+    // This is a separate directory, because the users of tasks can pass through it.
     stopped = "\(directory)/stopped"
     rows = Mutex([:])
-    try? archive.remove(stopped)
+    try? CheckpointArchive(of: nil).remove(stopped)
     try? FileManager.default.removeItem(atPath: copies)
     for (attempt, tag) in running {
       add(attempt, tag.task, called: tag.name)
@@ -175,7 +171,7 @@ final class TaskCheckpoints: Sendable {
 
   /// Creates the directory, and unpacks the newest intact checkpoint of the task into it.
   /// - Throws: An error if there may be a checkpoint that can't be read now.
-  func restore(_ attempt: AttemptID, into directory: String) throws {
+  func restore(_ attempt: AttemptID, into directory: String, with archive: CheckpointArchive) throws {
     try archive.make(directory)
     guard let task = rows.withLock({ $0[attempt]?.key }) else { return }
     for checkpoint in try store.list(task) {
@@ -207,7 +203,9 @@ final class TaskCheckpoints: Sendable {
 
   /// Saves the directory if it has changed.
   /// - Returns: The reason why that failed. Empty: it succeeded.
-  @discardableResult func save(_ attempt: AttemptID, directory: String) -> String {
+  @discardableResult func save(_ attempt: AttemptID, directory: String, with archive: CheckpointArchive)
+    -> String
+  {
     guard let row = rows.withLock({ $0[attempt] }) else { return "" }
     // This also copies an earlier checkpoint that no node has taken yet.
     defer { copy(attempt) }
@@ -217,7 +215,7 @@ final class TaskCheckpoints: Sendable {
       let before = try store.list(row.key).first { $0.attempt == attempt }?.serial ?? 0
       let checkpoint = Checkpoint(attempt: attempt, serial: before + 1)
       try store.keep(checkpoint, of: row.key) { path throws(DataError) in
-        stamp = try pack(directory, stamp, of: attempt, into: path)
+        stamp = try pack(directory, stamp, of: attempt, into: path, with: archive)
       }
       rows.withLock { rows in
         rows[attempt]?.stamp = stamp
@@ -273,7 +271,8 @@ final class TaskCheckpoints: Sendable {
     _ directory: String,
     _ first: DirectoryStamp,
     of attempt: AttemptID,
-    into path: String
+    into path: String,
+    with archive: CheckpointArchive
   ) throws(DataError) -> DirectoryStamp {
     var stamp = first
     for _ in 0..<Self.tries {
@@ -288,9 +287,10 @@ final class TaskCheckpoints: Sendable {
       }
       stamp = after
     }
-    let copy = "\(stopped)/\(attempt)"
-    defer { try? archive.remove(copy) }
-    stamp = try copyStopped(directory, of: attempt, to: copy)
+    try archive.makeCopyDirectory("\(attempt)", in: stopped)
+    defer { try? CheckpointArchive(of: nil).remove("\(stopped)/\(attempt)") }
+    let copy = "\(stopped)/\(attempt)/copy"
+    stamp = try copyStopped(directory, of: attempt, to: copy, with: archive)
     try archive.pack(copy, into: path)
     return stamp
   }
@@ -300,9 +300,9 @@ final class TaskCheckpoints: Sendable {
   private func copyStopped(
     _ directory: String,
     of attempt: AttemptID,
-    to copy: String
+    to copy: String,
+    with archive: CheckpointArchive
   ) throws(DataError) -> DirectoryStamp {
-    try archive.makeCopyDirectory(stopped)
     signal(attempt, SIGSTOP)
     defer { signal(attempt, SIGCONT) }
     var stamp = DirectoryStamp(of: directory)

@@ -29,7 +29,6 @@ struct RunningTasks: Sendable {
   ///   - data: Publishes files of running tasks.
   ///   - sandboxes: The sandboxes of the tasks.
   ///   - inputs: The standard input of the tasks.
-  ///   - account: The user that runs the tasks. `nil`: the agent's user.
   ///   - fence: Contains the ID of the cluster.
   ///   - log: The agent's log.
   ///   - post: Posts an event to the core.
@@ -42,7 +41,6 @@ struct RunningTasks: Sendable {
     _ data: TaskData,
     _ sandboxes: Sandboxes,
     _ inputs: TaskInputs,
-    account: Account?,
     fence: FencingRecord,
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
@@ -69,7 +67,6 @@ struct RunningTasks: Sendable {
       ) : nil
     checkpoints = TaskCheckpoints(
       store,
-      archive: CheckpointArchive(of: account),
       copiedTo: copies,
       directory: options.data,
       running: running.filter { $0.value.checkpoint != nil },
@@ -89,14 +86,13 @@ struct RunningTasks: Sendable {
   /// Measures usage, serves requests of tasks and deletes old checkpoints, until the agent ends.
   /// - Parameters:
   ///   - directory: The node's directory.
-  ///   - owner: The user that runs the tasks. `nil`: the agent's user.
   ///   - log: The agent's log.
-  func keep(in directory: String, owner: UInt32?, log: Logger) async {
+  func keep(in directory: String, log: Logger) async {
     await withDiscardingTaskGroup { group in
       group.addTask { await uses.keep { !running.isEmpty } }
       group.addTask { await supervision.keep(running) }
       group.addTask(executorPreference: FileThreads.shared) { await limiter?.keep() }
-      group.addTask { await TaskSocket(directory: directory, owner: owner, desk: desk, log: log).serve() }
+      group.addTask { await TaskSocket(directory: directory, desk: desk, log: log).serve() }
       group.addTask(executorPreference: FileThreads.shared) { await copies?.sweep() }
     }
   }
@@ -117,7 +113,11 @@ extension AgentOptions {
   fileprivate func checkpointDirectory() throws -> CheckpointDirectory {
     if let checkpoints { return try CheckpointDirectory(checkpoints) }
     let own = "\(data)/checkpoints"
-    try FileManager.default.createDirectory(atPath: own, withIntermediateDirectories: true)
+    try FileManager.default.createDirectory(
+      atPath: own,
+      withIntermediateDirectories: true,
+      attributes: [.posixPermissions: 0o700]
+    )
     return try CheckpointDirectory(own)
   }
 }

@@ -14,8 +14,6 @@ package enum UploadedInput {
 struct TaskInputs: Sendable {
   private let directory: InputDirectory
   private let supervisor: Supervisor
-  /// The user that runs the tasks. `nil`: the agent's user.
-  private let account: Account?
   /// Whether the supervisor supports standard input. One that an older agent has started doesn't.
   private let isSupported: Bool
 
@@ -24,14 +22,16 @@ struct TaskInputs: Sendable {
   private static let pauses = Duration.milliseconds(1)...Duration.milliseconds(50)
 
   /// - Throws: an error if the directory for inputs can't be created.
-  init(_ supervisor: Supervisor, _ found: SupervisorState, in node: String, account: Account?) throws {
+  init(_ supervisor: Supervisor, _ found: SupervisorState, in node: String) throws {
     directory = try InputDirectory(node: node, running: Set(found.running.map(\.attempt)))
     isSupported = found.controls.contains(.input)
-    (self.supervisor, self.account) = (supervisor, account)
+    self.supervisor = supervisor
   }
 
   /// Prepares the input of an attempt that is about to start.
-  func prepare(_ input: TaskInput, for attempt: AttemptID) throws -> SpawnRequest.InputKind {
+  func prepare(_ input: TaskInput, for attempt: AttemptID, of account: Account?) throws
+    -> SpawnRequest.InputKind
+  {
     guard input != .empty else { return .none }
     guard isSupported else {
       throw Refusal(
@@ -50,8 +50,8 @@ struct TaskInputs: Sendable {
 
   /// Moves an uploaded input out of the sandbox of an attempt that is about to start, in place of its pipe.
   /// - Returns: `false` if no input was uploaded.
-  func takeUpload(of attempt: AttemptID, from sandbox: String) throws -> Bool {
-    try directory.replacePipe(of: attempt.rawValue, with: "\(sandbox)/\(UploadedInput.path)")
+  func takeUpload(of attempt: AttemptID, from sandbox: String, of account: Account?) throws -> Bool {
+    try directory.replacePipe(of: attempt.rawValue, with: "\(sandbox)/\(UploadedInput.path)", owner: account)
   }
 
   /// Writes a piece, and waits for a while if the task doesn't read.

@@ -11,8 +11,6 @@ import ReeveWire
 struct TaskSocket: Sendable {
   /// The node's directory.
   let directory: String
-  /// The user that runs the tasks. `nil`: the agent's user.
-  let owner: UInt32?
   let desk: TaskRequestHandler
   let log: Logger
 
@@ -35,7 +33,8 @@ struct TaskSocket: Sendable {
             return try Connection(wrappingChannelSynchronously: channel)
           }
         }
-      if let owner { chown(path, owner, gid_t.max) }
+      // An agent of root runs the tasks of all users.
+      if geteuid() == 0 { chmod(path, 0o666) }
       try await server.executeThenClose { connections in
         await withDiscardingTaskGroup { group in
           do {

@@ -30,7 +30,7 @@ struct LimitOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "Run tasks as this user, without more rights (default: the user of the agent)",
+      "Run all tasks as this user (default: the owner of the job, if the agent is root)",
       valueName: "user"
     )
   )

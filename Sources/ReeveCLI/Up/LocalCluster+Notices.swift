@@ -54,6 +54,7 @@ extension LocalCluster {
         isRoot: geteuid() == 0
       ) + LocalClusterNotice.unhealthy(up)
     StandardError.write(lines.joined(separator: "\n") + "\n")
+    if geteuid() != 0, virtual == nil { StandardError.write(LocalClusterNotice.oneAccount + "\n") }
   }
 
   /// Prints the variables of the cluster.

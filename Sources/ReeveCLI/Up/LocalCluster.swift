@@ -125,6 +125,7 @@ struct LocalCluster: Sendable {
         yields: true
       )
     }
+    let agent = geteuid() == 0 ? agent + ["--allow-root"] : agent
     for node in 0..<nodes {
       let own =
         [

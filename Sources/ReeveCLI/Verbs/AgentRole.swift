@@ -73,6 +73,7 @@ struct AgentRole: Verb {
 
   @OptionGroup(title: "Data") var ownData: DataOptions
   @OptionGroup var limits: LimitOptions
+  @Flag(help: "Run the tasks of root, too. No effect without root") var allowRoot = false
   @OptionGroup(title: "Health of the node") var health: NodeHealthOptions
   @OptionGroup(title: "Virtual nodes") var virtual: VirtualOptions
   @OptionGroup var locator: MasterLocator
@@ -117,7 +118,7 @@ struct AgentRole: Verb {
       checkpoints: ownData.checkpoints,
       health: health.options,
       limits: limits.limits ?? .soft,
-      rights: limits.rights,
+      rights: TaskRights(runAs: limits.runAs, allowsRoot: allowRoot, hasOwnTmp: limits.privateTmp),
       keptOutput: limits.keepOutput ?? LimitOptions.usualOutput
     )
     try await metrics.tell(token) { try await runAgent(options) }

@@ -128,15 +128,18 @@ package enum AgentEffect: Equatable, Sendable {
 /// them.
 package final class SharedTemplate: Hashable, Sendable {
   package let job: JobID
+  /// The owner of the job. Empty: an older version has accepted the job.
+  package let user: String
   package let template: TaskTemplate
 
-  package init(_ template: TaskTemplate, of job: JobID) {
+  package init(_ template: TaskTemplate, of job: JobID, user: String = "") {
+    self.user = user
     self.template = template
     self.job = job
   }
 
   package static func == (a: SharedTemplate, b: SharedTemplate) -> Bool {
-    a === b || a.job == b.job && a.template == b.template
+    a === b || a.job == b.job && a.user == b.user && a.template == b.template
   }
 
   package func hash(into hasher: inout Hasher) {

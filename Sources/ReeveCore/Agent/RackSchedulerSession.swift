@@ -29,7 +29,7 @@ package struct RackSchedulerSession: Sendable {
   mutating func add(_ new: NumberedTemplate) {
     var template = new.template
     template.shareEnvironment(with: &lastEnvironment)
-    templates[new.number] = SharedTemplate(template, of: new.job)
+    templates[new.number] = SharedTemplate(template, of: new.job, user: new.user)
   }
 
   package mutating func synchronized() { isSynchronized = true }

@@ -87,6 +87,7 @@ struct LeaderAPI: ClusterAPI {
       isStderr: wanted.isStderr,
       from: wanted.from
     )
+    if !read.file.isEmpty { read.user = await runtime.owner(ofJob: task.job) }
     read.last = wanted.last ?? 0
     read.limit = UInt32(clamping: max(1, wanted.count))
     do {

@@ -224,6 +224,7 @@ struct LogRelay: Sendable {
         from: offset
       )
       read.follow = follows
+      if !read.file.isEmpty { read.user = await runtime.owner(ofJob: source.task.job) }
       (read.last, read.lastLines) = (tail.bytes, tail.lines)
       try await runtime.nodes.call(source.address) { [read] node in
         try await node.readLog(read, options: callOptions) { answer in

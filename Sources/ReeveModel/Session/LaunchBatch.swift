@@ -95,7 +95,7 @@ package struct LaunchBatch: Hashable, Sendable {
   /// `constraints` apply in addition to those of the templates.
   package static func holds(_ spec: JobSpec, with constraints: [AttributeConstraint] = []) -> Bool {
     var bytes = spec.templates.reduce(0) {
-      $0 + spec.id.text.utf8.count + $1.wireBytesMax + constraints.wireBytesMax
+      $0 + spec.id.text.utf8.count + spec.user.utf8.count + $1.wireBytesMax + constraints.wireBytesMax
     }
     var arrays = spec.arrays[...]
     for entry in 0..<spec.entryCount {
@@ -118,7 +118,7 @@ package struct LaunchBatch: Hashable, Sendable {
   /// Adds a template. Call this before adding its first launch.
   package mutating func carry(_ template: NumberedTemplate) {
     newTemplates.append(template)
-    templateBytes += template.job.text.utf8.count + template.template.wireBytesMax
+    templateBytes += template.job.text.utf8.count + template.user.utf8.count + template.template.wireBytesMax
   }
 
   package mutating func takeTemplates() -> [NumberedTemplate] {
@@ -220,17 +220,21 @@ package struct NumberedTemplate: Hashable, Sendable {
   package var job: JobID
   /// The role whose share the tasks count towards.
   package var role: RoleNumber
+  /// The owner of the job. Empty: an older version has accepted the job.
+  package var user: String
   package var template: TaskTemplate
 
   package init(
     number: TemplateNumber,
     job: JobID,
     role: RoleNumber = RoleNumber(0),
+    user: String = "",
     template: TaskTemplate
   ) {
     self.number = number
     self.job = job
     self.role = role
+    self.user = user
     self.template = template
   }
 }

@@ -132,7 +132,7 @@ extension AttemptArchive {
     var parent = root
     for part in path.dropFirst(root.count).split(separator: "/").dropLast() {
       parent += "/\(part)"
-      mkdir(parent, 0o755)
+      mkdir(parent, 0o700)
     }
   }
 

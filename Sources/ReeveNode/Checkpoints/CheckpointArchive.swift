@@ -54,8 +54,9 @@ package struct CheckpointArchive: Sendable {
 
   /// Unpacks uploaded files. They aren't compressed, so that nodes without `zstd` can use them.
   package func unpack(upload archive: String, into directory: String) throws(DataError) {
-    let line = "\(Self.tar) --extract --file=- --directory=\"$DIRECTORY\""
-    try perform(line, in: directory, "< \"$ARCHIVE\"", more: ["ARCHIVE": archive])
+    // The user opens the archive, because it is in the sandbox, where a task could replace it with a link.
+    let line = "\(Self.tar) --extract --file=- --directory=\"$DIRECTORY\" < \"$ARCHIVE\""
+    try perform(line, in: directory, more: ["ARCHIVE": archive])
   }
 
   /// Creates a directory and its missing parents.
@@ -76,11 +77,13 @@ package struct CheckpointArchive: Sendable {
     throw DataError(.damaged, status.message)
   }
 
-  /// Creates a directory for copies of tasks' directories, owned by the tasks' user.
-  package func makeCopyDirectory(_ path: String) throws(DataError) {
+  /// Creates an empty directory for the copy of a task's directory. Only the task's user can enter it.
+  package func makeCopyDirectory(_ name: String, in parent: String) throws(DataError) {
     do throws(FileError) {
-      try Files.makeDirectory(path)
-      try account?.own(path)
+      try Files.makePassage(parent)
+      DirectoryRemoval.remove("\(parent)/\(name)", in: parent)
+      try Files.makeDirectory("\(parent)/\(name)")
+      try account?.own("\(parent)/\(name)")
     } catch { throw DataError(.system, "\(error)") }
   }
 

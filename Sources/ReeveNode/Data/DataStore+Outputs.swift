@@ -50,7 +50,7 @@ extension DataStore {
     do throws(Refusal) { name = try DataName(set: set, path: path) } catch {
       throw DataError(.missing, error.message)
     }
-    let file = try files.open(path)
+    let file = try files.openOwn(path)
     defer { close(file) }
     if let known = row(name), known.isShared(in: directory) {
       throw DataError(

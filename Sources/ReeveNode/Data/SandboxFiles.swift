@@ -90,6 +90,21 @@ struct SandboxFiles {
     return file
   }
 
+  /// Like `open`, but rejects files of other users, unless they are read-only files of the store.
+  ///
+  /// A task can move or link a file into its sandbox without the right to read it.
+  func openOwn(_ path: String) throws(DataError) -> Int32 {
+    let file = try open(path)
+    guard geteuid() == 0 else { return file }
+    var (sandbox, found) = (stat(), stat())
+    if lstat(root, &sandbox) == 0, fstat(file, &found) == 0 {
+      let isStored = found.st_uid == 0 && found.st_mode & 0o666 == 0o444
+      if sandbox.st_uid == 0 || found.st_uid == sandbox.st_uid || isStored { return file }
+    }
+    close(file)
+    throw DataError(.missing, "\(path.quoted) belongs to another user: let the task make a copy of it")
+  }
+
   private func notReached(_ path: String) -> DataError {
     switch errno {
     case ELOOP: DataError(.missing, "\(path.quoted) is a link, or is behind one; links are not followed")

@@ -29,7 +29,7 @@ package final class SandboxReader: Sendable {
   /// Opens a regular file. Links are not followed.
   package func read(_ path: String) throws(DataError) -> FileReader {
     try Self.check(path)
-    let file = try files.open(path)
+    let file = try files.openOwn(path)
     return FileReader(file, size: FileStamp(file: file)?.size ?? 0)
   }
 

@@ -211,6 +211,7 @@ extension Reeve_V1_NumberedTemplate {
     number = numbered.number.rawValue
     job = numbered.job.text
     role = numbered.role.rawValue
+    user = numbered.user
     template = Reeve_V1_TaskTemplate(numbered.template)
   }
 }
@@ -221,6 +222,7 @@ extension NumberedTemplate {
       number: TemplateNumber(wire.number),
       job: JobID(wire.job),
       role: RoleNumber(wire.role),
+      user: wire.user,
       template: try part("template") { () throws(WireError) in try TaskTemplate(wire: wire.template) }
     )
   }

@@ -146,6 +146,9 @@ package nonisolated struct Reeve_V1_NumberedTemplate: Sendable {
   /// RoleNumber; 0: none
   package var role: UInt32 = 0
 
+  /// the owner of the job; empty: a job of an older version
+  package var user: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -875,7 +878,7 @@ nonisolated extension Reeve_V1_ReferredOutput: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Reeve_V1_NumberedTemplate: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NumberedTemplate"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}job\0\u{1}template\0\u{1}role\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}job\0\u{1}template\0\u{1}role\0\u{1}user\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -887,6 +890,7 @@ nonisolated extension Reeve_V1_NumberedTemplate: SwiftProtobuf.Message, SwiftPro
       case 2: try { try decoder.decodeSingularStringField(value: &self.job) }()
       case 3: try { try decoder.decodeSingularMessageField(value: &self._template) }()
       case 4: try { try decoder.decodeSingularUInt32Field(value: &self.role) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.user) }()
       default: break
       }
     }
@@ -909,6 +913,9 @@ nonisolated extension Reeve_V1_NumberedTemplate: SwiftProtobuf.Message, SwiftPro
     if self.role != 0 {
       try visitor.visitSingularUInt32Field(value: self.role, fieldNumber: 4)
     }
+    if !self.user.isEmpty {
+      try visitor.visitSingularStringField(value: self.user, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -917,6 +924,7 @@ nonisolated extension Reeve_V1_NumberedTemplate: SwiftProtobuf.Message, SwiftPro
     if lhs.job != rhs.job {return false}
     if lhs._template != rhs._template {return false}
     if lhs.role != rhs.role {return false}
+    if lhs.user != rhs.user {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

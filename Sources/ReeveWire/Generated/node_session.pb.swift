@@ -815,6 +815,9 @@ package nonisolated struct Reeve_V1_ReadLogRequest: Sendable {
   /// where the stream goes; relative: to the attempt's sandbox; empty: its node keeps the output
   package var file: String = String()
 
+  /// with `file`: the owner of the job. The agent opens the file with the rights of its tasks
+  package var user: String = String()
+
   /// files of the sandbox, in place of the output
   package var files: Reeve_V1_FilesRequest {
     get {_files ?? Reeve_V1_FilesRequest()}
@@ -2241,7 +2244,7 @@ nonisolated extension Reeve_V1_DeleteFilesReply: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Reeve_V1_ReadLogRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ReadLogRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}attempt\0\u{1}stderr\0\u{1}offset\0\u{1}follow\0\u{3}kept_as\0\u{1}last\0\u{1}limit\0\u{3}last_lines\0\u{1}file\0\u{2}<files\0\u{4}\u{a}ended_micros\0\u{1}failed\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}attempt\0\u{1}stderr\0\u{1}offset\0\u{1}follow\0\u{3}kept_as\0\u{1}last\0\u{1}limit\0\u{3}last_lines\0\u{1}file\0\u{1}user\0\u{2};files\0\u{4}\u{a}ended_micros\0\u{1}failed\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2259,6 +2262,7 @@ nonisolated extension Reeve_V1_ReadLogRequest: SwiftProtobuf.Message, SwiftProto
       case 8: try { try decoder.decodeSingularUInt32Field(value: &self.limit) }()
       case 9: try { try decoder.decodeSingularUInt64Field(value: &self.lastLines) }()
       case 10: try { try decoder.decodeSingularStringField(value: &self.file) }()
+      case 11: try { try decoder.decodeSingularStringField(value: &self.user) }()
       case 70: try { try decoder.decodeSingularMessageField(value: &self._files) }()
       case 80: try { try decoder.decodeSingularInt64Field(value: &self.endedMicros) }()
       case 81: try { try decoder.decodeSingularBoolField(value: &self.failed) }()
@@ -2302,6 +2306,9 @@ nonisolated extension Reeve_V1_ReadLogRequest: SwiftProtobuf.Message, SwiftProto
     if !self.file.isEmpty {
       try visitor.visitSingularStringField(value: self.file, fieldNumber: 10)
     }
+    if !self.user.isEmpty {
+      try visitor.visitSingularStringField(value: self.user, fieldNumber: 11)
+    }
     try { if let v = self._files {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 70)
     } }()
@@ -2325,6 +2332,7 @@ nonisolated extension Reeve_V1_ReadLogRequest: SwiftProtobuf.Message, SwiftProto
     if lhs.limit != rhs.limit {return false}
     if lhs.lastLines != rhs.lastLines {return false}
     if lhs.file != rhs.file {return false}
+    if lhs.user != rhs.user {return false}
     if lhs._files != rhs._files {return false}
     if lhs.endedMicros != rhs.endedMicros {return false}
     if lhs.failed != rhs.failed {return false}

@@ -307,7 +307,7 @@ private struct Wiring {
         + ["--advertise", "127.0.0.1:\(reached?.value.proxy.port ?? 0)"]
     case .node(let node):
       return ["agent", "--name", "\(role)", "--rack", "rack-\(Layout.rack(of: node))"]
-        + ["--data", "\(directory)/agents"]
+        + ["--data", "\(directory)/agents", "--allow-root"]
         + ["--supervisor", supervisor, "--cpus", "2", "--memory", "4GiB", "--disk", "1GiB"]
         + ["--master", proxy(.nodeToMaster(node))] + token + listens
         + ["--advertise", proxy(.masterToNode(node))]

@@ -73,7 +73,8 @@ struct Network {
   {
     try cluster.program(
       "/usr/sbin/ip",
-      ["netns", "exec", space(name), try Built.reeve()] + arguments,
+      ["netns", "exec", space(name), try Built.reeve()] + arguments
+        + (arguments.first == "agent" ? ["--allow-root"] : []),
       environment: environment
     )
   }

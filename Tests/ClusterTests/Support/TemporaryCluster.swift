@@ -173,7 +173,9 @@ final class TemporaryCluster: Sendable {
   }
 
   private func program(_ arguments: [String], environment: [String: String] = [:]) throws -> Program {
-    try program(try Built.reeve(), arguments, environment: environment)
+    // Tests may run as root, and then they submit the tasks of root.
+    let more = arguments.first == "agent" ? ["--allow-root"] : []
+    return try program(try Built.reeve(), arguments + more, environment: environment)
   }
 
   func program(

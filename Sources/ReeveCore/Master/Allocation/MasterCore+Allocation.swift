@@ -267,6 +267,8 @@ extension MasterCore {
       number: template,
       job: cluster.state.jobs[job].spec.id,
       role: cluster.roleNumber(of: job),
+      // The parts of an open job share their templates and their owner.
+      user: cluster.state.jobs[cluster.state.jobs[job].head].spec.user,
       template: cluster.state.launched(template)
     )
     cluster.racks.carry(carried, to: rack)

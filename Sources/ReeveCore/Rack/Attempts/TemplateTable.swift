@@ -49,6 +49,7 @@ package struct TemplateTable: Sendable {
         number: own,
         job: incoming.job,
         role: incoming.role,
+        user: incoming.user,
         template: template
       ),
       constraints: constraints,

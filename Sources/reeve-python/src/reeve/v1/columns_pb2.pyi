@@ -228,16 +228,18 @@ class NodeUse(_message.Message):
     def __init__(self, cpu_millis: _Optional[int] = ..., memory: _Optional[int] = ..., disk_free: _Optional[int] = ..., load: _Optional[int] = ..., cpu_pressure: _Optional[int] = ..., memory_pressure: _Optional[int] = ..., io_pressure: _Optional[int] = ..., received: _Optional[int] = ..., sent: _Optional[int] = ...) -> None: ...
 
 class NumberedTemplate(_message.Message):
-    __slots__ = ["job", "number", "role", "template"]
+    __slots__ = ["job", "number", "role", "template", "user"]
     JOB_FIELD_NUMBER: _ClassVar[int]
     NUMBER_FIELD_NUMBER: _ClassVar[int]
     ROLE_FIELD_NUMBER: _ClassVar[int]
     TEMPLATE_FIELD_NUMBER: _ClassVar[int]
+    USER_FIELD_NUMBER: _ClassVar[int]
     job: str
     number: int
     role: int
     template: _job_pb2.TaskTemplate
-    def __init__(self, number: _Optional[int] = ..., job: _Optional[str] = ..., template: _Optional[_Union[_job_pb2.TaskTemplate, _Mapping]] = ..., role: _Optional[int] = ...) -> None: ...
+    user: str
+    def __init__(self, number: _Optional[int] = ..., job: _Optional[str] = ..., template: _Optional[_Union[_job_pb2.TaskTemplate, _Mapping]] = ..., role: _Optional[int] = ..., user: _Optional[str] = ...) -> None: ...
 
 class PastAttempt(_message.Message):
     __slots__ = ["attempt", "cause", "choices", "ended_micros", "lead_millis", "node", "rack", "reason", "started_micros", "status"]

@@ -1,0 +1,101 @@
+import Glibc
+import ReeveModel
+import ReeveNode
+import Synchronization
+
+/// Chooses the account with which a task runs.
+///
+/// An agent of root uses the account of the job's owner. Other agents can only use their own.
+final class TaskAccounts: Sendable {
+  /// The reason why a task can't run on this node, in whole sentences.
+  struct Unusable: Error, CustomStringConvertible {
+    let description: String
+  }
+
+  private struct Entry {
+    var result: Result<Account?, Unusable>
+    var expires: ContinuousClock.Instant
+  }
+
+  private let rights: TaskRights
+  private let directory: String
+  private let canChangeUser: Bool
+  private let isRoot = geteuid() == 0
+  /// The results by user name. A lookup may need the network, and a node starts thousands of tasks per second.
+  private let entries = Mutex<[String: Entry]>([:])
+
+  private static let accountLifetime = Duration.seconds(10)
+  /// A retry soon after the operator's repair must work.
+  private static let failureLifetime = Duration.milliseconds(200)
+  private static let entriesMax = 1_000
+
+  /// - Parameters:
+  ///   - rights: The operator's settings.
+  ///   - directory: The node's directory.
+  ///   - canChangeUser: Whether the supervisor can start tasks as another user.
+  init(_ rights: TaskRights, in directory: String, canChangeUser: Bool) {
+    (self.rights, self.directory, self.canChangeUser) = (rights, directory, canChangeUser)
+  }
+
+  /// The account for the tasks of a job's owner. `nil`: that of the agent.
+  func account(of owner: String) throws(Unusable) -> Account? {
+    guard isRoot else { return nil }
+    if let name = rights.runAs { return try account(named: name) }
+    // Jobs of older versions have no owner. Their tasks ran as root.
+    if !owner.isEmpty, owner != "root", let account = try account(named: owner), account.user != 0 {
+      return account
+    }
+    guard rights.allowsRoot else {
+      throw Unusable(
+        description:
+          "Its node doesn't run tasks \(owner.isEmpty ? "without an owner" : "of root"). Submit the job "
+          + "as another user, or start the agent with --allow-root."
+      )
+    }
+    return nil
+  }
+
+  /// The account with which an attempt was started, perhaps by an earlier agent. `nil`: that of the agent.
+  func account(startedWith tag: AttemptMetadata) throws(Unusable) -> Account? {
+    // Older versions didn't store the name.
+    guard isRoot, let name = tag.user.isEmpty ? rights.runAs : tag.user else { return nil }
+    return try account(named: name)
+  }
+
+  private func account(named name: String) throws(Unusable) -> Account? {
+    let now = ContinuousClock.now
+    if let entry = entries.withLock({ $0[name] }), now < entry.expires { return try entry.result.get() }
+    let result = Result { () throws(Unusable) -> Account? in try lookUp(name) }
+    let lifetime = if case .success = result { Self.accountLifetime } else { Self.failureLifetime }
+    entries.withLock { entries in
+      if entries.count >= Self.entriesMax { entries = [:] }
+      entries[name] = Entry(result: result, expires: now + lifetime)
+    }
+    return try result.get()
+  }
+
+  /// Finds a user, and makes sure that it can reach its sandboxes.
+  private func lookUp(_ name: String) throws(Unusable) -> Account {
+    guard let account = Account(named: name) else {
+      throw Unusable(
+        description: "The user \(name.quoted) has no account on its node. Create the account there, or start "
+          + "the agent with --run-as USER."
+      )
+    }
+    guard canChangeUser else {
+      throw Unusable(
+        description: "The reeve-spawn of an older version still runs on its node, and can't change the user. "
+          + "It is replaced as soon as no task runs there: drain the node."
+      )
+    }
+    do { try NodeDirectory(directory).openToTasks() } catch {
+      throw Unusable(description: "The agent of its node \(error).")
+    }
+    guard let closed = account.firstClosed(onTheWayTo: "\(directory)/slots") else { return account }
+    throw Unusable(
+      description:
+        "The user \(name.quoted) can't enter \(closed) on its node, and the sandboxes are below it. "
+        + "Start the agent with another --data, such as /var/lib/reeve, or run: chmod o+x \(closed)"
+    )
+  }
+}
