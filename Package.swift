@@ -126,7 +126,9 @@ let package = Package(
     .target(name: "ReeveReplication", dependencies: ["ReeveModel", "CZstd"], swiftSettings: house),
     .target(
       name: "ReeveNode",
-      dependencies: ["ReeveModel", "ReeveProcess", .product(name: "Crypto", package: "swift-crypto")],
+      dependencies: [
+        "ReeveModel", "ReeveProcess", "CGlibc", .product(name: "Crypto", package: "swift-crypto"),
+      ],
       swiftSettings: house
     ),
     .target(

@@ -1,3 +1,4 @@
+import CoreFoundation
 import Foundation
 import Logging
 import ReeveModel
@@ -14,8 +15,10 @@ struct LocalLogins: Sendable {
 
   /// Serves the login socket until the process ends.
   func serve(log: Logger) {
-    // systemd sets this variable for `RuntimeDirectory=reeve`.
-    let isService = ProcessInfo.processInfo.environment["RUNTIME_DIRECTORY"] == LoginSocket.serviceDirectory
+    let isService = LoginSocket.isOfService
+    // Other users must pass through the directory. They can neither list it nor read its files.
+    var found = stat()
+    if access != nil, !isService, stat(data, &found) == 0 { chmod(data, found.st_mode & 0o7777 | 0o011) }
     LoginSocket.serve(
       at: "\(isService ? LoginSocket.serviceDirectory : data)/\(LoginSocket.name)",
       isPublic: true,
@@ -28,7 +31,7 @@ struct LocalLogins: Sendable {
     guard let access = user == 0 || user == geteuid() ? .operator : access else {
       throw Refusal(
         .denied,
-        "This cluster is only for \(userName(of: geteuid())), because all tasks run as that user. To share it, "
+        "This cluster is only for \(userName(of: geteuid())). To share it with the users of this machine, "
           + "start it with --local-access user."
       )
     }

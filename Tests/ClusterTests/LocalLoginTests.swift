@@ -11,7 +11,7 @@ extension ClusterTests.ParallelTests {
     /// Defines `as USER ARGUMENT…`, which runs `reeve` without a token. The user needs no access to its path.
     private func prelude(_ cluster: TemporaryCluster) -> String {
       """
-      chmod 711 '\(cluster.directory)' '\(cluster.data)'; cd /; exec 3<"$(which reeve)"
+      chmod 711 '\(cluster.directory)'; cd /; exec 3<"$(which reeve)"
       as() {
         env -u REEVE_TOKEN_FILE -u REEVE_ADDRESS REEVE_DATA='\(cluster.data)' \\
           setpriv --reuid "$1" --regid 65534 --clear-groups /proc/self/fd/3 "${@:2}"
@@ -41,6 +41,18 @@ extension ClusterTests.ParallelTests {
         let script = "as nobody nodes >/dev/null; echo $?; as nobody submit -- true; echo $?"
         let ended = try await cluster.shell(prelude(cluster) + script)
         #expect(ended.stdout == (level == "none" ? "5\n5\n" : "0\n5\n"), "\(ended)")
+      }
+    }
+
+    @Test(.enabled(if: geteuid() == 0, "only root can change its user"))
+    func `other users can read no file of the cluster that has content of a job`() async throws {
+      try await TemporaryCluster.run(nodes: 1) { cluster in
+        let script = """
+          reeve run -- sh -c 'echo hidden | tee $REEVE_SANDBOX/file' >/dev/null
+          cd '\(cluster.data)'; find . -type f -size +0 |
+            setpriv --reuid nobody --regid 65534 --clear-groups xargs sh -c 'for f; do [ -r $f ] && echo $f; done' -
+          """
+        #expect(try await cluster.shell(prelude(cluster) + script).stdout == "./ca.pem\n")
       }
     }
 

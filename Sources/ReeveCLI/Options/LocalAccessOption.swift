@@ -1,5 +1,7 @@
 import ArgumentParser
+import Glibc
 import ReeveModel
+import ReeveRuntime
 
 /// The option for the rights of the other users of a master's machine.
 struct LocalAccessOption: ParsableArguments {
@@ -11,20 +13,19 @@ struct LocalAccessOption: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "Access of other users of this machine (default: user, but none for `reeve up` without root)",
+      "Access of other users of this machine (default: user for root and services, otherwise none)",
       valueName: "level"
     )
   )
   var localAccess: Choice?
 
   /// `nil`: other users get no login.
-  func level(default usual: AccessLevel?) -> AccessLevel? {
-    guard let localAccess else { return usual }
-    return AccessLevel(rawValue: localAccess.rawValue)
+  var level: AccessLevel? {
+    if let localAccess { return AccessLevel(rawValue: localAccess.rawValue) }
+    // An ordinary user's agents would run the tasks of other users with that user's rights.
+    return geteuid() == 0 || LoginSocket.isOfService ? .user : nil
   }
 
   /// The option for a master process.
-  func arguments(default usual: AccessLevel?) -> [String] {
-    ["--local-access", level(default: usual)?.rawValue ?? Choice.closed.rawValue]
-  }
+  var arguments: [String] { localAccess.map { ["--local-access", $0.rawValue] } ?? [] }
 }

@@ -213,7 +213,7 @@ struct MasterRole: Verb {
       MasterOptions(
         address: role.address,
         data: data ?? ClusterAddress.dataDirectory(),
-        localAccess: local.level(default: .user),
+        localAccess: local.level,
         http: http,
         httpNames: web.names,
         store: try store.url,

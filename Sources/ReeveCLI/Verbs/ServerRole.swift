@@ -80,7 +80,7 @@ struct ServerRole: Verb {
 
   private func masterArguments(_ data: String) -> [String] {
     ["master", "--data", data, "--snapshot-every", "\(snapshots.every)B"] + losses.arguments
-      + retention.arguments + web.arguments + local.arguments(default: .user) + common(address)
+      + retention.arguments + web.arguments + local.arguments + common(address)
   }
 
   private func rackArguments(_ data: String) -> [String] {

@@ -109,9 +109,7 @@ struct Up: Verb {
       masters: masters,
       addresses: addresses,
       snapshotBytes: snapshots.every,
-      masterOptions: losses.arguments + retention.arguments + web.arguments
-        // Without root, tasks of other users would run as this user.
-        + local.arguments(default: geteuid() == 0 ? .user : nil),
+      masterOptions: losses.arguments + retention.arguments + web.arguments + local.arguments,
       locality: locality.arguments,
       log: log.arguments,
       stopsTasks: stopTasks

@@ -11,6 +11,11 @@ package enum LoginSocket {
   /// The directory of the socket if the master is a service.
   package static let serviceDirectory = "/run/reeve"
 
+  /// Whether this process is a service. systemd sets the variable for `RuntimeDirectory=reeve`.
+  package static var isOfService: Bool {
+    ProcessInfo.processInfo.environment["RUNTIME_DIRECTORY"] == serviceDirectory
+  }
+
   /// A client that waits for its answer. Its connection ends with this object.
   package final class Request: Sendable {
     package let process: Int32
