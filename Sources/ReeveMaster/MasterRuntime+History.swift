@@ -109,8 +109,7 @@ extension TaskView {
       "It was cancelled\(reason == .jobStopped ? ": too many tasks of its job had failed" : "")."
     case .skipped: "It was not needed: the failure that it waits for did not come."
     case .failed where isSkipped: "It was \(message.isEmpty ? "not run: a dependency failed" : message)."
-    default:
-      "It has failed\(location): \(reason.words(status: status)).\(message.isEmpty ? "" : " \(message)")"
+    default: message.isEmpty ? sentenceOfFailure : "\(sentenceOfFailure) \(message)"
     }
   }
 }

@@ -121,6 +121,11 @@ package struct MasterCore: Core {
       effects.append(.answered(request, .jobs(jobs.map { progress(of: $0) }, next: 0)))
     case .viewsWanted(let request, let tasks):
       effects.append(.answered(request, .tasks(views(of: tasks), next: 0)))
+    case .ownersWanted(let request, let jobs):
+      effects.append(.answered(request, .jobs(owners(of: jobs), next: 0)))
+    case .attemptOwnerWanted(let request, let attempt):
+      effects.append(.answered(request, .jobs(owners(of: attempt), next: 0)))
+    case .restricted(let event): handle(restricted: event, at: now, into: &effects)
     case .watchOpened(let request, let jobs): openWatch(jobs, for: request, into: &effects)
     case .followOpened(let request, let what): openFollow(what, for: request, into: &effects)
     case .frameworkSubscribed(let session, let info): subscribe(info, on: session, at: now, into: &effects)

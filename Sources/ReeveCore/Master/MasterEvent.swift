@@ -26,6 +26,12 @@ package enum MasterEvent: Sendable {
   case jobsWanted(RequestNumber, [JobNumber])
   /// A request for views of tasks.
   case viewsWanted(RequestNumber, [TaskNumber])
+  /// A request for the owners of jobs.
+  case ownersWanted(RequestNumber, [JobID])
+  /// A request for the job of an active attempt, and its owner.
+  case attemptOwnerWanted(RequestNumber, AttemptID)
+  /// A submission or a framework's request of a user who may not read the data of other users.
+  indirect case restricted(MasterEvent)
   case watchOpened(RequestNumber, [JobID])
   /// A request to follow one task. The client gets its state now and after each start, loss and end.
   case followOpened(RequestNumber, TaskSelector)

@@ -9,6 +9,7 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) {
     do throws(Refusal) {
+      try checkOwner(of: info.id, is: info.user, field: "framework")
       let known = cluster.state.frameworks[info.id]
       let number: FrameworkNumber
       if let known {

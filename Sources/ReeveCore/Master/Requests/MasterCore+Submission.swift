@@ -10,6 +10,7 @@ extension MasterCore {
   ) {
     do throws(Refusal) {
       let spec = try withID(spec)
+      try checkOwner(of: spec.id, is: spec.user, field: "id")
       if let head = cluster.state.jobs[spec.id], cluster.state.jobs[head].framework != .batch {
         throw isOfFramework(spec.id)
       }

@@ -1,0 +1,83 @@
+// Removes the parts of a task that only its owner and operators may see.
+
+extension TaskView {
+  /// Removes command, environment, names of files, output, and the messages that may quote them.
+  ///
+  /// An empty command shows that the details were redacted, because each task has one.
+  package mutating func redact() {
+    (inputs, outputs, outputFiles) = ([], [], .none)
+    guard let all = details else { return }
+    // Only the listed fields are copied, so that a new field is private until it is added here.
+    var shown = Details(command: [], environment: [], after: all.after, end: nil, attempts: all.attempts)
+    (shown.durable, shown.queued, shown.prioritySource) = (all.durable, all.queued, all.prioritySource)
+    // The message of a task that never ran only names the failed dependency.
+    shown.end = all.end.map { TaskEnd.Detail(message: isSkipped ? $0.message : "", past: $0.past) }
+    shown.live = all.live.map { live in
+      var shown = LiveUse(cpuMillis: live.cpuMillis, memory: live.memory, processes: live.processes)
+      shown.checkpoint = live.checkpoint
+      shown.checkpoint?.problem = ""
+      shown.progress = live.progress
+      shown.progress?.message = ""
+      return shown
+    }
+    details = shown
+  }
+}
+
+extension Explanation {
+  /// Redacts the task. The sentence about a failed task is replaced, because it quotes the task's message.
+  package mutating func redact() {
+    task.redact()
+    if code == .ended, task.state == .failed, !task.isSkipped { sentence = task.sentenceOfFailure }
+  }
+}
+
+extension TaskView {
+  /// A sentence for users about where and why the task failed, without its message.
+  package var sentenceOfFailure: String {
+    "It has failed\(node.isEmpty ? "" : " on node \(node.quoted)"): \(reason.words(status: status))."
+  }
+}
+
+extension Answer {
+  /// The jobs of which the answer may contain private data.
+  package var jobsWithDetails: Set<JobID> {
+    switch self {
+    case .tasks(let views, _): Set(views.lazy.map(\.job))
+    case .explained(let explanation): [explanation.task.job]
+    case .jobs, .nodes, .racks, .policy, .frameworks, .offers, .roles, .users, .overview, .fileNeeds,
+      .refused:
+      []
+    }
+  }
+
+  /// Redacts the tasks that the caller may not read. A job that is missing in `owners` has no owner.
+  package func redacted(for caller: Caller, owners: [JobID: String]) -> Answer {
+    func isPrivate(_ job: JobID) -> Bool { !caller.may(.readJob, owner: owners[job] ?? "") }
+    switch self {
+    case .tasks(var views, let next):
+      for i in views.indices where isPrivate(views[i].job) { views[i].redact() }
+      return .tasks(views, next: next)
+    case .explained(var explanation):
+      if isPrivate(explanation.task.job) { explanation.redact() }
+      return .explained(explanation)
+    case .jobs, .nodes, .racks, .policy, .frameworks, .offers, .roles, .users, .overview, .fileNeeds,
+      .refused:
+      return self
+    }
+  }
+}
+
+extension JobSpec {
+  /// Keeps placeholders from naming the data set of an input, because the master can't check such a set.
+  ///
+  /// A leading colon makes the input a file of the job itself, whatever the placeholder contains.
+  package mutating func pinInputSets() {
+    for t in templates.indices {
+      for (i, input) in templates[t].inputs.enumerated()
+      where input.utf8.contains(UInt8(ascii: "%")) && !input.utf8.contains(UInt8(ascii: ":")) {
+        templates[t].inputs[i] = ":" + input
+      }
+    }
+  }
+}

@@ -1,0 +1,70 @@
+package import ReeveModel
+
+/// Authorizes the requests of users, and records them in the audit file. gRPC and HTTP use the same gate.
+package struct Gate: Sendable {
+  package let audit: AuditLog
+
+  package init(audit: AuditLog) { self.audit = audit }
+
+  /// Admits a request if the caller's level allows the action. A rejection is recorded.
+  /// - Parameters:
+  ///   - caller: the authenticated user.
+  ///   - address: the network address of the peer.
+  ///   - action: the kind of request. The owners of jobs must still be checked.
+  ///   - object: the subject of the request, for the audit file.
+  /// - Returns: The permit, with which the handler records the result of a change.
+  /// - Throws: `denied` if the level is too low.
+  package func authorize(
+    _ caller: Caller,
+    at address: String,
+    _ action: AccessAction,
+    object: String
+  ) throws(Refusal) -> Permit {
+    let permit = Permit(caller: caller, address: address, audit: audit)
+    try permit.require(action, object: object)
+    return permit
+  }
+
+  /// Records a request whose peer isn't authenticated, or isn't a user.
+  package func recordRejection(of object: String, from address: String) {
+    let result = AuditRecord.unauthenticated
+    audit.record(AuditRecord(actor: "", peer: address, action: "login", object: object, result: result))
+  }
+}
+
+/// A request that has passed the gate. Only the gate creates permits.
+package struct Permit: Sendable {
+  package let caller: Caller
+  fileprivate let address: String
+  fileprivate let audit: AuditLog
+
+  /// Checks the caller's level for an action. A rejection is recorded.
+  package func require(_ action: AccessAction, object: @autoclosure () -> String) throws(Refusal) {
+    do throws(Refusal) { try caller.authorize(action) } catch {
+      record(action.rawValue, object: object(), refusal: error)
+      throw error
+    }
+  }
+
+  /// Records the result of a request. `refusal`: `nil` if it succeeded.
+  package func record(_ verb: String, object: String, refusal: Refusal? = nil) {
+    let result = refusal?.code.rawValue ?? AuditRecord.success
+    audit.record(AuditRecord(actor: caller.user, peer: address, action: verb, object: object, result: result))
+  }
+
+  /// Makes a change, and records its result.
+  package func audited<Value>(
+    _ verb: String,
+    object: String,
+    _ change: () async throws(Refusal) -> Value
+  ) async throws(Refusal) -> Value {
+    do throws(Refusal) {
+      let value = try await change()
+      record(verb, object: object)
+      return value
+    } catch {
+      record(verb, object: object, refusal: error)
+      throw error
+    }
+  }
+}
