@@ -292,7 +292,7 @@ let package = Package(
       dependencies: [
         "ReeveModel", "ReeveCore", "ReeveOutput", "ReeveRuntime", "ReeveGateway",
         "ReeveTestSupport",
-        metrics, nio[0],
+        log, metrics, nio[0],
       ],
       swiftSettings: tests
     ),

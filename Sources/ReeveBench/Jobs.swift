@@ -5,7 +5,7 @@ import ReeveRuntime
 extension JobSpec {
   /// A new job without tasks. Its tasks will run `command` with their own arguments.
   static func bench(_ command: [String]...) -> JobSpec {
-    var job = JobSpec(id: .random(), name: "bench", user: "bench")
+    var job = JobSpec(id: .random(), name: "bench")
     job.templates = command.map { TaskTemplate(command: $0) }
     return job
   }

@@ -1,6 +1,6 @@
 import GRPCCore
 package import ReeveModel
-import ReeveRuntime
+package import ReeveRuntime
 import ReeveWire
 
 /// The result of a submission.
@@ -256,6 +256,16 @@ extension ReeveClient {
         http: master.http
       )
     }
+  }
+
+  /// Requests a code with which one browser logs in to the web page as the caller.
+  @concurrent package func webLink() async throws -> (address: Address, usesHTTPS: Bool, code: String) {
+    let request = Reeve_V1_WebLinkRequest()
+    let reply = try await callOnConnection { try await $0.masters.webLink(request, options: callOptions) }
+    guard !reply.address.isEmpty else {
+      throw Refusal(.unavailable, "the master hasn't opened its web page yet. Try again in a moment.")
+    }
+    return (try Address(parsing: reply.address), reply.https, reply.code)
   }
 
   /// Makes a standby master the leader. `nil`: the one that is least behind.

@@ -23,6 +23,7 @@ public struct FrameworkOptions: Sendable {
   public var name = ""
   /// Roles share the cluster by their weights.
   public var role = "default"
+  /// Leave it empty. The owner is the user of the token, and the master rejects any other name.
   public var user = ""
   /// How long its tasks continue after its stream has ended. Zero: they are stopped at once.
   public var failover = Duration.seconds(60)

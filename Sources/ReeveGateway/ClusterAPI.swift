@@ -1,7 +1,8 @@
 package import ReeveCore
 package import ReeveModel
+package import ReeveRuntime
 
-/// The functions of the master that its gateway uses.
+/// The functions of the master that its gateway uses. They check no rights: handlers use `GuardedCluster`.
 package protocol ClusterAPI: Sendable {
   /// Answers a query. Details of a few running tasks include their current resource usage.
   func answer(_ query: Query) async -> Answer
@@ -17,8 +18,12 @@ package protocol ClusterAPI: Sendable {
 
   func masters() async -> [MasterView]
 
+  /// - Returns: the owners of those jobs that exist.
+  func owners(of jobs: [JobID]) async -> [JobID: String]
+
+  /// Submits a job that the permit has admitted, and records the result.
   /// - Throws: the reason if the job is rejected. Nothing has changed then.
-  func submit(_ job: JobSpec) async throws(Refusal) -> Submission
+  func submit(_ job: JobSpec, by permit: Permit) async throws(Refusal) -> Submission
 
   /// - Returns: the number of affected tasks, or another count that depends on the command.
   /// - Throws: the reason if the command is rejected. Nothing has changed then.

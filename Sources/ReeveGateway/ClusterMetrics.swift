@@ -4,16 +4,16 @@ import ReeveModel
 
 /// Serves the leader's metrics to Prometheus: its own counters and the state of the cluster.
 struct ClusterMetrics: Sendable {
-  let cluster: any ClusterAPI
-  let feed: EventHub
+  let gate: WebGate
 
-  func add(to router: RouterGroup<BasicRequestContext>) {
-    router.get { _, _ in
+  func add(to router: RouterGroup<WebContext>) {
+    router.get { request, context in
+      let cluster = try gate.admit(request, context, for: .view).cluster
       var text = MetricsText()
       if case .overview(let overview) = await cluster.answer(.overview) { Self.write(overview, to: &text) }
       let masters = await cluster.masters().dropFirst()
       text.add(.behind, by: "master", masters.map { ($0.address, Double($0.behind)) })
-      text.add(.listeners, Double(feed.listenerCount))
+      text.add(.listeners, Double(cluster.listenerCount))
       MetricsRegistry.own.write(to: &text)
       return text.response
     }

@@ -1,10 +1,11 @@
-import Foundation
 import HTTPTypes
 import Hummingbird
 import HummingbirdCore
+import HummingbirdTLS
 package import Logging
 import NIOCore
 import NIOPosix
+import NIOSSL
 import ReeveModel
 package import ReeveRuntime
 
@@ -12,6 +13,8 @@ package import ReeveRuntime
 package struct Gateway: Sendable {
   private let cluster: any ClusterAPI
   private let feed: EventHub
+  private let gate: Gate
+  private let settings: WebSettings
   private let authenticator: RequestAuthenticator
   private let log: Logger
 
@@ -25,15 +28,20 @@ package struct Gateway: Sendable {
   /// - Parameters:
   ///   - cluster: the master that runs this gateway.
   ///   - feed: publishes that master's events.
-  ///   - token: the cluster's token.
-  ///   - names: accepted host names, besides those of this machine.
+  ///   - gate: authorizes requests, and records them.
+  ///   - sessions: the browsers that are logged in.
+  ///   - settings: host names and certificate.
   ///   - log: the master's logger.
-  package init(cluster: any ClusterAPI, feed: EventHub, token: Token, names: [String], log: Logger) {
-    self.cluster = cluster
-    self.feed = feed
-    self.log = log
-    let all = names + ["localhost", ProcessInfo.processInfo.hostName]
-    authenticator = RequestAuthenticator(token: token, names: Set(all.map { $0.lowercased() }))
+  package init(
+    cluster: any ClusterAPI,
+    feed: EventHub,
+    gate: Gate,
+    sessions: WebSessions,
+    settings: WebSettings,
+    log: Logger
+  ) {
+    (self.cluster, self.feed, self.gate, self.settings, self.log) = (cluster, feed, gate, settings, log)
+    authenticator = RequestAuthenticator(sessions, settings: settings)
   }
 
   /// Serves until the task is cancelled.
@@ -46,9 +54,10 @@ package struct Gateway: Sendable {
     listening: @escaping @Sendable (Address) -> Void
   ) async throws {
     let history = ClusterUsageHistory()
+    let plain = HTTPServerBuilder.http1(configuration: HTTP1Channel.Configuration(idleTimeout: Self.idleTime))
     let application = Application(
       router: router(history),
-      server: .http1(configuration: HTTP1Channel.Configuration(idleTimeout: Self.idleTime)),
+      server: try settings.tls.map { try .tls(plain, tlsConfiguration: $0) } ?? plain,
       configuration: ApplicationConfiguration(
         address: .hostname(address.host, port: address.port),
         availableConnectionsDelegate: MaximumAvailableConnections(Self.connectionsMax)
@@ -68,15 +77,15 @@ package struct Gateway: Sendable {
     }
   }
 
-  private func router(_ history: ClusterUsageHistory) -> Router<BasicRequestContext> {
-    let router = Router(context: BasicRequestContext.self)
-    let routes = Routes(cluster: cluster, feed: feed, history: history)
+  private func router(_ history: ClusterUsageHistory) -> Router<WebContext> {
+    let router = Router(context: WebContext.self)
+    let routes = Routes(history: history)
     router.add(middleware: OriginMiddleware(authenticator: authenticator, routes: routes))
-    Login(authenticator: authenticator).add(to: router)
+    Login(authenticator: authenticator, gate: gate).add(to: router)
     Pages().add(to: router)
-    let door = AuthenticationMiddleware(authenticator: authenticator)
-    ClusterMetrics(cluster: cluster, feed: feed).add(to: router.group("metrics").add(middleware: door))
-    routes.add(to: router.group("api/v1").add(middleware: door))
+    let webGate = WebGate(cluster, feed: feed, gate: gate, authenticator: authenticator)
+    ClusterMetrics(gate: webGate).add(to: router.group("metrics"))
+    routes.add(to: router.group("api/v1"), behind: webGate)
     return router
   }
 
@@ -94,8 +103,8 @@ private struct OriginMiddleware: RouterMiddleware {
 
   @concurrent func handle(
     _ request: Request,
-    context: BasicRequestContext,
-    next: @concurrent (Request, BasicRequestContext) async throws -> Response
+    context: WebContext,
+    next: @concurrent (Request, WebContext) async throws -> Response
   ) async throws -> Response {
     do {
       try authenticator.checkSource(of: request)
@@ -104,6 +113,8 @@ private struct OriginMiddleware: RouterMiddleware {
       return response
     } catch let error as Refusal {
       return error.problem.response(from: request, context: context)
+    } catch let error as LoginRequired {
+      return error.response(from: request, context: context)
     } catch let error as Problem {
       return error.response(from: request, context: context)
     } catch let error as HTTPError where error.status == .notFound {

@@ -3,45 +3,61 @@ import HTTPTypes
 import Hummingbird
 import ReeveModel
 import ReeveOutput
+import ReeveRuntime
 
-/// Logs browsers in and out. They can't send the token in a header by themselves.
+/// Logs browsers in and out. They can't send a token in a header by themselves.
 struct Login: Sendable {
   let authenticator: RequestAuthenticator
+  let gate: Gate
 
   private static let bodyMax = 4_096
   private static let bodyTime = Duration.seconds(10)
 
-  func add(to router: Router<BasicRequestContext>) {
-    // The link of `reeve ui` works once. After that, it only opens the page, which asks for the token.
-    router.get("login") { request, _ in
+  func add(to router: Router<WebContext>) {
+    // The link of `reeve ui` works once. After that, it only opens the page, which asks for a token.
+    router.get("login") { request, context in
       var response = Response(status: .seeOther, headers: [.location: "/", .cacheControl: "no-store"])
-      if let code = request.uri.queryParameters.get("code"), authenticator.takeLink(code) {
-        response.headers[.setCookie] = authenticator.cookie
+      guard let code = request.uri.queryParameters.get("code") else { return response }
+      if let user = authenticator.sessions.takeLink(code) {
+        response.headers[.setCookie] = try await logIn(user, context)
+      } else {
+        gate.recordRejection(of: request.uri.path, from: context.peer)
       }
       return response
     }
-    router.post("api/v1/login") { request, _ in
+    router.post("api/v1/login") { request, context in
       let body = try await readBody(of: request, upTo: Self.bodyMax, within: Self.bodyTime)
       guard let given = try? JSONDecoder().decode(Given.self, from: Data(body)) else {
-        throw Refusal(
-          .invalid,
-          field: "token",
-          "Send {\"token\": \"…\"}, which is in the file `token` of the cluster."
-        )
+        throw Refusal(.invalid, field: "token", "the request has no token. Send {\"token\": \"…\"}.")
       }
-      guard authenticator.isRight(given.token) else {
-        return Response.problem(
-          .unauthorized,
-          "This is not the cluster's token. It is in the file `token` of its data directory.",
-          code: Refusal.Code.denied.rawValue,
-          field: "token"
-        )
+      let user: UserToken
+      do throws(Refusal) { user = try authenticator.verifier.verify(given.token) } catch {
+        gate.recordRejection(of: request.uri.path, from: context.peer)
+        throw LoginRequired(refusal: error)
       }
-      return Response(status: .noContent, headers: [.setCookie: authenticator.cookie])
+      return Response(status: .noContent, headers: [.setCookie: try await logIn(user, context)])
     }
-    router.post("api/v1/logout") { _, _ in
-      Response(status: .noContent, headers: [.setCookie: authenticator.noCookie])
+    router.post("api/v1/logout") { request, context in
+      for secret in authenticator.secrets(in: request.headers) {
+        if let user = authenticator.sessions.user(ofSession: secret) { try record("logout", user, context) }
+        await onThread { authenticator.sessions.end(secret) }
+      }
+      return Response(status: .noContent, headers: [.setCookie: authenticator.cookie("", seconds: 0)])
     }
+  }
+
+  /// - Returns: the cookie of the new session.
+  private func logIn(_ user: UserToken, _ context: WebContext) async throws -> String {
+    try record("login", user, context)
+    let session = await onThread { authenticator.sessions.begin(for: user) }
+    return authenticator.cookie(session.secret, seconds: session.seconds)
+  }
+
+  private func record(_ verb: String, _ user: UserToken, _ context: WebContext) throws {
+    try gate.authorize(user.caller, at: context.peer, .view, object: "web page").record(
+      verb,
+      object: "web page"
+    )
   }
 
   private struct Given: Decodable {

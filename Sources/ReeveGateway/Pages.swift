@@ -15,7 +15,7 @@ struct Pages: Sendable {
     "svg": "image/svg+xml",
   ]
 
-  func add(to router: Router<BasicRequestContext>) {
+  func add(to router: Router<WebContext>) {
     // If a browser couldn't load a module, it requests the module again under another path. See `load` in
     // app.js.
     for path in ["web/{name}", "web/{try}/{name}"] as [RouterPath] {
@@ -44,7 +44,7 @@ struct Pages: Sendable {
     _ file: [UInt8],
     _ name: String,
     _ request: Request,
-    _ context: BasicRequestContext
+    _ context: WebContext
   ) -> Response {
     let type = types[String(name.split(separator: ".").last ?? "")] ?? "application/octet-stream"
     var response = Content(bytes: file, type: type).response(from: request, context: context)

@@ -1,33 +1,34 @@
+import Foundation
 import HTTPTypes
 import Hummingbird
 import ReeveModel
 import ReeveRuntime
-import Synchronization
 
-/// Accepts requests with the cluster's token or a login cookie, unless another site caused them.
+/// Accepts requests with a token or a login cookie, unless another site caused them.
 ///
 /// Browsers send requests for any open page. A page can also give this machine a name of its own (DNS
 /// rebinding). In that case, `Host` contains the foreign name. Otherwise `Origin` or `Sec-Fetch-Site`
 /// identifies the page.
-final class RequestAuthenticator: Sendable {
-  private let token: Token
+struct RequestAuthenticator: Sendable {
+  let verifier: TokenVerifier
+  let sessions: WebSessions
   /// Accepted host names of this machine, in addition to its addresses.
   private let names: Set<String>
-  /// Login links that were used. They are kept until they expire.
-  private let used = Mutex<Set<String>>([])
+  /// Includes the cluster, because browsers ignore ports in cookies. Clusters on one machine would overwrite
+  /// each other's cookie.
+  private let cookieName: String
+  private let usesHTTPS: Bool
 
-  /// How long a browser stays logged in, in seconds.
-  private static let session: Int64 = 7 * 86_400
-
-  init(token: Token, names: Set<String>) {
-    self.token = token
-    self.names = names
+  init(_ sessions: WebSessions, settings: WebSettings) {
+    (self.sessions, verifier, usesHTTPS) = (sessions, sessions.verifier, settings.usesHTTPS)
+    cookieName = "reeve-\(sessions.clusterDigest.prefix(8))"
+    names = Set((settings.names + ["localhost", ProcessInfo.processInfo.hostName]).map { $0.lowercased() })
   }
 
   /// - Throws: if another site has caused the request.
   func checkSource(of request: Request) throws(Problem) {
-    // Pages of other sites don't know the token, so the request can't come from them.
-    if token.isBorne(by: request.headers[.authorization]) { return }
+    // Pages of other sites don't know a token, so the request can't come from them.
+    if let header = request.headers[.authorization], (try? verifier.verify(header: header)) != nil { return }
     let host = request.head.authority ?? ""
     guard isOurs(host) else {
       throw Refusal(
@@ -47,41 +48,32 @@ final class RequestAuthenticator: Sendable {
     }
   }
 
-  func isWelcome(_ request: Request) -> Bool {
-    if token.isBorne(by: request.headers[.authorization]) { return true }
-    return request.headers[values: .cookie].joined(separator: "; ").split(separator: ";").contains { cookie in
+  /// Finds the user of a request. An `Authorization` header with a token takes precedence over the cookie.
+  /// - Throws: `denied` with the reason and the next step.
+  func user(of headers: HTTPFields) throws(Refusal) -> UserToken {
+    // A proxy may add a header of another scheme for its own login.
+    if let header = headers[.authorization], header.hasPrefix("Bearer ") {
+      return try verifier.verify(header: header)
+    }
+    if let user = secrets(in: headers).lazy.compactMap({ sessions.user(ofSession: $0) }).first { return user }
+    throw Refusal(
+      .denied,
+      "You aren't logged in. Send your token as `Authorization: Bearer TOKEN`, or open the link of `reeve ui`."
+    )
+  }
+
+  /// The values of this cluster's cookies.
+  func secrets(in headers: HTTPFields) -> [String] {
+    headers[values: .cookie].joined(separator: "; ").split(separator: ";").compactMap { cookie in
       let parts = cookie.drop { $0 == " " }.split(separator: "=", maxSplits: 1)
-      return parts.count == 2 && parts[0] == cookieName
-        && token.accepts(String(parts[1]), for: .session, at: Self.now)
+      return parts.count == 2 && parts[0] == cookieName ? String(parts[1]) : nil
     }
   }
 
-  /// - Returns: whether the link is valid and wasn't used before.
-  func takeLink(_ pass: String) -> Bool {
-    guard token.accepts(pass, for: .login, at: Self.now) else { return false }
-    return used.withLock { used in
-      used = used.filter { token.accepts($0, for: .login, at: Self.now) }
-      return used.insert(pass).inserted
-    }
+  /// The header that keeps a browser logged in. Zero seconds remove the cookie.
+  func cookie(_ secret: String, seconds: Int64) -> String {
+    "\(cookieName)=\(secret); Max-Age=\(seconds); Path=/; HttpOnly; SameSite=Strict\(usesHTTPS ? "; Secure" : "")"
   }
-
-  func isRight(_ other: String) -> Bool { token.matches(other.utf8) }
-
-  /// The cookie that keeps a browser logged in.
-  var cookie: String {
-    let pass = token.pass(for: .session, until: Self.now + Self.session, nonce: .random(in: 0 ... .max))
-    return "\(cookieName)=\(pass); Max-Age=\(Self.session); \(Self.terms)"
-  }
-
-  var noCookie: String { "\(cookieName)=; Max-Age=0; \(Self.terms)" }
-
-  private static let terms = "Path=/; HttpOnly; SameSite=Strict"
-
-  /// Includes the cluster, because browsers ignore ports in cookies. Clusters on one machine would overwrite
-  /// each other's cookie.
-  private var cookieName: String { "reeve-\(token.digest.prefix(8))" }
-
-  private static var now: Int64 { BootClock().now().wall.microseconds / 1_000_000 }
 
   /// Returns whether the host is an address or one of the accepted names. Addresses are safe, because DNS
   /// can't redefine them.
@@ -91,28 +83,5 @@ final class RequestAuthenticator: Sendable {
     if name.hasPrefix("["), name.hasSuffix("]") { return true }
     let isAddress = !name.isEmpty && name.allSatisfy { $0.isASCII && ($0.isNumber || $0 == ".") }
     return isAddress || names.contains(name.lowercased())
-  }
-}
-
-/// Rejects requests without the token or a valid cookie.
-struct AuthenticationMiddleware: RouterMiddleware {
-  let authenticator: RequestAuthenticator
-
-  @concurrent func handle(
-    _ request: Request,
-    context: BasicRequestContext,
-    next: @concurrent (Request, BasicRequestContext) async throws -> Response
-  ) async throws -> Response {
-    guard authenticator.isWelcome(request) else {
-      var response = Response.problem(
-        .unauthorized,
-        "This cluster wants its token: send what is in the file `token` of its data directory as "
-          + "`Authorization: Bearer TOKEN`, or log in with the link of `reeve ui`.",
-        code: Refusal.Code.denied.rawValue
-      )
-      response.headers[.wwwAuthenticate] = "Bearer"
-      return response
-    }
-    return try await next(request, context)
   }
 }

@@ -5,16 +5,24 @@ import ReeveModel
 /// Reads and validates the path and query parameters of a request.
 struct RequestParameters: Sendable {
   let request: Request
+  let admission: Admission
   private let path: Parameters
   private let query: Parameters
 
   /// - Parameters:
   ///   - request: the request.
   ///   - context: contains the path parameters.
+  ///   - admission: the result of the gate.
   ///   - known: the query parameters that the endpoint accepts.
   /// - Throws: if a parameter is unknown, empty, or repeated without permission.
-  init(_ request: Request, _ context: some RequestContext, known: [Endpoint.Parameter]) throws(Refusal) {
+  init(
+    _ request: Request,
+    _ context: some RequestContext,
+    _ admission: Admission,
+    known: [Endpoint.Parameter]
+  ) throws(Refusal) {
     self.request = request
+    self.admission = admission
     path = context.parameters
     query = request.uri.queryParameters
     var names: Set<String> = []
@@ -35,6 +43,14 @@ struct RequestParameters: Sendable {
         throw Refusal(.invalid, field: name, "The parameter \(name.quoted) says nothing. Leave it out.")
       }
     }
+  }
+
+  var cluster: GuardedCluster { admission.cluster }
+
+  func answer(_ query: Query) async throws -> Answer {
+    let answer = await cluster.answer(query)
+    if case .refused(let refusal) = answer { throw refusal }
+    return answer
   }
 
   /// Returns a path parameter.

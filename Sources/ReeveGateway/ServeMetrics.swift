@@ -7,20 +7,11 @@ package import ReeveRuntime
 
 /// Serves the metrics of this process at `/metrics` until the task is cancelled.
 ///
-/// For roles without any other HTTP service. Requests must send the cluster's token in a header. There is no
-/// login for browsers.
-@concurrent package func serveMetrics(at address: Address, token: Token, log: Logger) async throws {
+/// For roles without any other HTTP service. Requests need no token, because these metrics contain no data of
+/// users. A token would also travel unencrypted.
+@concurrent package func serveMetrics(at address: Address, log: Logger) async throws {
   let router = Router(context: BasicRequestContext.self)
-  router.get("metrics") { request, _ in
-    guard token.isBorne(by: request.headers[.authorization]) else {
-      return Response(
-        status: .unauthorized,
-        headers: [.wwwAuthenticate: "Bearer"],
-        body: ResponseBody(
-          byteBuffer: ByteBuffer(string: "Send the cluster's token as Authorization: Bearer TOKEN.\n")
-        )
-      )
-    }
+  router.get("metrics") { _, _ in
     var text = MetricsText()
     MetricsRegistry.own.write(to: &text)
     return text.response

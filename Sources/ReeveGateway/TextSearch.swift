@@ -5,15 +5,18 @@ package import ReeveModel
 /// many milliseconds.
 ///
 /// Tasks match by their ID (`JOB/TASK`) or command, and jobs by their ID or name. The case of ASCII letters
-/// is ignored.
+/// is ignored. Only commands that the caller may read are searched.
 package struct TextSearch: Sendable {
   private let text: [UInt8]
   private let selector: TaskSelector
+  private let caller: Caller
 
   /// - Parameters:
   ///   - text: the text to search for.
   ///   - selector: the user, label and state that tasks must have. Its other fields are ignored.
-  package init(_ text: String, _ selector: TaskSelector = TaskSelector(job: "")) {
+  ///   - caller: the user who searches.
+  package init(_ text: String, _ selector: TaskSelector = TaskSelector(job: ""), by caller: Caller) {
+    self.caller = caller
     self.text = text.utf8.map(\.lowercased)
     self.selector = selector
   }
@@ -32,10 +35,11 @@ package struct TextSearch: Sendable {
     let spec = job.spec
     if let user = selector.user, user != job.user { return [] }
     let hasLabel = selector.label.map { job.labels.contains($0) } ?? true
+    let readsCommands = caller.may(.readJob, owner: job.user)
     let templates = spec.templates.map { template in
       let command = Array(template.command.joined(separator: " ").utf8)
       let isWanted = hasLabel || selector.label.map { template.labels.contains($0) } ?? true
-      return (command: command, isFound: isIn(command), isWanted: isWanted)
+      return (command: command, isFound: readsCommands && isIn(command), isWanted: isWanted)
     }
     var found: [TaskNumber] = []
     // These buffers are reused for all tasks. A job can have a million of them.
@@ -49,7 +53,9 @@ package struct TextSearch: Sendable {
       }
       id.removeLast(id.count - stem)
       id += spec.taskNames.bytes[spec.taskNames.range(entry)]
-      let isFound = template.isFound || isIn(id) || isIn(entry, of: spec, after: template.command, &command)
+      let isFound =
+        template.isFound || isIn(id)
+        || readsCommands && isIn(entry, of: spec, after: template.command, &command)
       let array = spec.array(ofEntry: entry)
       if !isFound, array == nil { continue }
       if array != nil { id.append(UInt8(ascii: ".")) }

@@ -1,4 +1,5 @@
 package import ReeveEtcd
+package import ReeveGateway
 package import ReeveModel
 package import ReeveRuntime
 
@@ -10,10 +11,10 @@ package struct MasterOptions: Sendable {
   package var data: String
   /// The access level of local users other than root and the user of the master. `nil`: they get no login.
   package var localAccess: AccessLevel?
-  /// The address for HTTP. `nil`: the port is ten above that of `address`, or any free one.
+  /// The address for HTTP, on loopback unless `web` has a certificate. `nil`: the port is ten above that of
+  /// `address`, or any free one.
   package var http: Address?
-  /// Host names at which browsers may open the web page, besides those of this machine.
-  package var httpNames: [String]
+  package var web: WebSettings
   /// The etcd store that masters on several machines share. `nil`: the masters share the data directory.
   package var store: EtcdURL?
   /// The smallest growth of the journal between two snapshots, in bytes without compression. If half of the
@@ -36,7 +37,7 @@ package struct MasterOptions: Sendable {
     data: String,
     localAccess: AccessLevel? = .user,
     http: Address? = nil,
-    httpNames: [String] = [],
+    web: WebSettings = WebSettings(),
     store: EtcdURL? = nil,
     snapshotBytes: Int = defaultSnapshotBytes,
     rackSize: Int = Limits.defaultRackSize,
@@ -48,7 +49,7 @@ package struct MasterOptions: Sendable {
     self.data = data
     self.localAccess = localAccess
     self.http = http
-    self.httpNames = httpNames
+    self.web = web
     self.store = store
     self.snapshotBytes = snapshotBytes
     self.rackSize = rackSize
@@ -62,6 +63,20 @@ package struct MasterOptions: Sendable {
     if let http { return [http] }
     // The next ports may belong to other masters on this machine, so this one is ten higher.
     let near = own.port + 10
-    return [Address(host: own.host, port: near < 65_536 ? near : 0), Address(host: own.host, port: 0)]
+    let host = web.usesHTTPS || own.isLoopback ? own.host : "127.0.0.1"
+    return [Address(host: host, port: near < 65_536 ? near : 0), Address(host: host, port: 0)]
+  }
+}
+
+extension WebSettings {
+  /// Rejects an address at which tokens would cross the network unencrypted.
+  package func check(_ http: Address?) throws(Refusal) {
+    guard let http, !http.isLoopback, !usesHTTPS else { return }
+    throw Refusal(
+      .invalid,
+      field: "--http",
+      "\(http) isn't a loopback address, and the web page has no certificate. Add --http-cert and --http-key, or "
+        + "use --http 127.0.0.1:\(http.port) and a tunnel: ssh -L \(http.port):127.0.0.1:\(http.port) HOST"
+    )
   }
 }

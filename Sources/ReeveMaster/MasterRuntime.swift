@@ -29,6 +29,7 @@ final class MasterRuntime: Sendable {
   let watches = LockedDictionary<RequestNumber, Outbox<WatchMessage>>()
   let follows = LockedDictionary<RequestNumber, Outbox<FollowMessage>>()
   let frameworks = LockedDictionary<SessionNumber, Outbox<FrameworkMessage>>()
+  let subscribers = LockedDictionary<SessionNumber, PendingSubscription>()
   private let said = LockedDictionary<RequestNumber, PendingRequest>()
   let nodes: NodeChannels
   let history: FileHistory
@@ -77,10 +78,30 @@ final class MasterRuntime: Sendable {
     let room: Int
   }
 
+  /// A framework's subscription whose result isn't in the audit file yet.
+  struct PendingSubscription: Sendable {
+    let id: JobID
+    let permit: Permit
+
+    func record(_ refusal: Refusal?) { permit.record("subscribe", object: id.text, refusal: refusal) }
+  }
+
   private struct PendingSubmission: Sendable {
-    let reply: Promise<Result<Submission, Refusal>>
+    /// Empty: the core chooses the ID.
+    let id: JobID
+    let permit: Permit
+    let reply = Promise<Result<Submission, Refusal>>()
     /// The bytes reserved in the journal for this submission.
-    let room: Int
+    var room = 0
+
+    /// Records the result here, because the client may disconnect before it reads the reply.
+    func finish(_ result: Result<Submission, Refusal>) {
+      switch result {
+      case .success(let done): permit.record("submit", object: done.id.text)
+      case .failure(let refusal): permit.record("submit", object: id.text, refusal: refusal)
+      }
+      reply.give(result)
+    }
   }
 
   init(
@@ -160,15 +181,25 @@ final class MasterRuntime: Sendable {
   func post(_ event: MasterEvent) { loop.post(event) }
   func post(_ events: [MasterEvent]) { loop.post(events) }
 
-  /// Passes a validated job to the core. `reply` gets the core's answer.
-  func submit(_ spec: JobSpec, _ reply: Promise<Result<Submission, Refusal>>) {
-    let bytes = spec.wireBytesMax
-    if let refusal = Self.refusal(ofBytes: bytes) { return reply.give(.failure(refusal)) }
-    do throws(Refusal) { try spec.checkRecord() } catch { return reply.give(.failure(error)) }
+  /// Validates a job that the permit has admitted, and passes it to the core. The result is recorded.
+  func submit(_ spec: JobSpec, by permit: Permit) -> Promise<Result<Submission, Refusal>> {
+    var submission = PendingSubmission(id: spec.id, permit: permit)
+    let bytes: Int
+    do throws(Refusal) {
+      try spec.validate()
+      bytes = spec.wireBytesMax
+      if let refusal = Self.refusal(ofBytes: bytes) { throw refusal }
+      try spec.checkRecord()
+    } catch {
+      submission.finish(.failure(error))
+      return submission.reply
+    }
     let number = nextRequest()
     let hasRoom = room.promise(bytes)
-    submissions.insert(PendingSubmission(reply: reply, room: hasRoom ? bytes : 0), for: number)
-    post(.submitted(number, spec, hasRoom: hasRoom))
+    submission.room = hasRoom ? bytes : 0
+    submissions.insert(submission, for: number)
+    post(MasterEvent.submitted(number, spec, hasRoom: hasRoom).limited(to: permit.caller))
+    return submission.reply
   }
 
   /// Registers a validated request of a framework. The framework gets an answer when the core has decided.
@@ -208,7 +239,7 @@ final class MasterRuntime: Sendable {
   private func answer(_ request: RequestNumber, _ result: Result<Submission, Refusal>) {
     guard let submission = submissions.remove(request) else { return }
     room.release(submission.room)
-    submission.reply.give(result)
+    submission.finish(result)
   }
 
   /// Sends a query to the core. It is answered before all waiting events.
@@ -283,7 +314,9 @@ final class MasterRuntime: Sendable {
     case .answered(let request, let answer): answers.remove(request)?.give(answer)
     case .copied(let request, let found): copies.remove(request)?.give(found)
     case .progress(let request, let progress): watches[request]?.post(.progress(progress))
-    case .welcomed(let session, let welcome): frameworks[session]?.post(.welcome(welcome))
+    case .welcomed(let session, let welcome):
+      subscribers.remove(session)?.record(nil)
+      frameworks[session]?.post(.welcome(welcome))
     case .offered(let session, let offers):
       self.offers.increment(by: offers.count)
       frameworks[session]?.post(.offers(offers))
@@ -291,7 +324,9 @@ final class MasterRuntime: Sendable {
       frameworks[session]?.post(.rescinded(offers, reason))
     case .updated(let session, let updates): frameworks[session]?.post(.updates(updates))
     case .replied(let request, let result): reply(request, result)
-    case .refuseFramework(let session, let refusal): frameworks[session]?.post(.refused(refusal))
+    case .refuseFramework(let session, let refusal):
+      subscribers.remove(session)?.record(refusal)
+      frameworks[session]?.post(.refused(refusal))
     case .watchEnded(let request, let refusal): watches[request]?.post(.ended(refusal))
     case .followed(let request, let task, let address):
       follows[request]?.post(.changed(task, nodeAddress: address))

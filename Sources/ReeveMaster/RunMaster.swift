@@ -15,6 +15,7 @@ import ReeveWire
 /// It waits as a standby while another master leads. Then it restores the state, listens, and writes its
 /// address to the data directory.
 @concurrent package func runMaster(_ options: MasterOptions) async throws {
+  try options.web.check(options.http)
   raiseFileLimit()
   let log = Logger(label: "reeve.master")
   let ending = Ending()
@@ -113,16 +114,15 @@ private struct Ending {
   // The standby's proxies release the ports here.
   await succession.proxies?.close()
   let address = succession.proxies?.address ?? options.address
-  let cluster = LeaderAPI(runtime: runtime, service: MastersService(lease: lease) { compactor.position })
-  let feed = EventHub(cluster)
-  let listener = cluster.listener(at: address, feed)
+  let cluster = LeaderAPI(runtime: runtime, masterGroup: MasterGroup(lease: lease) { compactor.position })
+  let entrances = LeaderEntrances(cluster, options)
+  let listener = entrances.listener(at: address)
   try await withThrowingTaskGroup(of: Void.self) { group in
     group.addTask { try await listener.serve() }
     group.addTask { for await _ in ending.news {} }
     guard let port = await listeningPort(of: listener) else { return }
     let own = Address(host: address.host, port: port)
-    let gateway = Gateway(cluster: cluster, feed: feed, token: token, names: options.httpNames, log: log)
-    let http = try await gateway.open(
+    let http = try await entrances.gateway.open(
       at: (succession.proxies.map { [$0.http] } ?? []) + options.httpAddresses(beside: own),
       in: &group,
       log
@@ -136,6 +136,7 @@ private struct Ending {
     await onThread {
       let isClosed = writer.close()
       keeper.stop()
+      entrances.gate.audit.flush(isLast: true)
       // If a write is still under way, the lease must expire by itself. Otherwise two masters could write.
       if isClosed { lease.release() }
     }

@@ -6,7 +6,7 @@ extension ClusterTests.ParallelTests {
   @Suite("Manual", .timeLimit(.minutes(5))) struct ManualTests {
     private static let pages = [
       "Checkpoints", "Data", "ExitCodes", "Files", "Frameworks", "Install", "Orders", "Output", "Placement",
-      "Policies", "Results", "Start", "StatesAndReasons", "Submit", "Upload", "Users",
+      "Policies", "Proxy", "Results", "Start", "StatesAndReasons", "Submit", "Upload", "Users",
     ]
 
     @Test(arguments: pages)

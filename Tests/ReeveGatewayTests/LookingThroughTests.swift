@@ -28,10 +28,11 @@ import Testing
     _ text: String,
     _ selector: TaskSelector = TaskSelector(job: ""),
     after: UInt64 = 0,
-    limit: Int = 100
+    limit: Int = 100,
+    by caller: Caller = Caller(user: "root", access: .operator)
   ) -> [UInt64] {
     copies(.of(2), pictures).flatMap {
-      TextSearch(text, selector).tasks(of: $0, after: after, limit: limit).map(\.rawValue)
+      TextSearch(text, selector, by: caller).tasks(of: $0, after: after, limit: limit).map(\.rawValue)
     }
   }
 
@@ -44,6 +45,15 @@ import Testing
     #expect(numbers("pictures/") == [3, 4, 5, 6, 7, 8])
     #expect(numbers("pictures", after: 4, limit: 2) == [5, 6])
     #expect(numbers("nothing") == [])
+  }
+
+  @Test func `only the owner finds a task by its command`() {
+    for (text, own) in [("paint sky", [3, 4, 5, 6, 7]), ("--oak", [8])] as [(String, [UInt64])] {
+      #expect(numbers(text, by: Caller(user: "ann", access: .user)) == own)
+      #expect(numbers(text, by: Caller(user: "bob", access: .user)) == [])
+      #expect(numbers(text, by: Caller(user: "ann", access: .viewer)) == [])
+    }
+    #expect(numbers("tile.9", by: Caller(user: "bob", access: .viewer)) == [4])
   }
 
   @Test func `results are limited to the selected state, user and label`() {

@@ -1,6 +1,7 @@
 import ReeveCore
 import ReeveGateway
 import ReeveModel
+import ReeveRuntime
 import Synchronization
 
 /// A cluster that changes only when a test changes it.
@@ -28,7 +29,8 @@ final class QuietCluster: ClusterAPI {
   func jobs(_ numbers: [JobNumber]) async -> [JobProgress] { [] }
   func views(of tasks: [TaskNumber]) async -> [TaskView] { [] }
   func masters() async -> [MasterView] { [] }
-  func submit(_ job: JobSpec) async throws(Refusal) -> Submission { throw Self.refusal }
+  func owners(of jobs: [JobID]) async -> [JobID: String] { [:] }
+  func submit(_ job: JobSpec, by permit: Permit) async throws(Refusal) -> Submission { throw Self.refusal }
   func order(_ order: OperatorCommand, _ what: [TaskSelector]) async throws(Refusal) -> Int { 0 }
   func watch(_ job: JobID, told: @Sendable (JobProgress) async -> Void) async throws(Refusal) {
     throw Self.refusal

@@ -1,6 +1,7 @@
 // Which page an address shows, and how to get from one to the next without loading everything again.
 
-import { draw, h } from './dom.js';
+import { get, post } from './api.js';
+import { draw, h, named } from './dom.js';
 import { away } from './live.js';
 import { Page, visit } from './page.js';
 
@@ -63,6 +64,17 @@ async function show(name, names = []) {
   main.focus({ preventScroll: true });
 }
 
+// Shows the user's name and the button to log out. Without a login, the header has neither.
+async function showUser() {
+  const holder = document.getElementById('me');
+  const me = await get('/me').catch(() => null);
+  if (!me) return holder.replaceChildren();
+  const button = h('button', { type: 'button' }, 'Log out');
+  // Loading the page again also closes its event streams and forgets its data.
+  button.onclick = () => post('/logout').then(() => location.assign('/'), () => away(true));
+  draw(holder, h('span', { title: `Access level: ${me.access}` }, named(me.user)), button);
+}
+
 function go() {
   if (page?.requery && page.path === location.pathname) return page.requery();
   for (const link of document.querySelectorAll('header nav a')) {
@@ -95,8 +107,11 @@ document.addEventListener('click', (event) => {
 addEventListener('popstate', go);
 document.addEventListener('denied', () => {
   if (page.path === 'login') return;
+  document.getElementById('me').replaceChildren();
   show('login');
   page.path = 'login';
 });
 document.addEventListener('again', go);
+document.addEventListener('again', showUser);
 go();
+showUser();

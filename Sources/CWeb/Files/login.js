@@ -37,19 +37,14 @@ export default function show(page) {
       await post('/login', JSON.stringify({ token: token.value.trim() }));
       document.dispatchEvent(new Event('again'));
     } catch (error) {
-      problem.textContent = error.status === 401 ? 'That is not the token of this cluster.' : error.message;
+      problem.textContent = error.message;
       token.select();
     }
   };
   page.element.append(
     h('h1', 'Log in'),
     h('p', 'Run ', h('code', 'reeve ui'), ' in a terminal: it prints a link that opens this page logged in.'),
-    h(
-      'p',
-      'Or paste the token of the cluster. It is in the file that ',
-      h('code', 'REEVE_TOKEN_FILE'),
-      ' names.',
-    ),
+    h('p', 'Or paste your token. It follows ', h('code', 'token='), ' in the file that your operator gave you.'),
     form,
   );
 }

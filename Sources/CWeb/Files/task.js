@@ -32,7 +32,7 @@ export default async function show(page, job, name) {
   const paint = () => {
     drawHead(head, task);
     drawDetails(details, task);
-    output.element.hidden = !task.started;
+    output.element.hidden = !task.started || isPrivate(task);
     const used = task.cpusHistory ?? [];
     plots.hidden = used.length < fewest;
     if (plots.hidden) return;
@@ -46,7 +46,7 @@ export default async function show(page, job, name) {
     if (task.state === 'pending') await explain();
     else why.hidden = true;
   };
-  const output = outputOf(page, task, renew);
+  const output = isPrivate(task) ? { open() {}, element: h('section') } : outputOf(page, task, renew);
   page.element.append(head, why, plots, output.element, details);
   page.same(`reeve ${task.state === 'pending' ? 'explain' : 'show'} ${quoted(`${job}/${name}`)}`, where);
   page.watch([`task=${encodeURIComponent(`${job}/${name}`)}`], {
@@ -62,6 +62,9 @@ export default async function show(page, job, name) {
     if (!task.ended || !head.firstChild) await renew();
   });
 }
+
+// The master leaves out the command of a task that the user may not read.
+const isPrivate = (task) => task.command?.length === 0;
 
 function drawHead(holder, task) {
   const verbs = [
@@ -113,7 +116,9 @@ function drawDetails(holder, task) {
   draw(
     holder,
     h('h2', 'Command'),
-    h('pre', named((task.command ?? []).map(quoted).join(' '))),
+    isPrivate(task)
+      ? h('p', 'Only the owner of the job and operators can see its command, environment and output.')
+      : h('pre', named((task.command ?? []).map(quoted).join(' '))),
     h(
       'dl',
       fact(

@@ -87,7 +87,7 @@ struct Selector: ExpressibleByArgument, Sendable {
 
   private func jobText(_ client: ReeveClient) async throws -> String {
     guard Self.isLast(job) else { return job }
-    let filter = Query.JobFilter(user: TaskOptions.user, all: true, limit: 1)
+    let filter = Query.JobFilter(user: client.user, all: true, limit: 1)
     guard let newest = try await client.jobs(filter).first else {
       throw Refusal(.notFound, "You have no job yet, so none is \"last\".")
     }

@@ -58,8 +58,10 @@ extension SubmitOptions {
     )
     try many.apply(to: &job)
     if directives.isForSlurm {
+      var named = job
+      named.user = TaskOptions.localUser
       let told = slurmVariables(
-        of: job,
+        of: named,
         directives.allocation,
         cpuMillis: ownCPUs,
         directory: files.upload == nil ? try TaskOptions.currentDirectory() : nil
@@ -124,7 +126,7 @@ extension TaskOptions {
     isArray: Bool
   ) {
     func path(_ name: ScriptDirectives.Given<SlurmFileName>?) -> String? {
-      name?.value.path(jobName: jobName, user: Self.user, isArray: isArray)
+      name?.value.path(jobName: jobName, user: Self.localUser, isArray: isArray)
     }
     stderr = stderr ?? path(directives.error) ?? (stdout == nil ? path(directives.output) : nil)
     stdout = stdout ?? path(directives.output)

@@ -287,7 +287,7 @@ extension TaskOptions {
     let isLine =
       base.utf8.count <= Limits.nameBytes && base.unicodeScalars.allSatisfy { $0.isPrintable || $0 == " " }
     let ownName = name ?? (isLine ? base : "task")
-    var job = JobSpec(id: try jobID(), name: ownName, user: Self.user, labels: try jobLabels())
+    var job = JobSpec(id: try jobID(), name: ownName, labels: try jobLabels())
     job.templates = [try template(command, in: try submitterContext(variables))]
     job.append(
       name: TaskName.isValid(base) ? base : "task",
@@ -382,8 +382,8 @@ extension TaskOptions {
     }
   }
 
-  /// The name of the user who runs this process.
-  static var user: String {
+  /// The name of the user who runs this process. The master, not the client, chooses the owner of a job.
+  static var localUser: String {
     guard let entry = getpwuid(getuid()) else { return "\(getuid())" }
     return String(cString: entry.pointee.pw_name)
   }

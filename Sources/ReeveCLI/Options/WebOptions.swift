@@ -1,8 +1,21 @@
 import ArgumentParser
+import Foundation
+import ReeveGateway
+import ReeveMaster
 import ReeveModel
+import ReeveRuntime
 
 /// Options for the web page and the HTTP API.
 struct WebOptions: ParsableArguments {
+  @Option(
+    help: ArgumentHelp(
+      "Address of the web page and the HTTP API (default: on loopback, ten ports above --address)",
+      valueName: "host:port"
+    ),
+    transform: { try Address(parsing: $0) }
+  )
+  var http: Address?
+
   @Option(
     name: .customLong("http-name"),
     help: ArgumentHelp(
@@ -12,7 +25,27 @@ struct WebOptions: ParsableArguments {
   )
   var names: [String] = []
 
+  @Option(
+    help: ArgumentHelp("Serve the web page over HTTPS, with this certificate chain (PEM)", valueName: "file")
+  )
+  var httpCert: String?
+
+  @Option(help: ArgumentHelp("The private key of --http-cert (PEM)", valueName: "file"))
+  var httpKey: String?
+
+  /// Reads the certificate, if there is one.
+  func settings() throws(Refusal) -> WebSettings {
+    guard let httpCert, let httpKey else { return WebSettings(names: names) }
+    return try WebSettings(names: names, certificate: httpCert, key: httpKey)
+  }
+
   func validate() throws {
+    guard (httpCert == nil) == (httpKey == nil) else {
+      throw ValidationError(
+        "\(httpCert == nil ? "--http-cert" : "--http-key") is missing. HTTPS needs a certificate and its key."
+      )
+    }
+    do throws(Refusal) { try settings().check(http) } catch { throw ValidationError(error.description) }
     for name in names where !Self.isHostName(name) {
       throw ValidationError(
         "--http-name: invalid host name \(name.quoted). Omit scheme, port and path, as in reeve.example.org."
@@ -28,5 +61,10 @@ struct WebOptions: ParsableArguments {
   }
 
   /// The options for another process of this program.
-  var arguments: [String] { names.flatMap { ["--http-name", $0] } }
+  var arguments: [String] {
+    let files = [("--http-cert", httpCert), ("--http-key", httpKey)].flatMap { option, path in
+      path.map { [option, URL(filePath: $0).path] } ?? []
+    }
+    return names.flatMap { ["--http-name", $0] } + files + (http.map { ["--http", "\($0)"] } ?? [])
+  }
 }

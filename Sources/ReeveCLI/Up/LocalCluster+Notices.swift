@@ -19,7 +19,9 @@ extension LocalCluster {
           } ?? []
         seen.formUnion(up.lazy.map(\.status.name))
         if seen.count >= nodes {
-          greet(up, page: (try? await client.masters().first?.http) ?? "")
+          // With a certificate, the page is at a host name that only `reeve ui` shows.
+          let page = masterOptions.contains("--http-cert") ? nil : try? await client.masters().first?.http
+          greet(up, page: page ?? "")
           return try tell(cluster)
         }
         notice.tell("\(nodes - seen.count) of \(Amounts.count(nodes, "node"))\(reason(besides: seen))")

@@ -121,7 +121,7 @@ struct AgentRole: Verb {
       rights: TaskRights(runAs: limits.runAs, allowsRoot: allowRoot, hasOwnTmp: limits.privateTmp),
       keptOutput: limits.keepOutput ?? LimitOptions.usualOutput
     )
-    try await metrics.tell(token) { try await runAgent(options) }
+    try await metrics.tell { try await runAgent(options) }
   }
 
   @concurrent private func play(_ attributes: [[TaskTemplate.Variable]]) async throws {
@@ -147,7 +147,7 @@ struct AgentRole: Verb {
       outages: virtual.outages,
       seed: virtual.seed ?? 1
     )
-    try await metrics.tell(token) { try await runVirtualAgents(options) }
+    try await metrics.tell { try await runVirtualAgents(options) }
   }
 
   /// The machine's resources, unless options replace them.

@@ -57,7 +57,7 @@ struct AdvertiseOption: ParsableArguments {
 struct MetricsOption: ParsableArguments {
   @Option(
     help: ArgumentHelp(
-      "Address for Prometheus, which needs the cluster's token and reads /metrics (default: none)",
+      "Address for Prometheus, which reads /metrics (default: none)",
       valueName: "host:port"
     ),
     transform: { try Address(parsing: $0) }
@@ -66,12 +66,11 @@ struct MetricsOption: ParsableArguments {
 
   /// Serves metrics while `body` runs.
   @concurrent func tell(
-    _ token: Token,
     while body: @escaping @Sendable @concurrent () async throws -> Void
   ) async throws {
     guard let metrics else { return try await body() }
     try await withThrowingTaskGroup(of: Void.self) { group in
-      group.addTask { try await serveMetrics(at: metrics, token: token, log: Logger(label: "reeve.metrics")) }
+      group.addTask { try await serveMetrics(at: metrics, log: Logger(label: "reeve.metrics")) }
       group.addTask { try await body() }
       defer { group.cancelAll() }
       try await group.next()
@@ -175,15 +174,6 @@ struct MasterRole: Verb {
   )
   var rackSize = Limits.defaultRackSize
 
-  @Option(
-    help: ArgumentHelp(
-      "Address of the web page and the HTTP API (default: ten ports above --address, or a free one)",
-      valueName: "host:port"
-    ),
-    transform: { try Address(parsing: $0) }
-  )
-  var http: Address?
-
   func validate() throws {
     guard Limits.rackSize.contains(rackSize) else {
       throw ValidationError("--rack-size: \(rackSize) is out of range. Use 1 to 10000, such as 40.")
@@ -214,8 +204,8 @@ struct MasterRole: Verb {
         address: role.address,
         data: data ?? ClusterAddress.dataDirectory(),
         localAccess: local.level,
-        http: http,
-        httpNames: web.names,
+        http: web.http,
+        web: try web.settings(),
         store: try store.url,
         snapshotBytes: snapshots.every,
         rackSize: rackSize,
@@ -279,7 +269,7 @@ struct RackRole: Verb {
       locality: locality.locality ?? .prefer,
       localityWait: locality.localityWait ?? LocalityOptions.defaultWait
     )
-    try await metrics.tell(token) { try await runRack(options) }
+    try await metrics.tell { try await runRack(options) }
     return ExitStatus.done
   }
 }

@@ -136,7 +136,6 @@ struct Submit: Verb {
     var job = JobSpec(
       id: try task.jobID(),
       name: task.name ?? "",
-      user: TaskOptions.user,
       labels: try task.jobLabels()
     )
     try many.apply(to: &job)
@@ -151,7 +150,7 @@ struct Submit: Verb {
       try readFile(file),
       id: addition?.job ?? task.id.map { JobID($0) },
       addition: addition?.name ?? "",
-      user: TaskOptions.user,
+      user: "",
       submitter: try task.submitterContext()
     )
     if let name = task.name { job.name = name }

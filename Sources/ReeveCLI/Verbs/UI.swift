@@ -9,7 +9,11 @@ struct UI: Verb {
   static let configuration = CommandConfiguration(
     commandName: "ui",
     abstract: "Open the web page of the cluster, and print its link",
-    discussion: "You can use the link once, within ten minutes. Your browser then stays logged in for a week."
+    discussion:
+      """
+      You can use the link once, within ten minutes. Your browser stays logged in for a week, or until your \
+      token expires.
+      """
   )
 
   @Flag(name: .customLong("print"), help: "Only print the link")
@@ -18,25 +22,15 @@ struct UI: Verb {
   @OptionGroup var output: JSONOption
   @OptionGroup var connection: ConnectionOptions
 
-  private static let minutes: Int64 = 10
-
   @concurrent func perform() async throws -> Int32 {
     let cluster = try await connection.cluster()
-    let masters = try await connection.with { try await $0.masters() }
-    guard let leader = masters.first, !leader.http.isEmpty else {
-      throw Refusal(.unavailable, "The master does not say where it speaks HTTP: it is of an older version.")
-    }
-    var address = try Address(parsing: leader.http)
+    let page = try await connection.with { try await $0.webLink() }
+    var address = page.address
     // A master that listens on all interfaces is reached at the host that this client uses.
     if address.isAnywhere { address.host = cluster.addresses[0].host }
-    let end = BootClock().now().wall.microseconds / 1_000_000 + 60 * Self.minutes
-    let pass = try Token.read(ClusterAddress.tokenFile()).pass(
-      for: .login,
-      until: end,
-      nonce: .random(in: 0 ... .max)
-    )
-    let link = "http://\(address)/login?code=\(pass)"
-    output.report([Field("link", .text(link)), Field("api", .text("http://\(address)/api/v1"))], line: link)
+    let base = "\(page.usesHTTPS ? "https" : "http")://\(address)"
+    let link = "\(base)/login?code=\(page.code)"
+    output.report([Field("link", .text(link)), Field("api", .text("\(base)/api/v1"))], line: link)
     if !onlyPrints { try await open(link) }
     return ExitStatus.done
   }

@@ -69,6 +69,11 @@ struct Up: Verb {
   func validate() throws {
     guard (1...1_000).contains(racks) else { throw ValidationError("--racks is from 1 to 1000.") }
     guard (1...9).contains(masters) else { throw ValidationError("--masters is from 1 to 9.") }
+    guard masters == 1 || (web.http?.port ?? 0) == 0 else {
+      throw ValidationError(
+        "--http names one port, but each master needs its own. Leave it out with --masters."
+      )
+    }
     guard nodes == nil || virtual.count == nil else {
       throw ValidationError("--nodes and --virtual both say how many nodes there are: give one of them.")
     }

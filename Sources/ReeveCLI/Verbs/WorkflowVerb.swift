@@ -81,7 +81,6 @@ struct WorkflowRun: Verb {
       job.id = JobID(id)
       try job.id.validate()
     }
-    job.user = TaskOptions.user
     try job.validate()
     return job
   }

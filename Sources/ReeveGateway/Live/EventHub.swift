@@ -31,6 +31,23 @@ package final class EventHub: Sendable {
     package let said: Said
     /// Encoded as a server-sent event.
     package let bytes: ByteBuffer
+    private let topic: Topic
+    private let id: String
+    private let time: WallTime
+
+    fileprivate init(_ said: Said, about topic: Topic, serial: UInt64, id: String, at time: WallTime) {
+      (self.said, self.topic, self.serial, self.id, self.time) = (said, topic, serial, id, time)
+      bytes = .event(said.kind, id: id, said.fields(about: topic) + [Field("at", .time(time))])
+    }
+
+    var task: TaskView? { if case .task(let task) = said { task } else { nil } }
+
+    /// The event for subscribers that may not read the task's job.
+    var redacted: Event {
+      guard var task else { return self }
+      task.redact()
+      return Event(.task(task), about: topic, serial: serial, id: id, at: time)
+    }
   }
 
   /// The longest time without data on a connection. Otherwise proxies might close it.
@@ -102,16 +119,11 @@ package final class EventHub: Sendable {
   }
 
   private func publish(_ said: Said, about topic: Topic) {
-    let time = Field("at", .time(BootClock().now().wall))
+    let time = BootClock().now().wall
     state.withLock { state in
       guard let source = state.sources[topic], source.last?.said != said else { return }
       state.serial += 1
-      let bytes = ByteBuffer.event(
-        said.kind,
-        id: "\(name)-\(state.serial)",
-        said.fields(about: topic) + [time]
-      )
-      let event = Event(serial: state.serial, said: said, bytes: bytes)
+      let event = Event(said, about: topic, serial: state.serial, id: "\(name)-\(state.serial)", at: time)
       state.sources[topic]?.last = event
       for listener in source.listeners.values { listener.tell(topic, event) }
     }

@@ -10,6 +10,8 @@ struct Endpoint: Sendable {
   var method: HTTPRequest.Method
   /// Relative to `/api/v1`, such as `jobs/{job}`.
   var path: String
+  /// The right that each request needs. `GuardedCluster` also checks the owner of the job.
+  var action: AccessAction
   var summary: String
   var parameters: [Parameter] = []
   var body: Body?

@@ -11,13 +11,16 @@ extension Routes {
       ("retry", .retry(alsoCancelled: false), "Has what failed begin anew"),
     ].flatMap { word, order, summary in
       [
-        command("jobs/{job}/\(word)", "\(summary), of a job.") { (order, [try $0.selector]) },
-        command("jobs/{job}/tasks/{task}/\(word)", "\(summary), of a task.") { (order, [try $0.selector]) },
+        command("jobs/{job}/\(word)", order.action, "\(summary), of a job.") { (order, [try $0.selector]) },
+        command("jobs/{job}/tasks/{task}/\(word)", order.action, "\(summary), of a task.") {
+          (order, [try $0.selector])
+        },
       ]
     }
     return ofTasks + [
       command(
         "nodes/{node}/drain",
+        .manageCluster,
         "Nothing more is placed on a node.",
         [
           Endpoint.Parameter(
@@ -32,22 +35,26 @@ extension Routes {
         }
         return (.drain([try asked.part("node")], within: span), [])
       },
-      command("nodes/{node}/resume", "A node is in service again.") { (.resume([try $0.part("node")]), []) },
+      command("nodes/{node}/resume", .manageCluster, "A node is in service again.") {
+        (.resume([try $0.part("node")]), [])
+      },
       Endpoint(
         method: .post,
         path: "policy",
+        action: .manageCluster,
         summary: "Sets what decides who goes next; what is not said is not so any more.",
         parameters: Self.policyParameters,
         answer: .example(PolicySheet(PolicySetting()).fields)
       ) { asked in
-        _ = try await cluster.order(.policy(try Self.setting(asked)), [])
-        return try await policy()
+        _ = try await asked.cluster.order(.policy(try Self.setting(asked)), [])
+        return try await policy(asked)
       },
     ]
   }
 
   private func command(
     _ path: String,
+    _ action: AccessAction,
     _ summary: String,
     _ parameters: [Endpoint.Parameter] = [],
     order: @escaping @Sendable (RequestParameters) throws -> (OperatorCommand, [TaskSelector])
@@ -55,13 +62,14 @@ extension Routes {
     Endpoint(
       method: .post,
       path: path,
+      action: action,
       summary: summary,
       parameters: parameters,
       answer: .example([Field("tasks", .integer(0))]),
       refusals: [.conflict]
     ) { asked in
       let (order, what) = try order(asked)
-      return Content([Field("tasks", .integer(try await cluster.order(order, what)))])
+      return Content([Field("tasks", .integer(try await asked.cluster.order(order, what)))])
     }
   }
 

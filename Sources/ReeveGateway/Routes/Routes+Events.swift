@@ -7,6 +7,7 @@ extension Routes {
     Endpoint(
       method: .get,
       path: "events",
+      action: .view,
       summary:
         "Server-sent events `cluster`, `job` and `task`, at most five a second each, with the whole state of what has changed.",
       parameters: [
@@ -17,14 +18,14 @@ extension Routes {
       answer: .bytes(type: "text/event-stream")
     ) { asked in
       let topics = try Self.topics(asked)
-      let last = feed.serial(ofEvent: asked.request.headers[.lastEventID])
-      return Response.events(asked.request) { [feed] writer in
-        let listener = feed.listen(to: topics, after: last)
-        defer { feed.leave(listener) }
+      return Response.events(asked.request) { writer in
+        let listener = asked.cluster.listen(to: topics, afterEvent: asked.request.headers[.lastEventID])
+        defer { asked.cluster.leave(listener) }
         // Sent at once, so that the client knows that it is connected.
         try await writer.write(ByteBuffer(string: ":\n\n"))
         while !Task.isCancelled {
-          let events = await listener.next()
+          let events = await asked.cluster.events(for: listener)
+          try asked.admission.checkLogin()
           try await writer.write(
             contentsOf: events.isEmpty ? [ByteBuffer(string: ":\n\n")] : events.map(\.bytes)
           )

@@ -19,6 +19,7 @@ extension Routes {
       Endpoint(
         method: .get,
         path: "jobs",
+        action: .view,
         summary: "Jobs, the newest first.",
         parameters: [
           .state, .user, .label, .text,
@@ -30,12 +31,14 @@ extension Routes {
       Endpoint(
         method: .get,
         path: "jobs/{job}",
+        action: .view,
         summary: "One job.",
         answer: .example(JobRow.example.fields)
       ) { try await job($0) },
       Endpoint(
         method: .post,
         path: "jobs",
+        action: .submit,
         summary: "Submits a job file, YAML or JSON. The same again is answered as the first time.",
         parameters: [
           Endpoint.Parameter(
@@ -48,7 +51,7 @@ extension Routes {
             schema: .text,
             summary: "Random text of yours. If you repeat a request with it, nothing is submitted twice."
           ),
-          Endpoint.Parameter(name: "user", schema: .text, summary: "Whose it is."),
+          Endpoint.Parameter(name: "user", schema: .text, summary: "Must be your own name. Leave it out."),
         ],
         body: Endpoint.Body(types: ["application/yaml", "application/json"], schema: .nothing),
         answer: .example(Self.fields(Submission(id: JobID("nightly"), tasks: 1, known: false))),
@@ -64,6 +67,7 @@ extension Routes {
       Endpoint(
         method: .get,
         path: "jobs/{job}/graph",
+        action: .view,
         summary:
           "What waits for what: entries are tasks or whole arrays, `after` are places in the list of entries.",
         answer: .example([Field("entries", .list([])), Field("more", .integer(0))])
@@ -74,6 +78,7 @@ extension Routes {
       Endpoint(
         method: .get,
         path: "jobs/{job}/states",
+        action: .view,
         summary: "A letter a task, in the order of their places: "
           + TaskState.allCases.map { "`\($0.letter)` \($0.phase)" }.joined(separator: ", ") + ".",
         parameters: [
@@ -99,7 +104,7 @@ extension Routes {
   /// Returns copies of all parts of a job. There is at least one.
   func parts(_ asked: RequestParameters) async throws -> [JobCopy] {
     let id = JobID(try asked.part("job"))
-    let parts = await cluster.copies(.job(id))
+    let parts = await asked.cluster.copies(.job(id))
     guard !parts.isEmpty else { throw Refusal(.notFound, field: "job", "There is no job \(id.text.quoted).") }
     return parts
   }
@@ -114,22 +119,28 @@ extension Routes {
       before: try asked.cursor()
     )
     try Query.jobs(filter).validate()
-    if let text = asked.text("text") { return try await jobs(filter, with: TextSearch(text)) }
-    guard case .jobs(let jobs, let next) = try await answer(.jobs(filter)) else { throw UnexpectedAnswer() }
+    if let text = asked.text("text") {
+      return try await jobs(filter, with: TextSearch(text, by: asked.cluster.caller), asked)
+    }
+    guard case .jobs(let jobs, let next) = try await asked.answer(.jobs(filter)) else {
+      throw UnexpectedAnswer()
+    }
     return .page(jobs.map { JobRow($0) }, next: next)
   }
 
-  private func jobs(_ filter: Query.JobFilter, with search: TextSearch) async throws -> Content {
+  private func jobs(_ filter: Query.JobFilter, with search: TextSearch, _ asked: RequestParameters)
+    async throws -> Content
+  {
     var (cursor, found) = (filter.before, [JobRow]())
     let since = BootClock().now().wall.microseconds - MasterCore.Settings().recent.microseconds
     while true {
-      let copies = await cluster.copies(.before(cursor, limit: Self.copiesMax))
+      let copies = await asked.cluster.copies(.before(cursor, limit: Self.copiesMax))
       guard let last = copies.last else { return .page(found) }
       let matching = copies.filter { copy in
         copy.head == copy.number && filter.user.map { $0 == copy.user } ?? true
           && filter.label.map { copy.labels.contains($0) } ?? true && search.isIn(copy)
       }.map(\.number)
-      for (number, job) in zip(matching, await cluster.jobs(matching)) {
+      for (number, job) in zip(matching, await asked.cluster.jobs(matching)) {
         guard filter.all || job.ended == .none || job.ended.microseconds >= since,
           filter.state.map({ $0 == job.shown }) ?? true
         else { continue }
@@ -142,7 +153,8 @@ extension Routes {
 
   private func job(_ asked: RequestParameters) async throws -> Content {
     let id = JobID(try asked.part("job"))
-    guard case .jobs(let jobs, _) = try await answer(.jobs(Query.JobFilter(job: id, all: true, limit: 1))),
+    guard
+      case .jobs(let jobs, _) = try await asked.answer(.jobs(Query.JobFilter(job: id, all: true, limit: 1))),
       let job = jobs.first
     else { throw UnexpectedAnswer() }
     return Content(JobRow(job).fields)
@@ -170,7 +182,7 @@ extension Routes {
       try JobID(key).validate(field: "key")
       job.key = key
     }
-    let done = try await cluster.submit(job)
+    let done = try await asked.cluster.submit(job)
     return Content(Self.fields(done), status: done.known ? .ok : .created)
   }
 

@@ -14,6 +14,7 @@ extension Routes {
       Endpoint(
         method: .get,
         path: "jobs/{job}/tasks/{task}/logs/\(name)",
+        action: .readJob,
         summary:
           "What a task has written to its \(isStderr ? "standard error" : "standard output"); takes `Range: bytes=…`.",
         answer: .bytes(type: "text/plain"),
@@ -21,14 +22,15 @@ extension Routes {
       ) { asked in
         let task = try asked.selector
         if let range = asked.request.headers[.range] {
-          return try await part(range, of: task, isStderr: isStderr)
+          return try await part(range, of: task, isStderr: isStderr, asked)
         }
-        return try await whole(task, isStderr: isStderr)
+        return try await whole(task, isStderr: isStderr, asked)
       }
     } + [
       Endpoint(
         method: .get,
         path: "jobs/{job}/tasks/{task}/logs",
+        action: .readJob,
         summary: "Both as they are written, as server-sent events `stdout`, `stderr` and at the end `end`.",
         parameters: [
           Endpoint.Parameter(
@@ -38,12 +40,14 @@ extension Routes {
           )
         ],
         answer: .bytes(type: "text/event-stream")
-      ) { try follow($0) }
+      ) { try await follow($0) }
     ]
   }
 
   /// Returns a part of a range, up to the size of one read. The headers say which part it is.
-  private func part(_ text: String, of task: TaskSelector, isStderr: Bool) async throws -> Response {
+  private func part(_ text: String, of task: TaskSelector, isStderr: Bool, _ asked: RequestParameters)
+    async throws -> Response
+  {
     guard let wanted = LogRange(range: text, of: task, isStderr: isStderr, atMost: Self.pieceMax) else {
       throw Refusal(
         .invalid,
@@ -51,7 +55,7 @@ extension Routes {
         "\(text.quoted) is no range. Write bytes=0-999, or bytes=-1000 for the last."
       )
     }
-    let piece = try await cluster.readLog(wanted)
+    let piece = try await asked.cluster.readLog(wanted)
     var headers: HTTPFields = [.contentType: Self.plain, .acceptRanges: "bytes", .cacheControl: "no-store"]
     guard !piece.bytes.isEmpty else {
       headers[.contentRange] = "bytes */\(piece.size)"
@@ -67,9 +71,11 @@ extension Routes {
   }
 
   /// Streams the output that exists at the time of the request, in several reads.
-  private func whole(_ task: TaskSelector, isStderr: Bool) async throws -> Response {
+  private func whole(_ task: TaskSelector, isStderr: Bool, _ asked: RequestParameters) async throws
+    -> Response
+  {
     let start = LogRange(task: task, isStderr: isStderr, from: 0, count: Self.pieceMax)
-    let first = try await cluster.readLog(start)
+    let first = try await asked.cluster.readLog(start)
     let body = ResponseBody { writer in
       var (wanted, piece) = (start, first)
       while !piece.bytes.isEmpty {
@@ -80,7 +86,7 @@ extension Routes {
         try await writer.write(ByteBuffer(bytes: piece.bytes))
         wanted.from = piece.offset + UInt64(piece.bytes.count)
         if wanted.from >= first.size { break }
-        piece = try await cluster.readLog(wanted)
+        piece = try await asked.cluster.readLog(wanted)
         // The task was retried. The new attempt has its own output.
         if piece.attempt != first.attempt { break }
       }
@@ -97,22 +103,26 @@ extension Routes {
 
   /// Streams output as events. If the client reconnects, its last event ID contains the position to continue
   /// from.
-  private func follow(_ asked: RequestParameters) throws -> Response {
+  private func follow(_ asked: RequestParameters) async throws -> Response {
     var wanted = LogFollow(task: try asked.selector)
     wanted.tail.bytes = UInt64(try asked.number("tail", in: 0...1 << 40) ?? 0)
     if let id = asked.request.headers[.lastEventID], let position = LogPosition(id: id) {
       wanted.position = position
     }
-    return .events(asked.request) { [cluster, wanted] writer in
+    let follow = try await asked.cluster.logFollower(wanted)
+    return .events(asked.request) { [wanted] writer in
       // The channel has no buffer. The node is therefore read only as fast as the client reads.
       let news = AsyncChannel<LogNews>()
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask {
           defer { news.finish() }
-          try await cluster.followLog(wanted) { await news.send($0) }
+          try await follow { await news.send($0) }
         }
         var text = LogText(from: wanted.position)
-        for await one in news { try await writer.write(contentsOf: text.events(of: one)) }
+        for await one in news {
+          try asked.admission.checkLogin()
+          try await writer.write(contentsOf: text.events(of: one))
+        }
         try await group.next()
       }
     }

@@ -8,15 +8,19 @@ extension Routes {
       Endpoint(
         method: .get,
         path: "overview",
+        action: .view,
         summary: "The cluster at one glance; failures are counted since the present master leads.",
         answer: .example(OverviewSheet(ClusterOverview()).fields)
-      ) { _ in
-        guard case .overview(let overview) = try await answer(.overview) else { throw UnexpectedAnswer() }
+      ) { asked in
+        guard case .overview(let overview) = try await asked.answer(.overview) else {
+          throw UnexpectedAnswer()
+        }
         return Content(OverviewSheet(overview).fields)
       },
       Endpoint(
         method: .get,
         path: "overview/history",
+        action: .view,
         summary:
           "The last hour in columns, the oldest first: `null` is not known, `ended` and `failed` are of each step.",
         answer: .example(ClusterUsageHistory().fields)
@@ -31,11 +35,12 @@ extension Routes {
       Endpoint(
         method: .get,
         path: "nodes/{node}",
+        action: .view,
         summary: "One node.",
         answer: .example(NodeRow.example.fields)
       ) { asked in
         let name = try asked.part("node")
-        guard case .nodes(let nodes) = try await answer(.nodes) else { throw UnexpectedAnswer() }
+        guard case .nodes(let nodes) = try await asked.answer(.nodes) else { throw UnexpectedAnswer() }
         guard let node = nodes.first(where: { $0.status.name == name }) else {
           throw Refusal(
             .notFound,
@@ -58,26 +63,34 @@ extension Routes {
       Endpoint(
         method: .get,
         path: "masters",
+        action: .view,
         summary: "Masters, the one that leads first.",
         answer: .page(of: .example(MasterRow.example.fields))
-      ) { _ in Content.page(await cluster.masters().map { MasterRow($0) }) },
+      ) { asked in Content.page(await asked.cluster.masters().map { MasterRow($0) }) },
       Endpoint(
         method: .get,
         path: "policy",
+        action: .view,
         summary: "What decides who goes next.",
         answer: .example(PolicySheet(PolicySetting()).fields)
-      ) { _ in try await policy() },
+      ) { try await policy($0) },
     ]
   }
 
-  func policy() async throws -> Content {
-    guard case .policy(let setting) = try await answer(.policy) else { throw UnexpectedAnswer() }
+  func policy(_ asked: RequestParameters) async throws -> Content {
+    guard case .policy(let setting) = try await asked.answer(.policy) else { throw UnexpectedAnswer() }
     return Content(PolicySheet(setting).fields)
   }
 
   private func list(_ path: String, _ summary: String, _ query: Query, _ example: some Row) -> Endpoint {
-    Endpoint(method: .get, path: path, summary: summary, answer: .page(of: .example(example.fields))) { _ in
-      switch try await answer(query) {
+    Endpoint(
+      method: .get,
+      path: path,
+      action: .view,
+      summary: summary,
+      answer: .page(of: .example(example.fields))
+    ) { asked in
+      switch try await asked.answer(query) {
       case .nodes(let nodes): Content.page(nodes.map { NodeRow($0) })
       case .racks(let racks): Content.page(racks.map { RackRow($0) })
       case .frameworks(let frameworks): Content.page(frameworks.map { FrameworkRow($0) })

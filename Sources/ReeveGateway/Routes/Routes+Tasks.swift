@@ -13,6 +13,7 @@ extension Routes {
       Endpoint(
         method: .get,
         path: "tasks",
+        action: .view,
         summary: "Tasks of all jobs, in the order of their submission.",
         parameters: [
           .state, Self.reason,
@@ -24,6 +25,7 @@ extension Routes {
       Endpoint(
         method: .get,
         path: "jobs/{job}/tasks",
+        action: .view,
         summary: "Tasks of a job.",
         parameters: [
           .state, Self.reason, .label, .text,
@@ -38,11 +40,13 @@ extension Routes {
       Endpoint(
         method: .get,
         path: "jobs/{job}/tasks/{task}",
+        action: .view,
         summary: "One task with its attempts, and what it uses while it runs.",
         answer: .example(TaskRow.detailedExample.fields)
       ) { asked in
         let filter = Query.TaskFilter(what: try asked.selector, limit: 1, details: true)
-        guard case .tasks(let tasks, _) = try await answer(.tasks(filter)), let task = tasks.first else {
+        guard case .tasks(let tasks, _) = try await asked.answer(.tasks(filter)), let task = tasks.first
+        else {
           throw UnexpectedAnswer()
         }
         return Content(TaskRow(task).fields)
@@ -50,10 +54,11 @@ extension Routes {
       Endpoint(
         method: .get,
         path: "jobs/{job}/tasks/{task}/explain",
+        action: .view,
         summary: "Why a task is where it is.",
         answer: .example(ExplanationSheet.example.fields)
       ) { asked in
-        guard case .explained(let explanation) = try await answer(.explain(asked.selector)) else {
+        guard case .explained(let explanation) = try await asked.answer(.explain(asked.selector)) else {
           throw UnexpectedAnswer()
         }
         return Content(ExplanationSheet(explanation).fields)
@@ -61,11 +66,12 @@ extension Routes {
       Endpoint(
         method: .get,
         path: "queue",
+        action: .view,
         summary: "Tasks that wait for their turn, in the order in which they are considered.",
         parameters: [.limit],
         answer: .page(of: .example(TaskRow.example.fields))
       ) { asked in
-        guard case .tasks(let tasks, _) = try await answer(.queue(limit: asked.limit())) else {
+        guard case .tasks(let tasks, _) = try await asked.answer(.queue(limit: asked.limit())) else {
           throw UnexpectedAnswer()
         }
         return Content.page(tasks.map { TaskRow($0) })
@@ -98,7 +104,8 @@ extension Routes {
     if let text = asked.text("text") {
       if !job.isEmpty { _ = try await parts(asked) }
       let node = asked.text("node")
-      return try await tasks(of: job, with: TextSearch(text, what), after: after, limit: limit) { view in
+      let search = TextSearch(text, what, by: asked.cluster.caller)
+      return try await tasks(asked, of: job, with: search, after: after, limit: limit) { view in
         reason.map { $0 == view.reason } ?? true
           && (node.map { $0 == view.node && view.state.hasAttempt } ?? true)
       }
@@ -107,7 +114,7 @@ extension Routes {
     var found: [TaskView] = []
     // Filters by reason after each query, because the query can't. A page may therefore need several queries.
     repeat {
-      guard case .tasks(let tasks, let next) = try await answer(.tasks(filter)) else {
+      guard case .tasks(let tasks, let next) = try await asked.answer(.tasks(filter)) else {
         throw UnexpectedAnswer()
       }
       let wanted = tasks.filter { task in reason.map { $0 == task.reason } ?? true }
@@ -122,6 +129,7 @@ extension Routes {
   }
 
   private func tasks(
+    _ asked: RequestParameters,
     of job: String,
     with search: TextSearch,
     after: UInt64,
@@ -132,8 +140,8 @@ extension Routes {
     while found.count < limit {
       let copies =
         job.isEmpty
-        ? await cluster.copies(.after(TaskNumber(last), limit: Self.jobsMax))
-        : await cluster.copies(.job(JobID(job)))
+        ? await asked.cluster.copies(.after(TaskNumber(last), limit: Self.jobsMax))
+        : await asked.cluster.copies(.job(JobID(job)))
       // The search takes long. A separate thread does it, because the pool for Swift tasks has few.
       let numbers = await onThread { [last] in
         copies.reduce(into: [TaskNumber]()) { found, copy in
@@ -141,7 +149,7 @@ extension Routes {
           found += search.tasks(of: copy, after: last, limit: limit - found.count)
         }
       }
-      for view in await cluster.views(of: numbers) where isWanted(view) {
+      for view in await asked.cluster.views(of: numbers) where isWanted(view) {
         found.append(view)
         if found.count == limit { break }
       }

@@ -5,27 +5,40 @@ import ReeveOutput
 
 /// The endpoints of the HTTP API. Objects have the same fields as in `reeve … --json`.
 struct Routes: Sendable {
-  let cluster: any ClusterAPI
-  let feed: EventHub
   let history: ClusterUsageHistory
 
   var endpoints: [Endpoint] {
     overviewEndpoints + jobEndpoints + pictureEndpoints + taskEndpoints + logEndpoints + clusterEndpoints
       + orderEndpoints
-      + [eventsEndpoint]
+      + [eventsEndpoint, callerEndpoint]
   }
 
-  func add(to router: RouterGroup<BasicRequestContext>) {
+  func add(to router: RouterGroup<WebContext>, behind gate: WebGate) {
     let endpoints = endpoints
     for endpoint in endpoints {
       router.on(RouterPath(endpoint.path), method: endpoint.method) { request, context in
-        let asked = try RequestParameters(request, context, known: endpoint.parameters)
+        let admission = try gate.admit(request, context, for: endpoint.action)
+        let asked = try RequestParameters(request, context, admission, known: endpoint.parameters)
         return try await endpoint.perform(asked).response(from: request, context: context)
       }
     }
     router.get("openapi.json") { request, context in
-      Content(Description(endpoints: endpoints).value).response(from: request, context: context)
+      _ = try gate.admit(request, context, for: .view)
+      return Content(Description(endpoints: endpoints).value).response(from: request, context: context)
     }
+  }
+
+  private var callerEndpoint: Endpoint {
+    @Sendable func fields(_ caller: Caller) -> [Field] {
+      [Field("user", .text(caller.user)), Field("access", .text(caller.access.rawValue))]
+    }
+    return Endpoint(
+      method: .get,
+      path: "me",
+      action: .view,
+      summary: "Your user name and access level.",
+      answer: .example(fields(Caller(user: "ann", access: .user)))
+    ) { Content(fields($0.cluster.caller)) }
   }
 
   /// Returns the methods that a path supports, for error messages.
@@ -37,12 +50,6 @@ struct Routes: Sendable {
         && zip(own, parts).allSatisfy { $0.hasPrefix("{") || $0 == $1 }
     }
     return there.map(\.method.rawValue)
-  }
-
-  func answer(_ query: Query) async throws -> Answer {
-    let answer = await cluster.answer(query)
-    if case .refused(let refusal) = answer { throw refusal }
-    return answer
   }
 }
 

@@ -8,7 +8,7 @@ import ReeveWire
 /// The functions of the leader that its HTTP gateway uses.
 struct LeaderAPI: ClusterAPI {
   let runtime: MasterRuntime
-  let service: MastersService
+  let masterGroup: MasterGroup
 
   func answer(_ query: Query) async -> Answer { await runtime.answer(query) }
 
@@ -28,17 +28,19 @@ struct LeaderAPI: ClusterAPI {
     return views
   }
 
-  func masters() async -> [MasterView] { await service.masters }
+  func masters() async -> [MasterView] { await masterGroup.masters }
 
-  func submit(_ job: JobSpec) async throws(Refusal) -> Submission {
-    try job.validate()
-    let reply = Promise<Result<Submission, Refusal>>()
-    runtime.submit(job, reply)
-    return try await reply.value.get()
+  func owners(of jobs: [JobID]) async -> [JobID: String] {
+    let answer = await runtime.look(runtime.answers) { .ownersWanted($0, jobs) }.value
+    guard case .jobs(let jobs, _) = answer else { return [:] }
+    return Dictionary(jobs.map { ($0.id, $0.user) }) { first, _ in first }
+  }
+
+  func submit(_ job: JobSpec, by permit: Permit) async throws(Refusal) -> Submission {
+    try await runtime.submit(job, by: permit).value.get()
   }
 
   func order(_ command: OperatorCommand, _ what: [TaskSelector]) async throws(Refusal) -> Int {
-    try command.validate(of: what)
     try command.checkRecord()
     let count = try await runtime.ask(runtime.commands) { .ordered($0, command, what) }.value.get()
     if command == .deleteFiles { try await runtime.deleteFiles(of: what.map { JobID($0.job) }) }

@@ -13,16 +13,23 @@ final class LeaderProxy: Sendable {
   private let connections: Connections
   private let looks: RepeatedTask
 
+  /// The destination of new connections.
+  enum Upstream: Sendable {
+    case leader(Address)
+    /// The leader's web page can't be reached from this machine. Clients get this text as an HTTP error.
+    case unreachable(String)
+  }
+
   /// How often the proxy looks for the leader.
   private static let lookEvery = TimeAmount.milliseconds(20)
 
   /// - Parameters:
   ///   - address: The address to listen on. Port 0: any free port.
-  ///   - findLeader: Returns the address of the leader, if there is one. It is called often, so it must be
+  ///   - findLeader: Returns the leader, if there is one. It is called often, so it must be
   ///     fast.
   /// - Throws: An error of NIO if the address can't be used.
-  init(at address: Address, findLeader: @escaping @Sendable () -> Address?) async throws {
-    let (connections, leader) = (Connections(), LatestValue<Address>())
+  init(at address: Address, findLeader: @escaping @Sendable () -> Upstream?) async throws {
+    let (connections, leader) = (Connections(), LatestValue<LeaderProxy.Upstream>())
     listener = try await ServerBootstrap(group: .singletonMultiThreadedEventLoopGroup)
       .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
       // Reading starts once the connection to the leader is open.
@@ -35,7 +42,8 @@ final class LeaderProxy: Sendable {
       .bind(host: address.host, port: address.port).get()
     let own = Address(host: address.host, port: listener.localAddress?.port ?? address.port)
     looks = listener.eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: Self.lookEvery) { _ in
-      leader.value = findLeader().flatMap { $0 == own ? nil : $0 }
+      let found = findLeader()
+      if case .leader(own)? = found { leader.value = nil } else { leader.value = found }
     }
     (self.address, self.connections) = (own, connections)
   }
@@ -59,11 +67,29 @@ struct LeaderProxies: Sendable {
   /// - Throws: An error of NIO if an address can't be used.
   init(_ options: MasterOptions, findLeader: @escaping @Sendable () -> MasterRecord?) async throws {
     calls = try await LeaderProxy(at: options.address) {
-      findLeader().flatMap { try? Address(parsing: $0.address) }
+      findLeader().flatMap { try? .leader(Address(parsing: $0.address)) }
     }
-    web = try await firstFree(of: options.httpAddresses(beside: calls.address)) { address in
-      try await LeaderProxy(at: address) { findLeader().flatMap { try? Address(parsing: $0.http) } }
+    let own = calls.address
+    web = try await firstFree(of: options.httpAddresses(beside: own)) { address in
+      try await LeaderProxy(at: address) { findLeader().flatMap { Self.page(of: $0, from: own, options) } }
     }
+  }
+
+  /// Finds the leader's web page. A loopback address of another machine would lead to a wrong local port.
+  private static func page(of leader: MasterRecord, from own: Address, _ options: MasterOptions)
+    -> LeaderProxy.Upstream?
+  {
+    guard let http = try? Address(parsing: leader.http), let calls = try? Address(parsing: leader.address)
+    else {
+      return nil
+    }
+    // Masters without a store share their machine.
+    let isLocal = options.store == nil || calls.isLoopback || calls.host == own.host
+    if isLocal || !http.isLoopback { return .leader(http) }
+    return .unreachable(
+      "This master is a standby. The leader on \(calls.host) serves the web page only at \(http) of its own "
+        + "machine. Connect there, or give all masters --http-cert and --http-key.\n"
+    )
   }
 
   var address: Address { calls.address }
@@ -119,7 +145,7 @@ private final class Connections: Sendable {
 /// Connects one client to the leader.
 private struct ProxiedConnection: Sendable {
   let client: any NIOCore.Channel
-  let leader: LatestValue<Address>
+  let leader: LatestValue<LeaderProxy.Upstream>
   let connections: Connections
   private let end = NIODeadline.now() + Self.timeout
 
@@ -127,7 +153,7 @@ private struct ProxiedConnection: Sendable {
   /// The time after which the client should try another master.
   private static let timeout = TimeAmount.seconds(10)
 
-  init(client: any NIOCore.Channel, leader: LatestValue<Address>, connections: Connections) {
+  init(client: any NIOCore.Channel, leader: LatestValue<LeaderProxy.Upstream>, connections: Connections) {
     self.client = client
     self.leader = leader
     self.connections = connections
@@ -135,7 +161,27 @@ private struct ProxiedConnection: Sendable {
 
   /// Connects the client to the leader, and waits for one if necessary.
   func join() {
-    guard let leader = leader.value else { return joinLater() }
+    switch leader.value {
+    case .leader(let address)?: connect(to: address)
+    case .unreachable(let text)?: reject(with: text)
+    case nil: joinLater()
+    }
+  }
+
+  private func reject(with text: String) {
+    let head = "HTTP/1.1 503 Service Unavailable\r\nContent-Type: text/plain\r\nConnection: close\r\n"
+    // The request is read and dropped. Closing with unread data would reset the connection.
+    client.setOption(.autoRead, value: true).whenFailure { _ in }
+    client.eventLoop.scheduleTask(in: Self.lookEvery) {
+      client.writeAndFlush(
+        ByteBuffer(string: "\(head)Content-Length: \(text.utf8.count)\r\n\r\n\(text)"),
+        promise: nil
+      )
+    }
+    client.eventLoop.scheduleTask(in: .seconds(1)) { client.close(promise: nil) }
+  }
+
+  private func connect(to leader: Address) {
     ClientBootstrap(group: client.eventLoop)
       .channelOption(.autoRead, value: false)
       .connect(host: leader.host, port: leader.port)

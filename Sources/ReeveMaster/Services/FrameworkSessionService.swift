@@ -7,15 +7,29 @@ import ReeveWire
 
 /// The master's end of the streams to frameworks.
 struct FrameworkSessionService: Reeve_V1_FrameworkSession.SimpleServiceProtocol {
-  let runtime: MasterRuntime
-
-  /// The silence after which a framework counts as disconnected. Both sides send at least every 1.5 seconds.
-  private static let heartbeatTimeout = TimeSpan.seconds(10)
+  let gate: LeaderGate
 
   @concurrent func open(
     request: RPCAsyncSequence<Reeve_V1_FrameworkUp, any Error>,
     response: RPCWriter<Reeve_V1_FrameworkDown>,
     context: ServerContext
+  ) async throws {
+    let call = try gate.enter(context, for: .submit)
+    try await FrameworkStream(runtime: call.runtime, permit: call.permit).run(request, response)
+  }
+}
+
+/// The stream of one framework, whose owner is the caller.
+private struct FrameworkStream {
+  let runtime: MasterRuntime
+  let permit: Permit
+
+  /// The silence after which a framework counts as disconnected. Both sides send at least every 1.5 seconds.
+  private static let heartbeatTimeout = TimeSpan.seconds(10)
+
+  @concurrent func run(
+    _ request: RPCAsyncSequence<Reeve_V1_FrameworkUp, any Error>,
+    _ response: RPCWriter<Reeve_V1_FrameworkDown>
   ) async throws {
     let session = SessionNumber(runtime.sessions.next())
     let outbox = Outbox<MasterRuntime.FrameworkMessage>()
@@ -80,8 +94,13 @@ struct FrameworkSessionService: Reeve_V1_FrameworkSession.SimpleServiceProtocol 
         message: "The framework speaks protocol \(wire.`protocol`), this master \(protocolVersion)."
       )
     }
-    let info = try FrameworkInfo(wire: wire)
+    var info = try FrameworkInfo(wire: wire)
     try info.validate()
+    do throws(Refusal) { info.user = try permit.caller.owner(requested: info.user) } catch {
+      permit.record("subscribe", object: info.id.text, refusal: error)
+      throw error
+    }
+    runtime.subscribers.insert(MasterRuntime.PendingSubscription(id: info.id, permit: permit), for: session)
     runtime.log.info(
       "framework",
       metadata: ["framework": "\(info.id)", "role": "\(info.role)", "session": "\(session)"]
@@ -100,8 +119,11 @@ struct FrameworkSessionService: Reeve_V1_FrameworkSession.SimpleServiceProtocol 
   ) -> MasterEvent? {
     if case .heartbeat? = message.message { return nil }
     do {
-      let request = try FrameworkRequest(wire: message, of: info)
-      return try runtime.handle(request, serial: message.serial, on: session)
+      var request = try FrameworkRequest(wire: message, of: info)
+      if case .accept(let offers, let spec, let hasRoom) = request {
+        request = .accept(offers, try permit.admit(spec), hasRoom: hasRoom)
+      }
+      return try runtime.handle(request, serial: message.serial, on: session).limited(to: permit.caller)
     } catch {
       outbox.post(.reply(message.serial, .failure(Refusal(ofRequest: error))))
       return nil

@@ -1,74 +1,54 @@
-import Dispatch
 import GRPCCore
-import Glibc
+import ReeveGateway
 import ReeveModel
-import ReeveReplication
 import ReeveRuntime
 import ReeveWire
 
-/// Lists the masters, and transfers the leadership to another one.
+/// Lists the masters, transfers the leadership to another one, and makes links to the web page.
 struct MastersService: Reeve_V1_Masters.SimpleServiceProtocol {
-  let lease: any Lease
-  /// The last position of the journal.
-  let position: @Sendable () -> UInt64
-
-  private static let answerTime = DispatchTimeInterval.milliseconds(10)
+  let gate: LeaderGate
+  let sessions: WebSessions
+  let web: WebSettings
 
   @concurrent func list(request: Reeve_V1_ListMastersRequest, context: ServerContext) async throws
     -> Reeve_V1_ListMastersReply
   {
     var answer = Reeve_V1_ListMastersReply()
-    answer.masters = await masters.map { Reeve_V1_MasterStatus($0) }
-    return answer
-  }
-
-  /// All masters, the leader first.
-  var masters: [MasterView] {
-    get async {
-      let position = position()
-      return await onThread(lease.masters).enumerated().map { i, record in
-        MasterView(
-          address: record.address,
-          isLeading: i == 0,
-          behind: i == 0 ? 0 : Int(position - min(record.count, position)),
-          pid: Int(record.process.pid),
-          http: record.http
-        )
-      }
+    answer.masters = await (try gate.enter(context, for: .view)).masters.masters.map {
+      Reeve_V1_MasterStatus($0)
     }
+    return answer
   }
 
   @concurrent func promote(request: Reeve_V1_PromoteRequest, context: ServerContext) async throws
     -> Reeve_V1_PromoteReply
   {
     var answer = Reeve_V1_PromoteReply()
-    let all = await onThread(lease.masters)
-    let others = all.dropFirst()
-    guard request.address.isEmpty || request.address != all.first?.address else {
-      answer.address = request.address
-      return answer
+    do throws(Refusal) {
+      let call = try gate.enter(context, for: .manageCluster)
+      answer.address = try await call.permit.audited("promote", object: request.address) {
+        () async throws(Refusal) in
+        try await call.masters.promote(request.address)
+      }
+    } catch { answer.problem = Reeve_V1_Problem(error) }
+    return answer
+  }
+
+  @concurrent func webLink(request: Reeve_V1_WebLinkRequest, context: ServerContext) async throws
+    -> Reeve_V1_WebLinkReply
+  {
+    let call = try gate.enter(context, for: .view)
+    guard case .user(let token) = context.peer.identity else {
+      throw Refusal(.denied, "only users can log in.")
     }
-    let wanted =
-      request.address.isEmpty
-      ? others.max { $0.count < $1.count } : others.first { $0.address == request.address }
-    guard let wanted else {
-      let known = others.map(\.address).joined(separator: ", ")
-      let refusal = Refusal(
-        .notFound,
-        field: "address",
-        others.isEmpty
-          ? "No other master stands by. Start one with `reeve master` on the same data directory."
-          : "No master stands by at \(request.address.quoted). There is one at: \(known)."
-      )
-      answer.problem = Reeve_V1_Problem(refusal)
-      return answer
+    var answer = Reeve_V1_WebLinkReply()
+    answer.address = await call.masters.masters.first?.http ?? ""
+    answer.https = web.usesHTTPS
+    // Browsers accept a certificate only for its name.
+    if web.usesHTTPS, let name = web.names.first, let own = try? Address(parsing: answer.address) {
+      answer.address = "\(name):\(own.port)"
     }
-    // The master ends as if by SIGTERM, which keeps all decisions. The delay lets the answer leave first.
-    DispatchQueue.global().asyncAfter(deadline: .now() + Self.answerTime) {
-      lease.leave(to: wanted.address)
-      kill(getpid(), SIGTERM)
-    }
-    answer.address = wanted.address
+    answer.code = sessions.makeLink(for: token)
     return answer
   }
 }

@@ -1,11 +1,12 @@
 import GRPCCore
 import ReeveCore
+import ReeveGateway
 import ReeveModel
 import ReeveRuntime
 import ReeveWire
 
 // Passes on the files of a sandbox from its node.
-extension SchedulerService {
+extension UserCall {
   /// How long an agent may take to restart.
   private static let patience = Duration.seconds(5)
   private static let pause = Duration.milliseconds(200)
@@ -40,20 +41,29 @@ extension SchedulerService {
     _ replies: LatestValue<Bool>
   ) async throws {
     let task = try await task(of: request)
+    let attempt = AttemptID(request.attempt)
+    // The node finds a sandbox by its attempt, which could belong to another user's task.
+    let attempts = [task.attempt] + (task.details?.attempts.map(\.attempt) ?? [])
+    guard caller.ownsAllJobs || attempts.contains(attempt) else {
+      throw Refusal(
+        .notFound,
+        field: "attempt",
+        "attempt \(attempt) of \(task.job)/\(task.name) not found. `reeve show` lists the latest ones."
+      )
+    }
     let node = request.files.node
-    let address = await cluster.runtime.address(ofNode: node)
+    let address = await runtime.address(ofNode: node)
     if address.isEmpty {
-      if await cluster.runtime.isGone(node: node) {
+      if await runtime.isGone(node: node) {
         throw request.unreachable("is lost. Start its agent again, and repeat the command")
       }
       throw RPCError(code: .unavailable, message: "its address isn't known yet")
     }
     // The agent needs the end of the attempt to say whether its files were removed.
-    let attempt = AttemptID(request.attempt)
     var read = Reeve_V1_ReadLogRequest(task, attempt, on: node, isStderr: false, from: 0)
     read.files = request.files
     do {
-      try await cluster.runtime.nodes.call(address) { [read] node in
+      try await runtime.nodes.call(address) { [read] node in
         try await node.readLog(read, options: callOptions) { answer in
           // Agents of older versions send output instead.
           for try await chunk in answer.messages where chunk.hasFiles {
@@ -71,10 +81,12 @@ extension SchedulerService {
   }
 
   private func task(of request: Reeve_V1_LogsRequest) async throws(Refusal) -> TaskView {
-    let selector = TaskSelector(job: request.job, task: request.task)
+    let selector = try await cluster.authorize(
+      .readJob,
+      on: TaskSelector(job: request.job, task: request.task)
+    )
     try selector.validateNamed()
     let query = Query.tasks(Query.TaskFilter(what: selector, limit: 1, details: true))
-    let runtime = cluster.runtime
     switch runtime.complete(await runtime.look(runtime.answers) { .asked($0, query) }.value) {
     case .tasks(let tasks, _) where !tasks.isEmpty: return tasks[0]
     case .refused(let refusal): throw refusal

@@ -1,5 +1,6 @@
 import GRPCCore
 import ReeveCore
+import ReeveGateway
 import ReeveModel
 import ReeveRuntime
 import ReeveWire
@@ -11,9 +12,13 @@ extension SchedulerService {
     context: ServerContext
   ) async throws -> Reeve_V1_WriteInputReply {
     do {
-      if request.hasUpload { return try await upload(request) }
-      let selector = TaskSelector(job: request.job, task: request.task)
-      guard let (task, address) = try await cluster.runtime.runningAttempt(of: selector) else {
+      if request.hasUpload { return try await gate.enter(context, for: .submit).upload(request) }
+      let call = try gate.enter(context, for: .manageJob)
+      let selector = try await call.cluster.authorize(
+        .manageJob,
+        on: TaskSelector(job: request.job, task: request.task)
+      )
+      guard let (task, address) = try await call.runtime.runningAttempt(of: selector) else {
         return Reeve_V1_WriteInputReply()
       }
       let attempt = task.attempt
@@ -24,7 +29,7 @@ extension SchedulerService {
         own = Reeve_V1_WriteInputRequest(question, job: JobID(request.job), task: request.task)
       }
       own.attempt = attempt.rawValue
-      return try await cluster.runtime.nodes.call(address) { [own] node in
+      return try await call.runtime.nodes.call(address) { [own] node in
         try await node.writeInput(own, options: callOptions)
       }
     } catch let refusal as Refusal {

@@ -5,7 +5,7 @@ import ReeveRuntime
 import ReeveWire
 
 // Passes uploaded files on to the nodes that keep them.
-extension SchedulerService {
+extension UserCall {
   /// As for checkpoints, a second node has a copy.
   private static let copies = 2
 
@@ -15,14 +15,14 @@ extension SchedulerService {
   /// where the slower node is, because nodes ignore bytes that they have.
   @concurrent func upload(_ request: Reeve_V1_WriteInputRequest) async throws -> Reeve_V1_WriteInputReply {
     let archive = try UploadedArchive(wire: request.upload)
-    let found = await cluster.runtime.ask(cluster.runtime.holders) {
+    let found = await runtime.ask(runtime.holders) {
       .holdersSought($0, archive.seed, node: "")
     }.value
     var replies: [Reeve_V1_WriteInputReply] = []
     var problem = Refusal(.unavailable, "No node is up that could keep the uploaded files. Try again later.")
     for holder in found.holders where !holder.address.isEmpty {
       do {
-        let reply = try await cluster.runtime.nodes.call(holder.address) { node in
+        let reply = try await runtime.nodes.call(holder.address) { node in
           try await node.writeInput(request, options: callOptions)
         }
         if reply.hasProblem { throw try Refusal(wire: reply.problem) }

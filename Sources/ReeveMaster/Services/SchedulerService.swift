@@ -8,10 +8,7 @@ import ReeveWire
 
 /// The gRPC service for users and programs. It parses and validates requests outside of the core's thread.
 struct SchedulerService: Reeve_V1_Scheduler.SimpleServiceProtocol {
-  let cluster: LeaderAPI
-  let feed: EventHub
-
-  private var runtime: MasterRuntime { cluster.runtime }
+  let gate: LeaderGate
 
   /// The maximum number of unanswered requests per stream.
   private static let window = 64
@@ -19,18 +16,21 @@ struct SchedulerService: Reeve_V1_Scheduler.SimpleServiceProtocol {
   @concurrent func submit(request: Reeve_V1_SubmitRequest, context: ServerContext) async throws
     -> Reeve_V1_SubmitReply
   {
-    Reeve_V1_SubmitReply(await submit(request.job).value)
+    do throws(Refusal) {
+      return Reeve_V1_SubmitReply(await (try gate.enter(context, for: .submit)).submit(request.job).value)
+    } catch { return Reeve_V1_SubmitReply(.failure(error)) }
   }
 
   @concurrent func submitLarge(
     request: RPCAsyncSequence<Reeve_V1_SubmitChunk, any Error>,
     context: ServerContext
   ) async throws -> Reeve_V1_SubmitReply {
+    let call = try gate.enter(context, for: .submit)
     var staging = JobStaging()
     for try await chunk in request {
       do {
         guard let spec = try staging.take(chunk) else { continue }
-        return Reeve_V1_SubmitReply(await submit(spec).value)
+        return Reeve_V1_SubmitReply(await call.submit(spec).value)
       } catch {
         return Reeve_V1_SubmitReply(.failure(Refusal(ofRequest: error)))
       }
@@ -45,16 +45,16 @@ struct SchedulerService: Reeve_V1_Scheduler.SimpleServiceProtocol {
     response: RPCWriter<Reeve_V1_SubmitReply>,
     context: ServerContext
   ) async throws {
-    try await answerInOrder(request, response, ask: { submit($0.job) }) { Reeve_V1_SubmitReply($0) }
+    let call = try gate.enter(context, for: .submit)
+    try await answerInOrder(request, response, ask: { call.submit($0.job) }) { Reeve_V1_SubmitReply($0) }
   }
 
   @concurrent func ask(request: Reeve_V1_Query, context: ServerContext) async throws -> Reeve_V1_Answer {
-    if context.peer.process != nil {
-      guard case .fileNeeds = request.question else {
-        throw Refusal(.denied, field: "certificate", "Agents may only ask which files are still needed.")
-      }
-    }
-    do { return Reeve_V1_Answer(await runtime.answer(try Query(wire: request))) } catch {
+    if context.peer.process != nil { return Reeve_V1_Answer(try await gate.answerAgent(request)) }
+    do {
+      let query = try Query(wire: request)
+      return Reeve_V1_Answer(await (try gate.enter(context, for: query.action)).cluster.answer(query))
+    } catch {
       return Reeve_V1_Answer(.refused(Refusal(ofRequest: error)))
     }
   }
@@ -64,9 +64,10 @@ struct SchedulerService: Reeve_V1_Scheduler.SimpleServiceProtocol {
     response: RPCWriter<Reeve_V1_Answer>,
     context: ServerContext
   ) async throws {
+    let call = try gate.enter(context, for: .view)
     // Users wait for the answers, and they take little time compared with a million tasks.
-    try await answerInOrder(request, response, priority: .high, ask: { ask($0) }) { [runtime] in
-      Reeve_V1_Answer(runtime.complete($0))
+    try await answerInOrder(request, response, priority: .high, ask: { call.ask($0) }) {
+      Reeve_V1_Answer(await call.cluster.redact(call.runtime.complete($0)))
     }
   }
 
@@ -76,7 +77,9 @@ struct SchedulerService: Reeve_V1_Scheduler.SimpleServiceProtocol {
     var answer = Reeve_V1_OrderReply()
     do {
       let what = request.what.map { TaskSelector(wire: $0) }
-      answer.ordered = UInt64(try await cluster.order(try OperatorCommand(wire: request), what))
+      let command = try OperatorCommand(wire: request)
+      // `GuardedCluster` checks the command's own action, so that a rejection is recorded with its object.
+      answer.ordered = UInt64(try await gate.enter(context, for: .view).cluster.order(command, what))
     } catch { answer.problem = Reeve_V1_Problem(Refusal(ofRequest: error)) }
     return answer
   }
@@ -84,7 +87,7 @@ struct SchedulerService: Reeve_V1_Scheduler.SimpleServiceProtocol {
   @concurrent func resize(request: Reeve_V1_ResizeRequest, context: ServerContext) async throws
     -> Reeve_V1_ResizeReply
   {
-    do throws(Refusal) { return try await runtime.resize(request) } catch {
+    do throws(Refusal) { return try await gate.enter(context, for: .manageJob).resize(request) } catch {
       return Reeve_V1_ResizeReply(.failure(error))
     }
   }
@@ -94,10 +97,7 @@ struct SchedulerService: Reeve_V1_Scheduler.SimpleServiceProtocol {
   {
     var answer = Reeve_V1_ForgetNodeReply()
     do {
-      try TaskName.validate(request.node, of: "node", field: "node")
-      let count = try await runtime.ask(runtime.forgets, { .forgetRequested($0, node: request.node) }).value
-        .get()
-      answer.waited = UInt64(count)
+      answer.waited = UInt64(try await gate.enter(context, for: .manageCluster).forget(node: request.node))
     } catch { answer.problem = Reeve_V1_Problem(Refusal(ofRequest: error)) }
     return answer
   }
@@ -107,6 +107,7 @@ struct SchedulerService: Reeve_V1_Scheduler.SimpleServiceProtocol {
     response: RPCWriter<Reeve_V1_JobProgress>,
     context: ServerContext
   ) async throws {
+    let runtime = try gate.enter(context, for: .view).runtime
     let jobs = request.jobs.map { JobID($0) }
     for (i, job) in jobs.enumerated() { try job.validate(field: "jobs[\(i)]") }
     let (number, outbox) = runtime.listen(runtime.watches) { .watchOpened($0, jobs) }
@@ -131,10 +132,13 @@ struct SchedulerService: Reeve_V1_Scheduler.SimpleServiceProtocol {
     topics.formUnion(request.tasks.map { EventHub.Topic.task(TaskSelector(wire: $0)) })
     if request.cluster { topics.insert(.cluster) }
     try EventHub.validate(topics)
-    let listener = feed.listen(to: topics, after: 0)
-    defer { feed.leave(listener) }
+    let cluster = try gate.enter(context, for: .view).cluster
+    let listener = cluster.listen(to: topics)
+    defer { cluster.leave(listener) }
     while !Task.isCancelled {
-      for event in await listener.next() { try await response.write(Reeve_V1_Event(event.said)) }
+      for event in await cluster.events(for: listener) {
+        try await response.write(Reeve_V1_Event(event.said))
+      }
     }
   }
 
@@ -143,51 +147,19 @@ struct SchedulerService: Reeve_V1_Scheduler.SimpleServiceProtocol {
     response: RPCWriter<Reeve_V1_LogsReply>,
     context: ServerContext
   ) async throws {
-    if request.hasFiles { return try await files(request, to: response) }
-    var wanted = LogFollow(
-      task: TaskSelector(job: request.job, task: request.task.isEmpty ? nil : request.task)
-    )
-    (wanted.stdout, wanted.stderr) = (request.stdout, request.stderr)
-    wanted.attempt = AttemptID(request.attempt)
-    wanted.tail.lines = request.lastLines
-    let relay = LogRelay(runtime: runtime, wanted: wanted, follows: request.follow) {
-      try await response.write(Reeve_V1_LogsReply($0))
-    }
-    do { try await relay.run() } catch let refusal as Refusal {
+    do {
+      let call = try gate.enter(context, for: .readJob)
+      if request.hasFiles { return try await call.files(request, to: response) }
+      let task = TaskSelector(job: request.job, task: request.task.isEmpty ? nil : request.task)
+      var wanted = LogFollow(task: try await call.cluster.authorize(.readJob, on: task))
+      (wanted.stdout, wanted.stderr) = (request.stdout, request.stderr)
+      wanted.attempt = AttemptID(request.attempt)
+      wanted.tail.lines = request.lastLines
+      try await LogRelay(runtime: call.runtime, wanted: wanted, follows: request.follow) {
+        try await response.write(Reeve_V1_LogsReply($0))
+      }.run()
+    } catch let refusal as Refusal where !request.hasFiles || refusal.code == .denied {
       try await response.write(Reeve_V1_LogsReply(problem: refusal))
-    }
-  }
-
-  private func submit(_ wire: Reeve_V1_JobSpec) -> Promise<Result<Submission, Refusal>> {
-    do {
-      return submit(try JobSpec(wire: wire))
-    } catch {
-      let reply = Promise<Result<Submission, Refusal>>()
-      reply.give(.failure(Refusal(ofRequest: error)))
-      return reply
-    }
-  }
-
-  private func submit(_ spec: JobSpec) -> Promise<Result<Submission, Refusal>> {
-    let reply = Promise<Result<Submission, Refusal>>()
-    do {
-      try spec.validate()
-      runtime.submit(spec, reply)
-    } catch {
-      reply.give(.failure(error))
-    }
-    return reply
-  }
-
-  private func ask(_ wire: Reeve_V1_Query) -> Promise<Answer> {
-    do {
-      let query = try Query(wire: wire)
-      try query.validate()
-      return runtime.look(runtime.answers) { .asked($0, query) }
-    } catch {
-      let reply = Promise<Answer>()
-      reply.give(.refused(Refusal(ofRequest: error)))
-      return reply
     }
   }
 
@@ -197,7 +169,7 @@ struct SchedulerService: Reeve_V1_Scheduler.SimpleServiceProtocol {
     _ response: RPCWriter<Out>,
     priority: TaskPriority? = nil,
     ask: @escaping @Sendable (In) -> Promise<Value>,
-    answer: @escaping @Sendable (Value) -> Out
+    answer: @escaping @Sendable (Value) async -> Out
   ) async throws {
     let asked = Outbox<Promise<Value>>()
     let room = FlowWindow(Self.window)
@@ -214,7 +186,7 @@ struct SchedulerService: Reeve_V1_Scheduler.SimpleServiceProtocol {
           for reply in replies {
             let value = await reply.value
             room.leave()
-            try await response.write(answer(value))
+            try await response.write(await answer(value))
           }
         }
       }

@@ -25,7 +25,29 @@ package struct Gate: Sendable {
     return permit
   }
 
-  /// Records a request whose peer isn't authenticated, or isn't a user.
+  /// Admits a gRPC call if its peer is a user whose level allows the action. A rejection is recorded.
+  package func authorize(_ peer: Peer, _ action: AccessAction, object: String) throws(Refusal) -> Permit {
+    guard let caller = peer.caller else {
+      let refusal = Refusal(.denied, field: "token", "only users can call \(object). Send a user's token.")
+      record(PeerCheck.Rejection(peer: peer, method: object, refusal: refusal))
+      throw refusal
+    }
+    return try authorize(caller, at: peer.address, action, object: object)
+  }
+
+  /// Records a gRPC call that was rejected before it reached its service.
+  package func record(_ rejection: PeerCheck.Rejection) {
+    let peer = rejection.peer
+    guard let actor = peer.caller?.user ?? peer.process?.name.description else {
+      return recordRejection(of: rejection.method, from: peer.address)
+    }
+    let result = rejection.refusal.code.rawValue
+    audit.record(
+      AuditRecord(actor: actor, peer: peer.address, action: "call", object: rejection.method, result: result)
+    )
+  }
+
+  /// Records a request whose peer isn't authenticated.
   package func recordRejection(of object: String, from address: String) {
     let result = AuditRecord.unauthenticated
     audit.record(AuditRecord(actor: "", peer: address, action: "login", object: object, result: result))
@@ -66,5 +88,21 @@ package struct Permit: Sendable {
       record(verb, object: object, refusal: error)
       throw error
     }
+  }
+}
+
+extension Permit {
+  /// Makes the caller the owner of a job that is about to be submitted. A rejection is recorded.
+  package func admit(_ job: JobSpec) throws(Refusal) -> JobSpec {
+    var job = job
+    do throws(Refusal) {
+      try caller.authorize(.submit)
+      job.user = try caller.owner(requested: job.user)
+    } catch {
+      record("submit", object: job.id.text, refusal: error)
+      throw error
+    }
+    if !caller.ownsAllJobs { job.pinInputSets() }
+    return job
   }
 }

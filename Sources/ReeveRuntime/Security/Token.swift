@@ -86,12 +86,6 @@ package struct Token: Sendable {
   /// A hash that shows whether two tokens are equal, without revealing them.
   package var digest: String { SHA256.hash(data: Data(text.utf8)).prefix(16).hexadecimal }
 
-  /// Whether an `Authorization` header contains this token.
-  package func isBorne(by header: String?) -> Bool {
-    guard let header, header.hasPrefix("Bearer ") else { return false }
-    return matches(header.utf8.dropFirst("Bearer ".utf8.count))
-  }
-
   /// Compares in constant time, so that the duration reveals nothing about the token.
   package func matches(_ other: some Collection<UInt8>) -> Bool {
     let own = Array(text.utf8)

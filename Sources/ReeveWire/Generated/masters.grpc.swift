@@ -46,10 +46,24 @@ package enum Reeve_V1_Masters: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "WebLink" metadata.
+        package enum WebLink: Sendable {
+            /// Request type for "WebLink".
+            package typealias Input = Reeve_V1_WebLinkRequest
+            /// Response type for "WebLink".
+            package typealias Output = Reeve_V1_WebLinkReply
+            /// Descriptor for "WebLink".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.v1.Masters"),
+                method: "WebLink",
+                type: .unary
+            )
+        }
         /// Descriptors for all methods in the "reeve.v1.Masters" service.
         package static let descriptors: [GRPCCore.MethodDescriptor] = [
             List.descriptor,
-            Promote.descriptor
+            Promote.descriptor,
+            WebLink.descriptor
         ]
     }
 }
@@ -111,6 +125,24 @@ extension Reeve_V1_Masters {
             request: GRPCCore.StreamingServerRequest<Reeve_V1_PromoteRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_PromoteReply>
+
+        /// Handle the "WebLink" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Makes a code with which one browser logs in to the web page as the caller.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Reeve_V1_WebLinkRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Reeve_V1_WebLinkReply` messages.
+        func webLink(
+            request: GRPCCore.StreamingServerRequest<Reeve_V1_WebLinkRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_WebLinkReply>
     }
 
     /// Service protocol for the "reeve.v1.Masters" service.
@@ -156,6 +188,24 @@ extension Reeve_V1_Masters {
             request: GRPCCore.ServerRequest<Reeve_V1_PromoteRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Reeve_V1_PromoteReply>
+
+        /// Handle the "WebLink" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Makes a code with which one browser logs in to the web page as the caller.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_WebLinkRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Reeve_V1_WebLinkReply` message.
+        func webLink(
+            request: GRPCCore.ServerRequest<Reeve_V1_WebLinkRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Reeve_V1_WebLinkReply>
     }
 
     /// Simple service protocol for the "reeve.v1.Masters" service.
@@ -199,6 +249,24 @@ extension Reeve_V1_Masters {
             request: Reeve_V1_PromoteRequest,
             context: GRPCCore.ServerContext
         ) async throws -> Reeve_V1_PromoteReply
+
+        /// Handle the "WebLink" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Makes a code with which one browser logs in to the web page as the caller.
+        ///
+        /// - Parameters:
+        ///   - request: A `Reeve_V1_WebLinkRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Reeve_V1_WebLinkReply` to respond with.
+        func webLink(
+            request: Reeve_V1_WebLinkRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Reeve_V1_WebLinkReply
     }
 }
 
@@ -223,6 +291,17 @@ extension Reeve_V1_Masters.StreamingServiceProtocol {
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_PromoteReply>(),
             handler: { request, context in
                 try await self.promote(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Reeve_V1_Masters.Method.WebLink.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_WebLinkRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_WebLinkReply>(),
+            handler: { request, context in
+                try await self.webLink(
                     request: request,
                     context: context
                 )
@@ -255,6 +334,17 @@ extension Reeve_V1_Masters.ServiceProtocol {
         )
         return GRPCCore.StreamingServerResponse(single: response)
     }
+
+    package func webLink(
+        request: GRPCCore.StreamingServerRequest<Reeve_V1_WebLinkRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_WebLinkReply> {
+        let response = try await self.webLink(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
 }
 
 // Default implementation of methods from 'ServiceProtocol'.
@@ -279,6 +369,19 @@ extension Reeve_V1_Masters.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Reeve_V1_PromoteReply> {
         return GRPCCore.ServerResponse<Reeve_V1_PromoteReply>(
             message: try await self.promote(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func webLink(
+        request: GRPCCore.ServerRequest<Reeve_V1_WebLinkRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Reeve_V1_WebLinkReply> {
+        return GRPCCore.ServerResponse<Reeve_V1_WebLinkReply>(
+            message: try await self.webLink(
                 request: request.message,
                 context: context
             ),
@@ -340,6 +443,29 @@ extension Reeve_V1_Masters {
             deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_PromoteReply>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_PromoteReply>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "WebLink" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Makes a code with which one browser logs in to the web page as the caller.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_WebLinkRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_WebLinkRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_WebLinkReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func webLink<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_WebLinkRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_WebLinkRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_WebLinkReply>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_WebLinkReply>) async throws -> Result
         ) async throws -> Result where Result: Sendable
     }
 
@@ -426,6 +552,40 @@ extension Reeve_V1_Masters {
                 onResponse: handleResponse
             )
         }
+
+        /// Call the "WebLink" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Makes a code with which one browser logs in to the web page as the caller.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_WebLinkRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_WebLinkRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_WebLinkReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func webLink<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_WebLinkRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_WebLinkRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_WebLinkReply>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_WebLinkReply>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_V1_Masters.Method.WebLink.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
     }
 }
 
@@ -481,6 +641,35 @@ extension Reeve_V1_Masters.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_PromoteRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_PromoteReply>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "WebLink" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Makes a code with which one browser logs in to the web page as the caller.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_V1_WebLinkRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func webLink<Result>(
+        request: GRPCCore.ClientRequest<Reeve_V1_WebLinkRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_WebLinkReply>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.webLink(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_WebLinkRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_WebLinkReply>(),
             options: options,
             onResponse: handleResponse
         )
@@ -546,6 +735,39 @@ extension Reeve_V1_Masters.ClientProtocol {
             metadata: metadata
         )
         return try await self.promote(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "WebLink" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Makes a code with which one browser logs in to the web page as the caller.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func webLink<Result>(
+        _ message: Reeve_V1_WebLinkRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_WebLinkReply>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_V1_WebLinkRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.webLink(
             request: request,
             options: options,
             onResponse: handleResponse

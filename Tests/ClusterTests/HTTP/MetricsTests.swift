@@ -70,10 +70,9 @@ extension ClusterTests.ParallelTests {
         _ = try await cluster.reeve("nodes", "drain", "node-0")
         _ = try await cluster.reeve("run", "--", "true")
         let web = Web(cluster, at: address)
-        let text = try await web.ask("/metrics").body
+        let text = try await web.bare("/metrics").body
         try await check(text, cluster)
         #expect(value("reeve_launches_total", in: text) == 1)
-        #expect(try await web.bare("/metrics").status == 401)
         agent.send(SIGTERM)
         _ = try await agent.end(within: .seconds(20))
       }

@@ -1,0 +1,70 @@
+import HTTPTypes
+import Hummingbird
+import NIOCore
+import ReeveModel
+import ReeveRuntime
+
+/// The only way from HTTP handlers to the cluster. A handler must name its action to get through.
+struct WebGate: Sendable {
+  private let cluster: any ClusterAPI
+  private let feed: EventHub
+  private let gate: Gate
+  private let authenticator: RequestAuthenticator
+
+  init(_ cluster: any ClusterAPI, feed: EventHub, gate: Gate, authenticator: RequestAuthenticator) {
+    (self.cluster, self.feed, self.gate, self.authenticator) = (cluster, feed, gate, authenticator)
+  }
+
+  /// Admits a request if its user is logged in, and the user's level allows the action.
+  /// - Throws: `LoginRequired`, or a `Refusal` if the level is too low.
+  func admit(_ request: Request, _ context: WebContext, for action: AccessAction) throws -> Admission {
+    let headers = request.headers
+    let user: UserToken
+    do { user = try authenticator.user(of: headers) } catch {
+      gate.recordRejection(of: request.uri.path, from: context.peer)
+      throw LoginRequired(refusal: error)
+    }
+    let permit = try gate.authorize(user.caller, at: context.peer, action, object: request.uri.path)
+    return Admission(cluster: GuardedCluster(cluster, feed: feed, permit: permit)) {
+      _ = try authenticator.user(of: headers)
+    }
+  }
+}
+
+/// An HTTP request that has passed the gate.
+struct Admission: Sendable {
+  let cluster: GuardedCluster
+  /// Throws if the user has logged out, or the token has expired or was revoked. Streams call it before each
+  /// write.
+  let checkLogin: @Sendable () throws -> Void
+}
+
+/// A request has neither a valid token nor a valid cookie.
+struct LoginRequired: HTTPResponseError {
+  let refusal: Refusal
+
+  var status: HTTPResponse.Status { .unauthorized }
+
+  func response(from request: Request, context: some RequestContext) -> Response {
+    var response = Response.problem(
+      status,
+      refusal.message,
+      code: refusal.code.rawValue,
+      field: refusal.field
+    )
+    response.headers[.wwwAuthenticate] = "Bearer"
+    return response
+  }
+}
+
+/// The context of a request, with the client's address for the audit file.
+struct WebContext: RequestContext {
+  var coreContext: CoreRequestContextStorage
+  let peer: String
+
+  init(source: ApplicationRequestContextSource) {
+    coreContext = CoreRequestContextStorage(source: source)
+    let remote = source.channel.remoteAddress
+    peer = Address(host: remote?.ipAddress ?? "", port: remote?.port ?? 0).description
+  }
+}

@@ -1,0 +1,63 @@
+import GRPCCore
+import ReeveGateway
+import ReeveRuntime
+import ReeveWire
+
+/// Creates the leader's servers for gRPC and HTTP, which share one gate.
+struct LeaderEntrances: Sendable {
+  let gate: Gate
+  private let leader: LeaderAPI
+  private let feed: EventHub
+  private let tokens: TokenVerifier
+  private let sessions: WebSessions
+  private let web: WebSettings
+
+  private var runtime: MasterRuntime { leader.runtime }
+
+  init(_ leader: LeaderAPI, _ options: MasterOptions) {
+    let runtime = leader.runtime
+    (self.leader, feed, web) = (leader, EventHub(leader), options.web)
+    tokens = TokenVerifier(runtime.token, active: runtime.activeCredentials)
+    sessions = WebSessions(path: options.data + "/web-sessions", token: runtime.token, verifier: tokens)
+    gate = Gate(audit: AuditLog(directory: options.data + "/log", log: runtime.log))
+    gate.audit.start()
+  }
+
+  var gateway: Gateway {
+    Gateway(cluster: leader, feed: feed, gate: gate, sessions: sessions, settings: web, log: runtime.log)
+  }
+
+  /// Creates the leader's gRPC server.
+  func listener(at address: Address) -> Listener {
+    let check = PeerCheck(
+      tokens: tokens,
+      active: runtime.activeCredentials,
+      log: runtime.log,
+      onRejection: { [gate] in gate.record($0) },
+      allowed: { Self.clients[$0.fullyQualifiedMethod] ?? [.user] }
+    )
+    let users = LeaderGate(leader, feed: feed, gate: gate)
+    return makeListener(
+      at: address,
+      as: runtime.certificate,
+      services: [
+        RackSessionService(runtime: runtime), DirectoryService(runtime: runtime),
+        SchedulerService(gate: users), FrameworkSessionService(gate: users),
+        MastersService(gate: users, sessions: sessions, web: web),
+      ],
+      check: check
+    )
+  }
+
+  /// The clients that may call each method. All other methods are for users.
+  private static let clients: [String: Set<Peer.Category>] = {
+    let rules: [([MethodDescriptor], Set<Peer.Category>)] = [
+      (Reeve_V1_RackSession.Method.descriptors, [.process(.rack)]),
+      (Reeve_V1_Directory.Method.descriptors, [.process(.node)]),
+      // The service allows agents only one kind of query.
+      ([Reeve_V1_Scheduler.Method.Ask.descriptor], [.user, .process(.node)]),
+    ]
+    let pairs = rules.flatMap { methods, clients in methods.map { ($0.fullyQualifiedMethod, clients) } }
+    return Dictionary(uniqueKeysWithValues: pairs)
+  }()
+}

@@ -1,0 +1,55 @@
+import Dispatch
+import Glibc
+import ReeveModel
+import ReeveReplication
+import ReeveRuntime
+
+/// The leader and its standbys.
+struct MasterGroup: Sendable {
+  let lease: any Lease
+  /// The last position of the journal.
+  let position: @Sendable () -> UInt64
+
+  private static let answerTime = DispatchTimeInterval.milliseconds(10)
+
+  /// All masters, the leader first.
+  var masters: [MasterView] {
+    get async {
+      let position = position()
+      return await onThread(lease.masters).enumerated().map { i, record in
+        MasterView(
+          address: record.address,
+          isLeading: i == 0,
+          behind: i == 0 ? 0 : Int(position - min(record.count, position)),
+          pid: Int(record.process.pid),
+          http: record.http
+        )
+      }
+    }
+  }
+
+  /// Transfers the leadership to a standby. An empty address: to the one that is least behind.
+  /// - Returns: The address of the next leader.
+  func promote(_ address: String) async throws(Refusal) -> String {
+    let all = await onThread(lease.masters)
+    let others = all.dropFirst()
+    guard address.isEmpty || address != all.first?.address else { return address }
+    let wanted = address.isEmpty ? others.max { $0.count < $1.count } : others.first { $0.address == address }
+    guard let wanted else {
+      let known = others.map(\.address).joined(separator: ", ")
+      throw Refusal(
+        .notFound,
+        field: "address",
+        others.isEmpty
+          ? "No other master stands by. Start one with `reeve master` on the same data directory."
+          : "No master stands by at \(address.quoted). There is one at: \(known)."
+      )
+    }
+    // The master ends as if by SIGTERM, which keeps all decisions. The delay lets the answer leave first.
+    DispatchQueue.global().asyncAfter(deadline: .now() + Self.answerTime) {
+      lease.leave(to: wanted.address)
+      kill(getpid(), SIGTERM)
+    }
+    return wanted.address
+  }
+}

@@ -1,0 +1,53 @@
+import GRPCCore
+import ReeveCore
+import ReeveGateway
+import ReeveModel
+import ReeveRuntime
+import ReeveWire
+
+/// The only way from the gRPC services for users to the leader. A method must name its action to get through.
+struct LeaderGate: Sendable {
+  private let leader: LeaderAPI
+  private let feed: EventHub
+  private let gate: Gate
+
+  init(_ leader: LeaderAPI, feed: EventHub, gate: Gate) {
+    (self.leader, self.feed, self.gate) = (leader, feed, gate)
+  }
+
+  /// Admits a call if the caller's level allows the action.
+  func enter(_ context: ServerContext, for action: AccessAction) throws(Refusal) -> UserCall {
+    let permit = try gate.authorize(context.peer, action, object: context.descriptor.method)
+    return UserCall(
+      cluster: GuardedCluster(leader, feed: feed, permit: permit),
+      runtime: leader.runtime,
+      masters: leader.masterGroup
+    )
+  }
+
+  /// Answers the only query that agents may send.
+  func answerAgent(_ request: Reeve_V1_Query) async throws(Refusal) -> Answer {
+    guard case .fileNeeds = request.question else {
+      throw Refusal(.denied, field: "certificate", "Agents may only ask which files are still needed.")
+    }
+    do { return await leader.answer(try Query(wire: request)) } catch {
+      return .refused(Refusal(ofRequest: error))
+    }
+  }
+}
+
+/// A gRPC call that has passed the gate.
+struct UserCall: Sendable {
+  let cluster: GuardedCluster
+  /// Relays to nodes need the runtime. They must first authorize their task with `cluster`.
+  let runtime: MasterRuntime
+  let masters: MasterGroup
+
+  var permit: Permit { cluster.permit }
+  var caller: Caller { cluster.caller }
+}
+
+extension MasterEvent {
+  /// Makes the core check the inputs of submitted tasks, unless the caller may read all jobs.
+  func limited(to caller: Caller) -> MasterEvent { caller.ownsAllJobs ? self : .restricted(self) }
+}

@@ -1,0 +1,60 @@
+import ReeveCore
+import ReeveGateway
+import ReeveModel
+import ReeveRuntime
+import ReeveWire
+
+// Requests that only gRPC has. Streams get promises, so that they can read further requests meanwhile.
+extension UserCall {
+  func submit(_ wire: Reeve_V1_JobSpec) -> Promise<Result<Submission, Refusal>> {
+    do { return submit(try JobSpec(wire: wire)) } catch { return kept(.failure(Refusal(ofRequest: error))) }
+  }
+
+  func submit(_ spec: JobSpec) -> Promise<Result<Submission, Refusal>> {
+    do { return runtime.submit(try permit.admit(spec), by: permit) } catch { return kept(.failure(error)) }
+  }
+
+  /// - Returns: The core's answer, which must still be completed and redacted.
+  func ask(_ wire: Reeve_V1_Query) -> Promise<Answer> {
+    do {
+      let query = try Query(wire: wire)
+      try permit.require(query.action, object: "query")
+      try query.validate()
+      return runtime.look(runtime.answers) { .asked($0, query) }
+    } catch { return kept(.refused(Refusal(ofRequest: error))) }
+  }
+
+  func resize(_ request: Reeve_V1_ResizeRequest) async throws(Refusal) -> Reeve_V1_ResizeReply {
+    let attempt = AttemptID(request.attempt)
+    return try await permit.audited("resize", object: "attempt \(attempt)") { () async throws(Refusal) in
+      if !caller.ownsAllJobs {
+        let answer = await runtime.look(runtime.answers) { .attemptOwnerWanted($0, attempt) }.value
+        guard case .jobs(let jobs, _) = answer, let job = jobs.first else {
+          throw Refusal(
+            .conflict,
+            field: "attempt",
+            "attempt \(attempt) isn't running. Resize a running task."
+          )
+        }
+        try caller.authorize(.manageJob, on: job.id, of: job.user)
+      }
+      let reply = try await runtime.resize(request)
+      if reply.hasProblem, let refusal = try? Refusal(wire: reply.problem) { throw refusal }
+      return reply
+    }
+  }
+
+  /// - Returns: The number of tasks that waited for the node.
+  func forget(node: String) async throws(Refusal) -> Int {
+    try await permit.audited("forget-node", object: node) { () async throws(Refusal) in
+      try TaskName.validate(node, of: "node", field: "node")
+      return try await runtime.ask(runtime.forgets) { .forgetRequested($0, node: node) }.value.get()
+    }
+  }
+
+  private func kept<Value>(_ value: Value) -> Promise<Value> {
+    let promise = Promise<Value>()
+    promise.give(value)
+    return promise
+  }
+}

@@ -1,0 +1,65 @@
+import ReeveCore
+import ReeveModel
+import ReeveTestSupport
+import Testing
+
+@Suite("Master: owners of jobs") struct OwnerTests {
+  private var master = MasterStory()
+
+  private func job(_ id: String, of user: String, input: String? = nil) -> JobSpec {
+    var spec = JobSpec.of(1, id: id)
+    spec.user = user
+    spec.templates[0].inputs = input.map { [$0] } ?? []
+    return spec
+  }
+
+  private var isDenied: Bool {
+    master.sent.contains { effect in
+      switch effect {
+      case .submitted(_, .failure(let refusal)), .replied(_, .failure(let refusal)),
+        .refuseFramework(_, let refusal):
+        refusal.code == .denied
+      default: false
+      }
+    }
+  }
+
+  @Test mutating func `another user can't repeat a job, add to it, or use its key`() {
+    var open = job("", of: "ann")
+    (open.isOpen, open.key) = (true, "key")
+    master.submit(open)
+    var addition = job("1", of: "ann")
+    (addition.name, addition.addition, addition.taskNames) = ("", "more", PackedStrings(["new"]))
+    for var spec in [open, addition] {
+      master.submit(spec)
+      #expect(!isDenied)
+      spec.user = "bob"
+      master.submit(spec)
+      #expect(isDenied)
+    }
+  }
+
+  @Test mutating func `another user can't take over a framework`() {
+    for (session, user) in ["ann", "bob", "ann"].enumerated() {
+      master.turn(
+        .frameworkSubscribed(SessionNumber(100 + UInt64(session)), FrameworkInfo(id: JobID("f"), user: user))
+      )
+      #expect(isDenied == (user == "bob"))
+    }
+  }
+
+  @Test mutating func `a user's tasks can read shared data and its own, but no data of other users`() {
+    master.submit(job("secret", of: "ann"))
+    master.submit(job("own", of: "bob"))
+    let inputs = ["secret:a": true, "99:a": true, "own:a": false, "scenes:a": false, "a": false]
+    for (i, (input, isForeign)) in inputs.sorted(by: { $0.key < $1.key }).enumerated() {
+      master.turn(.restricted(.submitted(master.request(), job("j\(i)", of: "bob", input: input))))
+      #expect(isDenied == isForeign, "\(input)")
+    }
+    let accept = FrameworkRequest.accept([], job("f", of: "bob", input: "secret:a"), hasRoom: true)
+    master.turn(.restricted(.frameworkSaid(SessionNumber(100), master.request(), accept)))
+    #expect(isDenied)
+    master.submit(job("by-operator", of: "root", input: "secret:a"))
+    #expect(!isDenied)
+  }
+}

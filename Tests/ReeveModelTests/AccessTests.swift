@@ -1,0 +1,72 @@
+import ReeveModel
+import ReeveTestSupport
+import Testing
+
+@Suite("Access levels and redaction") struct AccessTests {
+  private let ann = Caller(user: "ann", access: .user)
+  private let owners = [JobID("own"): "ann", JobID("other"): "bob", JobID("own.2"): "bob", JobID("old"): ""]
+
+  @Test func `each level allows exactly its actions`() {
+    func allowed(_ access: AccessLevel, owner: String) -> [AccessAction] {
+      AccessAction.allCases.filter { Caller(user: "ann", access: access).may($0, owner: owner) }
+    }
+    #expect(allowed(.viewer, owner: "ann") == [.view])
+    #expect(allowed(.user, owner: "ann") == [.view, .readJob, .submit, .manageJob])
+    #expect(allowed(.user, owner: "bob") == [.view, .submit])
+    #expect(allowed(.operator, owner: "bob") == AccessAction.allCases)
+    #expect(!Caller(user: "", access: .user).ownsAllJobs)
+  }
+
+  @Test func `the owner of a new job is the caller, also for an operator`() throws {
+    #expect(try ann.owner(requested: "") == "ann" && ann.owner(requested: "ann") == "ann")
+    #expect(throws: Refusal.self) { try Caller(user: "ann", access: .operator).owner(requested: "bob") }
+  }
+
+  @Test func `selectors of a user match only its own jobs`() {
+    func restricted(_ selector: TaskSelector) -> Result<TaskSelector, Refusal> {
+      Result { () throws(Refusal) in try ann.restrict(selector, for: .manageJob, owners: owners) }
+    }
+    func code(_ selector: TaskSelector) -> Refusal.Code? {
+      if case .failure(let refusal) = restricted(selector) { refusal.code } else { nil }
+    }
+    #expect(restricted(TaskSelector(job: "own")) == .success(TaskSelector(job: "own")))
+    #expect(restricted(TaskSelector(job: "own.1")) == .success(TaskSelector(job: "own.1", user: "ann")))
+    let running = TaskSelector(job: "", state: "running")
+    #expect(restricted(running) == .success(TaskSelector(job: "", state: "running", user: "ann")))
+    for job in ["other", "other.1", "own.2", "old"] {
+      #expect(code(TaskSelector(job: job)) == .denied, "\(job)")
+    }
+    #expect(code(TaskSelector(job: "", user: "bob")) == .denied)
+    #expect(code(TaskSelector(job: "future")) == .notFound)
+  }
+
+  @Test func `a redacted answer keeps state and reason, and nothing that quotes the task`() throws {
+    var task = TaskView(number: TaskNumber(1), name: "t", job: JobID("other"), state: .failed)
+    (task.reason, task.status, task.inputs, task.outputs) = (.exitCode, 3, ["secret"], ["secret"])
+    task.details = TaskView.Details(
+      command: ["secret"],
+      environment: [TaskTemplate.Variable(name: "A", value: "secret")],
+      after: [],
+      end: TaskEnd.Detail(message: "secret", stdoutTail: [1], stderrTail: [2])
+    )
+    task.details?.value = "secret"
+    task.details?.live = LiveUse()
+    task.details?.live?.progress = try TaskProgress(fraction: 0.5, message: "secret")
+    task.details?.live?.checkpoint = CheckpointStatus(problem: "secret")
+    let explained = Answer.explained(Explanation(task: task, code: .ended, sentence: "secret"))
+    for answer in [Answer.tasks([task], next: 0), explained] {
+      #expect(!"\(answer.redacted(for: ann, owners: owners))".contains("secret"))
+      #expect(answer.redacted(for: Caller(user: "bob", access: .user), owners: owners) == answer)
+    }
+    task.redact()
+    #expect(task.details?.end == TaskEnd.Detail() && task.reason == .exitCode && task.status == 3)
+  }
+
+  @Test func `a placeholder can't choose the data set of an input`() {
+    var job = JobSpec(id: JobID("j"))
+    job.templates = [TaskTemplate(command: ["true"])]
+    job.templates[0].inputs = ["%{value}", "scenes:%{index}", "plain"]
+    job.pinInputSets()
+    #expect(job.templates[0].inputs == [":%{value}", "scenes:%{index}", "plain"])
+  }
+}
