@@ -25,7 +25,7 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
       try runtime.fence.belong(to: cluster)
       runtime.node.value = NodeNumber(location.node)
       runtime.post(.placed(NodeNumber(location.node)))
-      let address = try Address(parsing: location.address)
+      let address = try rackAddress(in: location)
       let orphaned = Outbox<Void>()
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask {
@@ -45,6 +45,13 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
         try await group.next()
       }
     }
+  }
+
+  /// A rack scheduler that listens on all interfaces is expected on the master's machine.
+  private func rackAddress(in location: Reeve_V1_LocateReply) throws -> Address {
+    let address = try Address(parsing: location.address)
+    return address.isAnywhere
+      ? Address(host: runtime.membership.masters.current.host, port: address.port) : address
   }
 
   /// Returns when a master names a newer rack scheduler for this node. It asks only while the current one has
@@ -112,7 +119,7 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
       try await Reeve_V1_NodeSession.Client(wrapping: channel).open(
         options: callOptions,
         requestProducer: { writer in
-          try await pump(outbox) { try await writer.write($0) { $0.wire(rack: location.rack, cluster) } }
+          try await pump(outbox) { try await writer.write($0) { $0.wire(at: location, cluster) } }
         },
         onResponse: { response in
           answered.value = true
@@ -146,14 +153,15 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
 }
 
 extension NodeUpMessage {
-  fileprivate func wire(rack: UInt32, _ cluster: ClusterID) -> Reeve_V1_NodeUp {
+  fileprivate func wire(at location: Reeve_V1_LocateReply, _ cluster: ClusterID) -> Reeve_V1_NodeUp {
     var up = Reeve_V1_NodeUp()
     switch self {
     case .statement(let statement):
       up.statement = Reeve_V1_NodeStatement(statement)
       up.statement.`protocol` = protocolVersion
       up.statement.cluster = .init(cluster.bytes)
-      up.statement.rack = rack
+      up.statement.rack = location.rack
+      up.statement.ticket = location.ticket
     case .report(let report): up.report = Reeve_V1_NodeReport(report)
     case .heartbeat: up.heartbeat = Reeve_V1_Heartbeat()
     }

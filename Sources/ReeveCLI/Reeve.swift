@@ -43,6 +43,7 @@ package struct Reeve: ParsableCommand {
         name: "Cluster",
         subcommands: [Up.self, ServerRole.self, MasterRole.self, RackRole.self, AgentRole.self, Store.self]
       ),
+      CommandGroup(name: "Access", subcommands: [InstallLogin.self, RemoveLogin.self, Tokens.self]),
       CommandGroup(name: "Editor and shell", subcommands: [Schema.self, Completions.self]),
       CommandGroup(name: "Benchmark", subcommands: [Bench.self, Simulate.self]),
     ]

@@ -16,6 +16,7 @@ package final class ReeveClient: Sendable {
     fileprivate let address: Address
     let stub: Stub
     let masters: Reeve_V1_Masters.Client<HTTP2ClientTransport.Posix>
+    let access: Reeve_V1_Access.Client<HTTP2ClientTransport.Posix>
     let questions: QueryStream
     /// Whether a call has reached a server.
     fileprivate let contact: Contact
@@ -281,6 +282,7 @@ package final class ReeveClient: Sendable {
         address: address,
         stub: stub,
         masters: Reeve_V1_Masters.Client(wrapping: channel),
+        access: Reeve_V1_Access.Client(wrapping: channel),
         questions: QueryStream(stub, noticesSilence: endpoints.addresses.count > 1),
         contact: contact,
         running: running

@@ -27,7 +27,7 @@ package protocol ClusterAPI: Sendable {
 
   /// - Returns: the number of affected tasks, or another count that depends on the command.
   /// - Throws: the reason if the command is rejected. Nothing has changed then.
-  func order(_ order: OperatorCommand, _ what: [TaskSelector]) async throws(Refusal) -> Int
+  func order(_ order: OperatorCommand, _ what: [TaskSelector], by user: String) async throws(Refusal) -> Int
 
   /// Reports a job's progress now and after each change.
   ///

@@ -54,7 +54,11 @@ package struct GuardedCluster: Sendable {
       if case .removeFramework(let id) = command {
         _ = try await restrict([TaskSelector(job: id)], for: command.action)
       }
-      return try await cluster.order(command, try await restrict(selectors, for: command.action))
+      return try await cluster.order(
+        command,
+        try await restrict(selectors, for: command.action),
+        by: caller.user
+      )
     }
   }
 

@@ -22,6 +22,7 @@ final class MasterRuntime: Sendable {
   private let submissions = LockedDictionary<RequestNumber, PendingSubmission>()
   let commands = LockedDictionary<RequestNumber, Promise<Result<Int, Refusal>>>()
   let forgets = LockedDictionary<RequestNumber, Promise<Result<Int, Refusal>>>()
+  let accessRequests = LockedDictionary<RequestNumber, Promise<Result<[CredentialRecord], Refusal>>>()
   let answers = LockedDictionary<RequestNumber, Promise<Answer>>()
   let copies = LockedDictionary<RequestNumber, Promise<[JobCopy]>>()
   let locations = LockedDictionary<RequestNumber, Promise<Result<NodeLocation, Refusal>>>()
@@ -141,6 +142,7 @@ final class MasterRuntime: Sendable {
       compactor.appended(bytes: bytes, at: position)
     }
     if let warning = clockWarning(clock) { log.warning("clock", metadata: ["warning": "\(warning)"]) }
+    activeCredentials.replace(with: Set(core.state.credentials.records.keys))
     let term = try files.nextTerm(after: core.state.term, given)
     let writer = JournalWriter(
       under: lease,
@@ -293,6 +295,9 @@ final class MasterRuntime: Sendable {
 
   private func perform(_ effect: MasterEffect) {
     switch effect {
+    // The entries of a turn are performed before its answers, so a new credential works at once.
+    case .record(.accessChanged(.recorded(let record))): activeCredentials.insert(record.id)
+    case .record(.accessChanged(.dropped(let ids))): activeCredentials.remove(ids)
     case .record(let entry): commitTimes.note(entry)
     case .assign(let session, let assignment):
       log.notice(
@@ -311,6 +316,7 @@ final class MasterRuntime: Sendable {
     case .submitted(let request, let result): answer(request, result)
     case .obeyed(let request, let result): commands.remove(request)?.give(result)
     case .forgotten(let request, let result): forgets.remove(request)?.give(result)
+    case .accessAnswered(let request, let result): accessRequests.remove(request)?.give(result)
     case .answered(let request, let answer): answers.remove(request)?.give(answer)
     case .copied(let request, let found): copies.remove(request)?.give(found)
     case .progress(let request, let progress): watches[request]?.post(.progress(progress))

@@ -51,6 +51,8 @@ package enum JournalEntry: Hashable, Sendable {
   case nodeKept(NodeNumber, Bool)
   /// An operator removed the node. Its name may return as a new node.
   case nodeForgotten(NodeNumber)
+  case accessChanged(AccessChange)
+  case commanded(CommandRecord)
 }
 
 extension JournalEntry {

@@ -17,6 +17,8 @@ package enum SnapshotPart: Hashable, Sendable {
   case unacknowledged([NumberedTask<UnacknowledgedEnd>])
   /// Outputs that other tasks may refer to, in the order of their tasks' numbers.
   case outputs([NumberedTask<TaskOutputs>])
+  /// Cancelled tasks with their users, in the order of their numbers.
+  case cancellations([CommandRecord])
 }
 
 /// A value that belongs to one task.
@@ -52,6 +54,10 @@ package struct SnapshotHead: Hashable, Sendable {
   package var lastJobID: UInt64
   /// When the last journal entry was written.
   package var wall: WallTime
+  /// Tokens, invitations and joined nodes, sorted by ID.
+  package var credentials: [CredentialRecord] = []
+  /// Names of removed nodes, sorted.
+  package var blockedNames: [String] = []
 
   package init(
     term: Term,

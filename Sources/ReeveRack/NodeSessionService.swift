@@ -8,6 +8,8 @@ import ReeveWire
 /// The rack scheduler's end of the streams to nodes.
 struct NodeSessionService: Reeve_V1_NodeSession.SimpleServiceProtocol {
   let process: RackProcess
+  /// Verifies the tickets of nodes.
+  let token: Token
 
   /// The silence after which a stream is closed that the core doesn't end before, because no node has
   /// registered on it.
@@ -44,7 +46,7 @@ struct NodeSessionService: Reeve_V1_NodeSession.SimpleServiceProtocol {
           if let (number, runtime) = node.value {
             try handle(message, of: number, on: session, at: runtime)
           } else {
-            node.value = try handle(statement: message, on: session, answering: outbox)
+            node.value = try handle(statement: message, from: context.peer, on: session, answering: outbox)
           }
         }
       )
@@ -59,6 +61,7 @@ struct NodeSessionService: Reeve_V1_NodeSession.SimpleServiceProtocol {
 
   private func handle(
     statement message: Reeve_V1_NodeUp,
+    from peer: Peer,
     on session: SessionNumber,
     answering outbox: Outbox<RackRuntime.NodeMessage>
   ) throws -> (NodeNumber, RackRuntime) {
@@ -80,8 +83,12 @@ struct NodeSessionService: Reeve_V1_NodeSession.SimpleServiceProtocol {
     guard let runtime = process.racks[RackNumber(wire.rack)] else {
       throw RPCError(code: .unavailable, message: "This process does not serve rack \(wire.rack).")
     }
-    let statement = try NodeRegistration(wire: wire)
+    var statement = try NodeRegistration(wire: wire)
     _ = try Address(parsing: statement.address)
+    try peer.check(isNode: statement.name)
+    try PlacementTicket(cluster: own, rack: RackNumber(wire.rack), node: statement.node, name: statement.name)
+      .verify(wire.ticket, with: token)
+    statement.attributeToSender()
     runtime.nodes.insert(outbox, for: session)
     // The process may have stopped serving the rack meanwhile. It would then never close this stream.
     guard process.racks[RackNumber(wire.rack)] === runtime else {
@@ -98,7 +105,10 @@ struct NodeSessionService: Reeve_V1_NodeSession.SimpleServiceProtocol {
     at runtime: RackRuntime
   ) throws {
     switch message.message {
-    case .report(let report): runtime.post(.nodeReported(session, node, try NodeReport(wire: report)))
+    case .report(let wire):
+      var report = try NodeReport(wire: wire)
+      report.attribute(to: node)
+      runtime.post(.nodeReported(session, node, report))
     case .heartbeat: runtime.post(.nodeBeat(session, node))
     case .statement, nil:
       throw RPCError(code: .invalidArgument, message: "A statement is made once, at the start of a stream.")

@@ -158,7 +158,7 @@ extension World {
       send(.located(result), on: asked.connection, from: .master)
     case .submitted(let request, _), .obeyed(let request, _), .forgotten(let request, _),
       .answered(let request, _), .copied(let request, _), .holdersFound(let request, _),
-      .watchEnded(let request, _), .followRefused(let request, _):
+      .watchEnded(let request, _), .followRefused(let request, _), .accessAnswered(let request, _):
       guard let asked = master.requests.removeValue(forKey: request) else { return }
       send(.answer(asked.tag, effect), on: asked.connection, from: .master)
     case .progress(let request, _), .followed(let request, _, _):

@@ -31,7 +31,9 @@ final class QuietCluster: ClusterAPI {
   func masters() async -> [MasterView] { [] }
   func owners(of jobs: [JobID]) async -> [JobID: String] { [:] }
   func submit(_ job: JobSpec, by permit: Permit) async throws(Refusal) -> Submission { throw Self.refusal }
-  func order(_ order: OperatorCommand, _ what: [TaskSelector]) async throws(Refusal) -> Int { 0 }
+  func order(_ order: OperatorCommand, _ what: [TaskSelector], by user: String) async throws(Refusal) -> Int {
+    0
+  }
   func watch(_ job: JobID, told: @Sendable (JobProgress) async -> Void) async throws(Refusal) {
     throw Self.refusal
   }

@@ -2,7 +2,7 @@ import ReeveModel
 
 extension RandomValues {
   static let snapshotPartKinds = [
-    "head", "jobs", "active", "setbacks", "awaited", "unacknowledged", "outputs",
+    "head", "jobs", "active", "setbacks", "awaited", "unacknowledged", "outputs", "cancellations",
   ]
 
   mutating func snapshotPart(_ kind: String) -> SnapshotPart {
@@ -12,6 +12,7 @@ extension RandomValues {
     case "active": .active(list { NumberedTask(task: $0.task(), value: $0.activeTask()) })
     case "setbacks": .setbacks(list { NumberedTask(task: $0.task(), value: $0.setback()) })
     case "outputs": .outputs(list { NumberedTask(task: $0.task(), value: $0.outputs()) })
+    case "cancellations": .cancellations(list { $0.commandRecord() })
     case "awaited": .awaited(list { NumberedTask(task: $0.task(), value: $0.node()) })
     default:
       .unacknowledged(
@@ -107,7 +108,7 @@ extension RandomValues {
   }
 
   private mutating func snapshotHead() -> SnapshotHead {
-    SnapshotHead(
+    var head = SnapshotHead(
       term: term(),
       nextAttempt: bits(40),
       lastGeneration: generation(),
@@ -142,6 +143,9 @@ extension RandomValues {
       lastJobID: bits(64),
       wall: wall()
     )
+    head.credentials = list { $0.credential() }
+    head.blockedNames = list { $0.word() }
+    return head
   }
 }
 

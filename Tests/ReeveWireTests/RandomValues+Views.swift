@@ -132,7 +132,7 @@ extension RandomValues {
     TaskView.PrioritySource(priority: i32(), task: word())
   }
 
-  static let orderKinds = 0..<13
+  static let orderKinds = 0..<14
   mutating func order(_ kind: Int) -> OperatorCommand {
     switch kind {
     case 0: .cancel
@@ -147,6 +147,7 @@ extension RandomValues {
     case 9: .moveNodes(list { $0.name() }, to: some { $0.name() })
     case 10: .placement(rule())
     case 11: .deleteFiles
+    case 13: .removeNode(name())
     default: .policy(policySetting())
     }
   }
@@ -186,6 +187,7 @@ extension RandomValues {
     progress.keptUntil = wall()
     progress.isOpen = bool()
     progress.isStopped = bool()
+    progress.cancelledBy = list { $0.word() }
     progress.dependencyFailures = Int(bits(40))
     return progress
   }
@@ -234,11 +236,12 @@ extension RandomValues {
     details.durable = WallTime(microseconds: amount())
     details.queued = WallTime(microseconds: amount())
     details.prioritySource = some { $0.prioritySource() }
+    details.cancelledBy = word()
     details.value = some { $0.word() }
     return details
   }
 
-  static let factKinds = 0..<32
+  static let factKinds = 0..<36
   mutating func fact(_ kind: Int) -> JournalEntry {
     switch kind {
     case 0: .termBegan(term())
@@ -280,6 +283,10 @@ extension RandomValues {
     case 23: .frameworkRemoved(FrameworkNumber(u32()))
     case 24: .endsAcknowledged(list { $0.task() })
     case 25: .roleSet(role())
+    case 32: .accessChanged(.recorded(credential()))
+    case 33: .accessChanged(.dropped(list { $0.bits(64) }))
+    case 34: .accessChanged(.nameBlocked(word(), bool()))
+    case 35: .commanded(commandRecord())
     default: .roleForgotten(word())
     }
   }

@@ -275,7 +275,8 @@ extension RandomValues {
       nodes: list { $0.rosterNode() },
       drained: list { $0.node() },
       placement: isFull ? .spread : rule(),
-      nodeTimeout: TimeSpan(microseconds: max(1, amount()))
+      nodeTimeout: TimeSpan(microseconds: max(1, amount())),
+      removed: list { $0.node() }
     )
   }
 
@@ -349,6 +350,7 @@ extension RandomValues {
     orders.messages = messages()
     orders.arrivals = list { $0.rosterNode() }
     orders.departures = list { $0.node() }
+    orders.removals = list { $0.node() }
     orders.data = dataExchange()
     orders.reservations = list { random in
       ReservationRequest(

@@ -9,6 +9,7 @@ import Testing
     "workflow", "workflow run", "task", "task progress", "task output", "task publish", "task checkpoint",
     "task warning", "task resize",
     "ps", "show", "logs", "ls", "get", "explain", "top", "nodes", "nodes drain", "nodes resume",
+    "nodes invite", "nodes remove", "token", "token create", "token revoke", "login", "logout",
     "nodes forget", "racks", "masters", "masters promote", "ui", "store", "store check", "store reset",
     "policy", "frameworks", "offers", "roles",
     "up", "server", "master", "rack", "agent", "schema", "completions", "bench", "simulate",

@@ -10,12 +10,23 @@ struct AgentRole: Verb {
     commandName: "agent",
     abstract: "Run the agent of a node",
     discussion: """
+      To add this machine to a cluster, run the command that `reeve nodes invite` prints there. The agent \
+      keeps its certificate in the data directory, so later starts don't need --join.
+
       With --virtual N, one process simulates N nodes, called NAME-0001 and so on. They accept tasks but \
       run nothing. When the process ends, their tasks are lost.
       """
   )
 
-  @Option(help: "Name of the node") var name: String
+  @Option(
+    name: .customLong("name"),
+    help: ArgumentHelp("Name of the node (default: the host name)", valueName: "name")
+  )
+  var chosenName: String?
+
+  @OptionGroup var joining: JoinOption
+
+  private var name: String { chosenName ?? Address.machineName }
 
   @Option(
     help: "Rack of the node (default: the master chooses). Repeat it to spread virtual nodes over several"
@@ -32,6 +43,11 @@ struct AgentRole: Verb {
     guard rack.count <= 1 || virtual.count != nil else {
       throw ValidationError(
         "--rack is there \(rack.count) times: a node stands in one rack. Only --virtual nodes are several."
+      )
+    }
+    if virtual.count != nil, joining.join != nil {
+      throw ValidationError(
+        "--virtual nodes can't use --join. Give them the cluster's token with --token-file."
       )
     }
     if virtual.count != nil, let name = (health.names + limits.names).first {
@@ -92,7 +108,7 @@ struct AgentRole: Verb {
   }
 
   @concurrent private func runOne(_ attributes: [TaskTemplate.Variable]) async throws {
-    let (masters, token) = try locator.find()
+    let invitation = try joining.take()
     let data = data ?? ClusterAddress.dataDirectory()
     try limits.rights.validate(for: data)
     try makeDirectory("\(data)/agent/\(name)")
@@ -100,17 +116,21 @@ struct AgentRole: Verb {
     let directory = "\(try wholePath(data))/agent/\(name)"
     let resources = try resources(of: directory)
     try resources.validate(on: machineLimits(data: directory))
+    let units = try units.unitsOfMachine()
+    let identity = try await AgentCredentials(node: name, in: directory, invitation: invitation, locator)
+    let renewal = Task { await identity.joined?.keepRenewed() }
+    defer { renewal.cancel() }
     let options = AgentOptions(
       AgentMembership(
         node: name,
         rack: rack.first,
-        masters: masters,
-        certificate: ProcessCertificate(ProcessName(.node, name), issuedBy: Authority(token)),
+        masters: identity.masters,
+        certificate: identity.certificate,
         resources: resources,
         attributes: attributes,
-        units: try units.unitsOfMachine()
+        units: units
       ),
-      reach: agentReach,
+      reach: try identity.complete(agentReach),
       data: directory,
       supervisor: supervisor ?? Executable.supervisor,
       shares: try ownData.shares(),

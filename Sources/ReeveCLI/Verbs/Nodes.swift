@@ -7,8 +7,11 @@ struct Nodes: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "nodes",
     abstract:
-      "List, drain, resume, move or remove nodes",
-    subcommands: [ListNodes.self, DrainNodes.self, ResumeNodes.self, MoveNodes.self, ForgetNode.self],
+      "List, invite, drain, resume, move or remove nodes",
+    subcommands: [
+      ListNodes.self, InviteNodes.self, DrainNodes.self, ResumeNodes.self, MoveNodes.self, RemoveNode.self,
+      ForgetNode.self,
+    ],
     defaultSubcommand: ListNodes.self
   )
 }
@@ -156,10 +159,11 @@ struct MoveNodes: Verb {
 struct ForgetNode: Verb {
   static let configuration = CommandConfiguration(
     commandName: "forget",
-    abstract: "Remove a lost node",
+    abstract: "Forget a lost or removed node",
     discussion: """
       Tasks that wait for the node are requeued, and start again. If an agent with this name returns, it \
-      is a new node, and the tasks that it still runs are stopped.
+      is a new node, and the tasks that it still runs are stopped. After `reeve nodes remove`, this command \
+      accepts agents with the cluster's token under this name again.
       """
   )
 

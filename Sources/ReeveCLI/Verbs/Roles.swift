@@ -18,7 +18,9 @@ struct RoleOptions: ParsableArguments {
     help: ArgumentHelp("Own address; port 0 takes a free one", valueName: "host:port"),
     transform: { try Address(parsing: $0) }
   )
-  var address = Address(host: "127.0.0.1", port: 0)
+  var address = RoleOptions.defaultAddress
+
+  static let defaultAddress = Address(host: "127.0.0.1", port: 0)
 
   @OptionGroup var log: LogOption
   @OptionGroup var parentDeathPipe: ParentDeathPipeOption

@@ -37,11 +37,12 @@ struct Show: Verb {
       }
       let jobs = selector.task == nil && selector.label == nil ? try await self.jobs(selector, client) : []
       if let job = jobs.first {
-        show(JobRow(job).fields)
+        show(JobRow(job).fields, cancelledBy: job.cancelledBy)
       } else {
         let task = try await client.task(selector, details: true)
         let job = try await client.job(task.job)
-        show(TaskRow(task, labels: job.labels).fields + [Field("keptUntil", .time(job.keptUntil))])
+        let fields = TaskRow(task, labels: job.labels).fields + [Field("keptUntil", .time(job.keptUntil))]
+        show(fields, cancelledBy: [task.details?.cancelledBy ?? ""].filter { !$0.isEmpty })
       }
       return ExitStatus.done
     }
@@ -58,8 +59,14 @@ struct Show: Verb {
     }
   }
 
-  private func show(_ fields: [Field]) {
-    StandardOutput.write(output.json ? JSON.pretty(.object(fields)) + "\n" : Sheet.text(fields))
+  private func show(_ fields: [Field], cancelledBy users: [String]) {
+    if output.json {
+      let more = users.isEmpty ? [] : [Field("cancelledBy", .strings(users))]
+      StandardOutput.write(JSON.pretty(.object(fields + more)) + "\n")
+    } else {
+      let more = users.isEmpty ? [] : [Field("note", .text("cancelled by " + users.joined(separator: ", ")))]
+      StandardOutput.write(Sheet.text(fields + more))
+    }
     StandardOutput.flush()
   }
 }

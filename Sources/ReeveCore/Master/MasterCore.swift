@@ -105,14 +105,18 @@ package struct MasterCore: Core {
     case .rackDisconnected(let session, let silence):
       if let rack = cluster.racks.rack(of: session) { voidOffers(of: rack, into: &effects) }
       cluster.racks.close(session, disconnectedSince: now.boot - silence)
-    case .nodeLocated(let request, let node, let rack):
-      locate(node, rack: rack, for: request, at: now, into: &effects)
+    case .nodeLocated(let request, let node, let rack, let credential):
+      locate(node, rack: rack, credential: credential, for: request, at: now, into: &effects)
     case .holdersSought(let request, let task, let node):
       effects.append(.holdersFound(request, holders(of: task, for: node)))
     case .submitted(let request, let spec, let hasRoom):
       submit(spec, for: request, hasRoom: hasRoom, at: now, into: &effects)
-    case .ordered(let request, let order, let what): apply(order, what, for: request, at: now, into: &effects)
-    case .forgetRequested(let request, let node): forget(node, for: request, at: now, into: &effects)
+    case .ordered(let request, let order, let what, let user):
+      apply(order, what, by: user, for: request, at: now, into: &effects)
+    case .forgetRequested(let request, let node, let user):
+      forget(node, by: user, for: request, at: now, into: &effects)
+    case .accessRequested(let request, let access, let user):
+      handle(access, by: user, for: request, at: now.wall, into: &effects)
     case .asked(let request, let query):
       enqueueReadyTasks(at: now)
       effects.append(.answered(request, answer(query, at: now)))

@@ -10,15 +10,17 @@ package enum MasterEvent: Sendable {
   /// The session of a rack has closed, `silentFor` after its last message.
   case rackDisconnected(SessionNumber, silentFor: TimeSpan = .zero)
   /// A request for the rack scheduler of a node. `rack` is `nil`: the master chooses the rack.
-  case nodeLocated(RequestNumber, node: String, rack: String?)
+  /// `credential` is the ID in the agent's certificate. 0: the agent has the cluster token.
+  case nodeLocated(RequestNumber, node: String, rack: String?, credential: UInt64 = 0)
   /// A node's request for the nodes that have, or will get, checkpoints of a task.
   case holdersSought(RequestNumber, TaskNumber, node: String)
   /// A validated job. `hasRoom` is false if the journal may have no space for it.
   case submitted(RequestNumber, JobSpec, hasRoom: Bool = true)
   /// A user's command for the selected tasks. Commands for the whole cluster select none.
-  case ordered(RequestNumber, OperatorCommand, [TaskSelector])
+  case ordered(RequestNumber, OperatorCommand, [TaskSelector], by: String = "")
   /// A request to remove a lost node.
-  case forgetRequested(RequestNumber, node: String)
+  case forgetRequested(RequestNumber, node: String, by: String = "")
+  case accessRequested(RequestNumber, AccessRequest, by: String = "")
   case asked(RequestNumber, Query)
   /// A request for copies of jobs, so that another thread can search them.
   case copiesWanted(RequestNumber, JobCopy.Wanted)
@@ -69,6 +71,8 @@ package enum MasterEffect: Equatable, Sendable {
   case obeyed(RequestNumber, Result<Int, Refusal>)
   /// The number of tasks that waited for the removed node.
   case forgotten(RequestNumber, Result<Int, Refusal>)
+  /// The records that the request has listed, created, found or revoked.
+  case accessAnswered(RequestNumber, Result<[CredentialRecord], Refusal>)
   indirect case answered(RequestNumber, Answer)
   case copied(RequestNumber, [JobCopy])
   indirect case progress(RequestNumber, JobProgress)

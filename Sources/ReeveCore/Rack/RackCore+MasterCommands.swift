@@ -15,6 +15,7 @@ extension RackCore {
     launches.templates.beginSession()
     nodes.constraints.keep(only: launches.templates.constraints.union(attempts.constraints))
     nodes.constraints.rename(rack: assignment.name)
+    for node in assignment.removed { expel(node, into: &effects) }
     for node in nodes.expect(assignment.nodes, at: now) { disown(node) }
     nodes.drain(assignment.drained)
     nodes.rule = assignment.placement
@@ -53,6 +54,7 @@ extension RackCore {
   mutating func apply(_ commands: RackCommands, at now: Instant, into effects: inout [RackEffect]) {
     for node in commands.departures { removeNode(node, into: &effects) }
     for node in commands.arrivals { expect(node, at: now, into: &effects) }
+    for node in commands.removals { expel(node, into: &effects) }
     if let shapes = commands.shapes { ask(about: shapes) }
     for known in commands.known { attempts.learn(known, at: now) }
     for change in commands.services { apply(change) }
@@ -87,6 +89,24 @@ extension RackCore {
     disown(node, isAnothers: true)
     nodes.strikeOff(node)
   }
+
+  /// Ends the session of a node that was removed from the cluster. Its attempts are stopped and count as lost.
+  private mutating func expel(_ number: NodeNumber, into effects: inout [RackEffect]) {
+    master.removedNodes.insert(number)
+    guard let node = nodes.index(of: number), !nodes[node].isStruckOff else { return }
+    if nodes[node].isConnected, let session = nodes[node].session {
+      var commands = NodeCommands()
+      commands.kills = attempts.held(on: node).map {
+        KillCommand(attempt: attempts[$0].name.attempt, reason: .nodeLost)
+      }
+      if !commands.isEmpty { effects.append(.order(session, number, commands)) }
+      effects.append(.refuse(session, number, Self.removalReason))
+    }
+    disown(node)
+    nodes.strikeOff(node)
+  }
+
+  static let removalReason = "the node was removed from the cluster"
 
   private mutating func ask(about shapes: [NumberedShape]) {
     let own = shapes.map { asked in

@@ -8,6 +8,9 @@ extension RackCore {
     at now: Now,
     into effects: inout [RackEffect]
   ) {
+    guard !master.removedNodes.contains(registration.node) else {
+      return effects.append(.refuse(session, registration.node, Self.removalReason))
+    }
     let before = nodes.index(of: registration.node).map { nodes[$0] }
     if let before, before.isConnected, before.state == .up, before.incarnation != registration.incarnation,
       before.session.map({ $0 < session }) ?? false

@@ -40,9 +40,10 @@ struct LeaderAPI: ClusterAPI {
     try await runtime.submit(job, by: permit).value.get()
   }
 
-  func order(_ command: OperatorCommand, _ what: [TaskSelector]) async throws(Refusal) -> Int {
+  func order(_ command: OperatorCommand, _ what: [TaskSelector], by user: String) async throws(Refusal) -> Int
+  {
     try command.checkRecord()
-    let count = try await runtime.ask(runtime.commands) { .ordered($0, command, what) }.value.get()
+    let count = try await runtime.ask(runtime.commands) { .ordered($0, command, what, by: user) }.value.get()
     if command == .deleteFiles { try await runtime.deleteFiles(of: what.map { JobID($0.job) }) }
     return count
   }

@@ -43,6 +43,7 @@ struct LeaderEntrances: Sendable {
       services: [
         RackSessionService(runtime: runtime), DirectoryService(runtime: runtime),
         SchedulerService(gate: users), FrameworkSessionService(gate: users),
+        AccessService(gate: users, runtime: runtime, audit: gate.audit),
         MastersService(gate: users, sessions: sessions, web: web),
       ],
       check: check
@@ -54,6 +55,8 @@ struct LeaderEntrances: Sendable {
     let rules: [([MethodDescriptor], Set<Peer.Category>)] = [
       (Reeve_V1_RackSession.Method.descriptors, [.process(.rack)]),
       (Reeve_V1_Directory.Method.descriptors, [.process(.node)]),
+      ([Reeve_V1_Access.Method.Join.descriptor], [.anonymous]),
+      ([Reeve_V1_Access.Method.Renew.descriptor], [.process(.node)]),
       // The service allows agents only one kind of query.
       ([Reeve_V1_Scheduler.Method.Ask.descriptor], [.user, .process(.node)]),
     ]

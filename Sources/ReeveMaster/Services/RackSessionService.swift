@@ -113,10 +113,15 @@ struct DirectoryService: Reeve_V1_Directory.SimpleServiceProtocol {
     -> Reeve_V1_LocateReply
   {
     try TaskName.validate(request.node, of: "node", field: "node")
+    try context.peer.check(isNode: request.node)
     if !request.rack.isEmpty { try TaskName.validate(request.rack, of: "rack", field: "rack") }
     if !request.cluster.isEmpty { try check(request.cluster, of: request.node) }
     let rack = request.rack.isEmpty ? nil : request.rack
-    switch await runtime.ask(runtime.locations, { .nodeLocated($0, node: request.node, rack: rack) }).value {
+    let credential = context.peer.process?.id ?? 0
+    let reply = runtime.ask(runtime.locations) {
+      .nodeLocated($0, node: request.node, rack: rack, credential: credential)
+    }
+    switch await reply.value {
     case .failure(let refusal): throw refusal
     case .success(let location):
       var answer = Reeve_V1_LocateReply()
@@ -125,6 +130,13 @@ struct DirectoryService: Reeve_V1_Directory.SimpleServiceProtocol {
       answer.address = location.address
       answer.generation = Reeve_V1_Generation(location.generation)
       answer.cluster = .init(runtime.cluster.bytes)
+      let ticket = PlacementTicket(
+        cluster: runtime.cluster,
+        rack: location.rack,
+        node: location.node,
+        name: request.node
+      )
+      answer.ticket = ticket.signature(by: runtime.token)
       return answer
     }
   }
@@ -133,6 +145,7 @@ struct DirectoryService: Reeve_V1_Directory.SimpleServiceProtocol {
     -> Reeve_V1_FindHoldersReply
   {
     try TaskName.validate(request.node, of: "node", field: "node")
+    try context.peer.check(isNode: request.node)
     // Tasks of other clusters can have the same numbers.
     try check(request.cluster, of: request.node)
     let task = TaskNumber(request.task)

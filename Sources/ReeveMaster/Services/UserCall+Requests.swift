@@ -48,7 +48,8 @@ extension UserCall {
   func forget(node: String) async throws(Refusal) -> Int {
     try await permit.audited("forget-node", object: node) { () async throws(Refusal) in
       try TaskName.validate(node, of: "node", field: "node")
-      return try await runtime.ask(runtime.forgets) { .forgetRequested($0, node: node) }.value.get()
+      return try await runtime.ask(runtime.forgets) { .forgetRequested($0, node: node, by: caller.user) }
+        .value.get()
     }
   }
 

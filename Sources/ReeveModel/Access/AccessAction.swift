@@ -94,6 +94,7 @@ extension OperatorCommand {
     switch self {
     case .cancel, .hold, .release, .priority, .retry, .close, .deleteFiles, .removeFramework: .manageJob
     case .policy, .placement, .role, .forgetRole, .drain, .resume, .moveRack, .moveNodes: .manageCluster
+    case .removeNode: .manageAccess
     }
   }
 
@@ -117,6 +118,7 @@ extension OperatorCommand {
     case .resume(let nodes): ("resume", Self.list(nodes))
     case .moveRack(let rack, _): ("move-rack", rack)
     case .moveNodes(let nodes, _): ("move-nodes", Self.list(nodes))
+    case .removeNode(let node): ("remove-node", node)
     }
   }
 

@@ -10,6 +10,7 @@ extension TaskView {
     // Only the listed fields are copied, so that a new field is private until it is added here.
     var shown = Details(command: [], environment: [], after: all.after, end: nil, attempts: all.attempts)
     (shown.durable, shown.queued, shown.prioritySource) = (all.durable, all.queued, all.prioritySource)
+    shown.cancelledBy = all.cancelledBy
     // The message of a task that never ran only names the failed dependency.
     shown.end = all.end.map { TaskEnd.Detail(message: isSkipped ? $0.message : "", past: $0.past) }
     shown.live = all.live.map { live in

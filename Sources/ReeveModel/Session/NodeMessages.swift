@@ -61,6 +61,12 @@ package struct NodeRegistration: Hashable, Sendable {
     self.obeyed = obeyed
     self.health = health
   }
+
+  /// Sets the node of all attempts to the registering one, so that an agent can't speak for another node.
+  package mutating func attributeToSender() {
+    for i in running.indices { running[i].start.node = node }
+    for i in ends.indices { ends[i].node = node }
+  }
 }
 
 /// Changes on a node since its last report, in order.
@@ -94,6 +100,12 @@ package struct NodeReport: Hashable, Sendable {
   package var isEmpty: Bool {
     starts.isEmpty && ends.isEmpty && refused.isEmpty && data.isEmpty && health == nil
       && use == nil && resized.isEmpty
+  }
+
+  /// Sets the node of all attempts, so that an agent can't speak for another node.
+  package mutating func attribute(to sender: NodeNumber) {
+    for i in starts.indices { starts[i].node = sender }
+    for i in ends.indices { ends[i].node = sender }
   }
 }
 

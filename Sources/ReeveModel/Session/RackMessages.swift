@@ -38,6 +38,8 @@ package struct RackAssignment: Hashable, Sendable {
   package var placement: PlacementRule
   /// Silence after which a node is lost.
   package var nodeTimeout: TimeSpan
+  /// Nodes that were removed from the cluster. Their numbers are never reused.
+  package var removed: [NodeNumber]
 
   package init(
     rack: RackNumber,
@@ -47,7 +49,8 @@ package struct RackAssignment: Hashable, Sendable {
     nodes: [RegisteredNode],
     drained: [NodeNumber] = [],
     placement: PlacementRule = .pack,
-    nodeTimeout: TimeSpan = Limits.defaultNodeTimeout
+    nodeTimeout: TimeSpan = Limits.defaultNodeTimeout,
+    removed: [NodeNumber] = []
   ) {
     self.rack = rack
     self.name = name
@@ -57,6 +60,7 @@ package struct RackAssignment: Hashable, Sendable {
     self.drained = drained
     self.placement = placement
     self.nodeTimeout = nodeTimeout
+    self.removed = removed
   }
 }
 
@@ -282,6 +286,8 @@ package struct RackCommands: Hashable, Sendable {
   package var arrivals: [RegisteredNode]
   /// Nodes that now belong to another rack, with their attempts.
   package var departures: [NodeNumber]
+  /// Nodes that were removed from the cluster. The rack ends their sessions and rejects new ones.
+  package var removals: [NodeNumber] = []
   /// New placement rule for tasks that don't set one. `nil`: unchanged.
   package var placement: PlacementRule?
   package var messages: TaskMessages
@@ -310,7 +316,7 @@ package struct RackCommands: Hashable, Sendable {
     launches.isEmpty && kills.isEmpty && recalls.isEmpty && shapes == nil && reservations.isEmpty
       && releases.isEmpty
       && known.isEmpty && services.isEmpty && arrivals.isEmpty && departures.isEmpty && placement == nil
-      && messages.isEmpty && uses.isEmpty && data.isEmpty
+      && messages.isEmpty && uses.isEmpty && data.isEmpty && removals.isEmpty
   }
 }
 

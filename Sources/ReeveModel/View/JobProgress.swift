@@ -13,6 +13,8 @@ package struct JobProgress: Hashable, Sendable {
   package var isOpen = false
   /// Whether the whole job was stopped while it was open.
   package var isStopped = false
+  /// The users that cancelled tasks of the job.
+  package var cancelledBy: [String] = []
   package var counts: TaskCounts
   /// Failed tasks that never ran, because a dependency had failed. `counts` includes them.
   package var dependencyFailures = 0

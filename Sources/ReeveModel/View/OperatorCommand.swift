@@ -31,11 +31,14 @@ package enum OperatorCommand: Hashable, Sendable {
   case moveRack(String, to: String)
   /// Moves nodes to a rack, whatever their agents say. `nil`: back to the rack that the agents name.
   case moveNodes([String], to: String?)
+  /// Removes a node in any state, revokes its certificate and blocks its name. Its tasks are requeued.
+  case removeNode(String)
 
   /// Whether the command applies to the whole cluster and selects no tasks.
   package var isOfCluster: Bool {
     switch self {
-    case .policy, .placement, .role, .forgetRole, .removeFramework, .drain, .resume, .moveRack, .moveNodes:
+    case .policy, .placement, .role, .forgetRole, .removeFramework, .drain, .resume, .moveRack, .moveNodes,
+      .removeNode:
       true
     case .cancel, .hold, .release, .priority, .retry, .close, .deleteFiles: false
     }

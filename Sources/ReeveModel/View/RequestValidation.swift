@@ -112,6 +112,7 @@ extension OperatorCommand {
         }
         if let rack { try TaskName.validate(rack, of: "rack", field: "rack") }
       }
+      if case .removeNode(let node) = self { try TaskName.validate(node, of: "node", field: "node") }
       if case .moveRack(let rack, _) = self { try TaskName.validate(rack, of: "rack", field: "rack") }
       return
     }

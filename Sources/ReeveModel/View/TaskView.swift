@@ -92,6 +92,8 @@ package struct TaskView: Hashable, Sendable {
     package var prioritySource: PrioritySource?
     /// Usage of the running attempt. `nil`: not running, or not reported yet.
     package var live: LiveUse?
+    /// The user that cancelled the task. Empty: none did.
+    package var cancelledBy = ""
 
     package init(
       command: [String],

@@ -18,6 +18,7 @@ package final class ActiveCredentials: Sendable {
 
   package func insert(_ id: UInt64) { change { $0.insert(id) } }
   package func remove(_ id: UInt64) { change { $0.remove(id) } }
+  package func remove(_ ids: [UInt64]) { change { $0.subtract(ids) } }
   package func replace(with ids: Set<UInt64>) { change { $0 = ids } }
 
   /// Calls `observer` with the numbers that are removed from now on.

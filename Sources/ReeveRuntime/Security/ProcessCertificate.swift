@@ -20,6 +20,13 @@ package struct ProcessKey: Sendable {
   package var privateBytes: [UInt8] { Array(key.derRepresentation) }
   /// The public key in the format of ANSI X9.63.
   package var publicBytes: [UInt8] { Array(key.publicKey.x963Representation) }
+
+  /// The SHA-256 hash of `publicBytes`. `nil`: the bytes aren't a public key.
+  package static func digest(ofPublic bytes: [UInt8]) -> String? {
+    (try? P256.Signing.PublicKey(x963Representation: bytes)).map {
+      SHA256.hash(data: $0.x963Representation).hexadecimal
+    }
+  }
 }
 
 /// The key and the current certificate with which a process proves its name.

@@ -10,6 +10,10 @@ extension Token {
     case session
     /// The signature of a `UserToken`.
     case user
+    /// The secret of an `Invitation`.
+    case invitation
+    /// The signature of a `PlacementTicket`.
+    case placement
   }
 
   /// Signs a text with HMAC-SHA-256. Returns 64 hexadecimal digits.

@@ -28,7 +28,8 @@ struct Shown: Checker {
         ? [] : ["a node is placed: \(location)"]
     case .answered(_, .explained(let explanation)): return see(explanation.task, ledger)
     case .located, .holdersFound, .submitted, .obeyed, .forgotten, .answered, .watchEnded, .followRefused,
-      .refuseRack, .copied, .welcomed, .offered, .rescinded, .updated, .replied, .refuseFramework:
+      .refuseRack, .copied, .welcomed, .offered, .rescinded, .updated, .replied, .refuseFramework,
+      .accessAnswered:
       return []
     }
   }

@@ -16,6 +16,7 @@ extension Reeve_V1_JobProgress {
     status = job.status
     open = job.isOpen
     stopped = job.isStopped
+    cancelledBy = job.cancelledBy
   }
 
   private mutating func set(_ counts: TaskCounts) {
@@ -47,6 +48,7 @@ extension JobProgress {
     keptUntil = try WallTime("kept_until_micros", wire: wire.keptUntilMicros)
     isOpen = wire.open
     isStopped = wire.stopped
+    cancelledBy = wire.cancelledBy
     dependencyFailures = try check("dependency_failures", count: wire.dependencyFailures)
   }
 }

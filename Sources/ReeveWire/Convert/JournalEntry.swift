@@ -56,6 +56,8 @@ extension Reeve_V1_Fact {
     case .nodeResumed(let node): nodeResumed.node = node.rawValue
     case .nodeKept(let node, let isKept): (nodeKept.node, nodeKept.kept) = (node.rawValue, isKept)
     case .nodeForgotten(let node): nodeForgotten.node = node.rawValue
+    case .accessChanged(let change): accessChanged = Reeve_V1_AccessChange(change)
+    case .commanded(let record): commanded = Reeve_V1_CommandRecord(record)
     }
   }
 }
@@ -76,12 +78,7 @@ extension JournalEntry {
     case .resumed(let columns): self = .resumed(try [TaskStart]("resumed", wire: columns))
     case .ended(let columns): self = .ended(try [TaskEnd]("ended", wire: columns))
     case .retried(let columns): self = .retried(try [TaskEnd]("retried", wire: columns))
-    case .calledOff(let unstartedEnds):
-      self = .calledOff(
-        try [TaskRange]("called_off.tasks", wire: unstartedEnds.tasks),
-        try FailureReason("called_off.reason", number: unstartedEnds.reason),
-        at: try WallTime("called_off.wall_micros", wire: unstartedEnds.wallMicros)
-      )
+    case .calledOff(let unstartedEnds): self = try JournalEntry(calledOff: unstartedEnds)
     case .endOrdered(let ordered):
       self = .endOrdered(
         try [TaskNumber]("end_ordered.tasks", wire: ordered.tasks),
@@ -96,10 +93,7 @@ extension JournalEntry {
       self = .policySet(
         try part("policy_set") { () throws(WireError) in try PolicySetting(wire: set) }
       )
-    case .jobClosed(let closed):
-      let wall = try WallTime("job_closed.wall_micros", wire: closed.wallMicros)
-      let reason = try FailureReason("job_closed.reason", number: closed.reason)
-      self = .jobClosed(JobNumber(closed.job), reason, at: wall)
+    case .jobClosed(let closed): self = try JournalEntry(closed: closed)
     case .frameworkSubscribed(let framework):
       self = .frameworkSubscribed(
         try part("framework_subscribed") { () throws(WireError) in try SubscribedFramework(wire: framework) }
@@ -127,8 +121,25 @@ extension JournalEntry {
     case .nodeResumed(let resumed): self = .nodeResumed(NodeNumber(resumed.node))
     case .nodeKept(let kept): self = .nodeKept(NodeNumber(kept.node), kept.kept)
     case .nodeForgotten(let forgotten): self = .nodeForgotten(NodeNumber(forgotten.node))
+    case .accessChanged(let change): self = .accessChanged(try AccessChange("access_changed", wire: change))
+    case .commanded(let record):
+      self = .commanded(try part("commanded") { () throws(WireError) in try CommandRecord(wire: record) })
     case nil: throw WireError("fact", "none that this version knows")
     }
+  }
+
+  private init(closed: Reeve_V1_JobClosed) throws(WireError) {
+    let wall = try WallTime("job_closed.wall_micros", wire: closed.wallMicros)
+    let reason = try FailureReason("job_closed.reason", number: closed.reason)
+    self = .jobClosed(JobNumber(closed.job), reason, at: wall)
+  }
+
+  private init(calledOff: Reeve_V1_CalledOff) throws(WireError) {
+    self = .calledOff(
+      try [TaskRange]("called_off.tasks", wire: calledOff.tasks),
+      try FailureReason("called_off.reason", number: calledOff.reason),
+      at: try WallTime("called_off.wall_micros", wire: calledOff.wallMicros)
+    )
   }
 
   private init(assigned: Reeve_V1_Assigned) throws(WireError) {

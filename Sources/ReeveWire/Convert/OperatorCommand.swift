@@ -24,6 +24,7 @@ extension Reeve_V1_OrderRequest {
     case .resume(let nodes): resume.nodes = nodes
     case .moveNodes(let nodes, let rack): (moveNodes.nodes, moveNodes.rack) = (nodes, rack ?? "")
     case .moveRack(let rack, let address): (moveRack.rack, moveRack.address) = (rack, address)
+    case .removeNode(let node): removeNode.node = node
     }
   }
 }
@@ -67,6 +68,7 @@ extension OperatorCommand {
     case .resume(let order): self = .resume(order.nodes)
     case .moveNodes(let order): self = .moveNodes(order.nodes, to: order.rack.isEmpty ? nil : order.rack)
     case .moveRack(let order): self = .moveRack(order.rack, to: order.address)
+    case .removeNode(let order): self = .removeNode(order.node)
     case nil:
       throw Refusal(.invalid, field: "order", "There is no order in the request that this version knows.")
     }

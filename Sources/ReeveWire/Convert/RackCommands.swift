@@ -16,6 +16,7 @@ extension Reeve_V1_RackOrders {
     services = commands.services.map { Reeve_V1_ServiceChange($0) }
     arrivals = commands.arrivals.map { Reeve_V1_RosterNode($0) }
     departures = commands.departures.map(\.rawValue)
+    removals = commands.removals.map(\.rawValue)
     placement = commands.placement.number
     if !commands.messages.isEmpty { messages = Reeve_V1_MessageColumns(commands.messages) }
     if !commands.data.isEmpty { data = Reeve_V1_DataExchange(commands.data) }
@@ -39,6 +40,7 @@ extension RackCommands {
     services = wire.services.map { ServiceChange(wire: $0) }
     arrivals = try parts("arrivals", wire.arrivals, RegisteredNode.init(wire:))
     departures = wire.departures.map { NodeNumber($0) }
+    removals = wire.removals.map { NodeNumber($0) }
     placement = try PlacementRule.numbered("placement", wire.placement)
     messages = try TaskMessages("messages", wire: wire.messages)
     if wire.hasData { data = try DataExchange("data", wire: wire.data) }

@@ -32,6 +32,7 @@ extension Reeve_V1_RackAssignment {
     term = assignment.term.rawValue
     generation = Reeve_V1_Generation(assignment.generation)
     roster = assignment.nodes.map { Reeve_V1_RosterNode($0) }
+    removed = assignment.removed.map(\.rawValue)
     drained = assignment.drained.map(\.rawValue)
     placement = (assignment.placement as PlacementRule?).number
     nodeTimeoutMicros = assignment.nodeTimeout.microseconds
@@ -49,7 +50,8 @@ extension RackAssignment {
       drained: wire.drained.map { NodeNumber($0) },
       placement: try PlacementRule.numbered("placement", wire.placement) ?? .pack,
       nodeTimeout: try TimeSpan.limit("node_timeout_micros", wire: wire.nodeTimeoutMicros)
-        ?? Limits.defaultNodeTimeout
+        ?? Limits.defaultNodeTimeout,
+      removed: wire.removed.map { NodeNumber($0) }
     )
   }
 }

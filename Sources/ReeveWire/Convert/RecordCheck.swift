@@ -12,10 +12,10 @@ extension JournalEntry {
     case .assigned, .returned, .lost, .nodeAwaited, .nodeReturned, .started, .resumed, .ended, .retried,
       .calledOff,
       .endOrdered,
-      .held, .released, .prioritySet, .roundBegan, .endsAcknowledged, .jobSubmitted:
+      .held, .released, .prioritySet, .roundBegan, .endsAcknowledged, .jobSubmitted, .commanded:
       break
     case .termBegan, .policySet, .frameworkSubscribed, .frameworkRemoved, .roleSet, .roleForgotten,
-      .jobClosed,
+      .jobClosed, .accessChanged,
       .rackGranted, .nodePlaced, .nodeMarked, .nodeDrained, .nodeResumed, .nodeKept, .nodeForgotten:
       _ = try JournalEntry(wire: Reeve_V1_Fact(self))
     }

@@ -3,7 +3,7 @@ import SwiftProtobuf
 
 /// The format version of snapshot parts. The manifest contains it, so that older versions of Reeve reject the
 /// snapshot.
-package let snapshotContentVersion: UInt32 = 6
+package let snapshotContentVersion: UInt32 = 7
 
 /// Encodes a part of a snapshot for its file.
 package func encodeSnapshotPart(_ part: SnapshotPart) throws -> [UInt8] {
@@ -26,6 +26,7 @@ extension Reeve_V1_SnapshotPart {
     case .awaited(let rows): awaited = Reeve_V1_SnapshotAwaited(rows)
     case .unacknowledged(let rows): unacknowledged = Reeve_V1_SnapshotUnacknowledged(rows)
     case .outputs(let rows): outputs = Reeve_V1_SnapshotOutputs(rows)
+    case .cancellations(let records): cancellations.records = records.map { Reeve_V1_CommandRecord($0) }
     }
   }
 }
@@ -59,6 +60,8 @@ extension SnapshotPart {
       self = .outputs(
         try part("outputs") { () throws(WireError) in try [NumberedTask<TaskOutputs>](wire: rows) }
       )
+    case .cancellations(let rows):
+      self = .cancellations(try parts("cancellations.records", rows.records, CommandRecord.init(wire:)))
     case nil: throw WireError("part", "none that this version knows")
     }
   }
@@ -86,6 +89,8 @@ extension Reeve_V1_SnapshotHead {
     policy = Reeve_V1_PolicySet(head.policy)
     runTimes = Reeve_V1_RunTimes(head.runTimes)
     wallMicros = head.wall.microseconds
+    credentials = head.credentials.map { Reeve_V1_CredentialRecord($0) }
+    blockedNames = head.blockedNames
   }
 }
 
@@ -109,6 +114,8 @@ extension SnapshotHead {
       lastJobID: wire.lastJobID,
       wall: try WallTime("wall_micros", wire: wire.wallMicros)
     )
+    credentials = try parts("credentials", wire.credentials, CredentialRecord.init(wire:))
+    blockedNames = wire.blockedNames
   }
 }
 

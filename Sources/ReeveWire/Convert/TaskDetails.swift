@@ -8,6 +8,7 @@ extension Reeve_V1_TaskDetails {
     command = details.command
     environment = details.environment.map { Reeve_V1_Variable($0) }
     after = details.after
+    cancelledBy = details.cancelledBy
     if let value = details.value { self.value = [value] }
     attempts = details.attempts.map { Reeve_V1_AttemptView($0) }
     durableMicros = details.durable.microseconds
@@ -42,6 +43,7 @@ extension TaskView.Details {
     queued = try WallTime("queued_micros", wire: wire.queuedMicros)
     prioritySource = wire.hasPrioritySource ? TaskView.PrioritySource(wire: wire.prioritySource) : nil
     value = wire.value.first
+    cancelledBy = wire.cancelledBy
     if wire.hasLive { live = LiveUse(wire: wire.live) }
   }
 }

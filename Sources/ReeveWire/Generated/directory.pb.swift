@@ -66,6 +66,9 @@ package nonisolated struct Reeve_V1_LocateReply: Sendable {
 
   package var cluster: Data = Data()
 
+  /// proves to the rack scheduler that the master has placed the node there
+  package var ticket: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -209,7 +212,7 @@ nonisolated extension Reeve_V1_LocateRequest: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Reeve_V1_LocateReply: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".LocateReply"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}rack\0\u{1}address\0\u{1}generation\0\u{1}cluster\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}rack\0\u{1}address\0\u{1}generation\0\u{1}cluster\0\u{1}ticket\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -222,6 +225,7 @@ nonisolated extension Reeve_V1_LocateReply: SwiftProtobuf.Message, SwiftProtobuf
       case 3: try { try decoder.decodeSingularStringField(value: &self.address) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._generation) }()
       case 5: try { try decoder.decodeSingularBytesField(value: &self.cluster) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.ticket) }()
       default: break
       }
     }
@@ -247,6 +251,9 @@ nonisolated extension Reeve_V1_LocateReply: SwiftProtobuf.Message, SwiftProtobuf
     if !self.cluster.isEmpty {
       try visitor.visitSingularBytesField(value: self.cluster, fieldNumber: 5)
     }
+    if !self.ticket.isEmpty {
+      try visitor.visitSingularStringField(value: self.ticket, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -256,6 +263,7 @@ nonisolated extension Reeve_V1_LocateReply: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.address != rhs.address {return false}
     if lhs._generation != rhs._generation {return false}
     if lhs.cluster != rhs.cluster {return false}
+    if lhs.ticket != rhs.ticket {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

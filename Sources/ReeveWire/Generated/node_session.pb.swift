@@ -228,6 +228,12 @@ package nonisolated struct Reeve_V1_NodeStatement: @unchecked Sendable {
     set {_uniqueStorage()._problem = newValue}
   }
 
+  /// from the master's LocateReply
+  package var ticket: String {
+    get {_storage._ticket}
+    set {_uniqueStorage()._ticket = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1044,7 +1050,7 @@ nonisolated extension Reeve_V1_NodeDown: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeStatement"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}protocol\0\u{1}cluster\0\u{1}node\0\u{1}name\0\u{1}incarnation\0\u{1}address\0\u{1}total\0\u{1}running\0\u{1}held\0\u{1}ends\0\u{1}obeyed\0\u{1}rack\0\u{1}serial\0\u{1}attributes\0\u{1}units\0\u{1}claims\0\u{2}\u{18}problem\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}protocol\0\u{1}cluster\0\u{1}node\0\u{1}name\0\u{1}incarnation\0\u{1}address\0\u{1}total\0\u{1}running\0\u{1}held\0\u{1}ends\0\u{1}obeyed\0\u{1}rack\0\u{1}serial\0\u{1}attributes\0\u{1}units\0\u{1}claims\0\u{2}\u{18}problem\0\u{2}\u{a}ticket\0")
 
   fileprivate class _StorageClass {
     var _protocol: UInt32 = 0
@@ -1064,6 +1070,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
     var _units: [Reeve_V1_Units] = []
     var _claims: [Reeve_V1_HeldClaim] = []
     var _problem: String = String()
+    var _ticket: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1091,6 +1098,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
       _units = source._units
       _claims = source._claims
       _problem = source._problem
+      _ticket = source._ticket
     }
   }
 
@@ -1126,6 +1134,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
         case 15: try { try decoder.decodeRepeatedMessageField(value: &_storage._units) }()
         case 16: try { try decoder.decodeRepeatedMessageField(value: &_storage._claims) }()
         case 40: try { try decoder.decodeSingularStringField(value: &_storage._problem) }()
+        case 50: try { try decoder.decodeSingularStringField(value: &_storage._ticket) }()
         default: break
         }
       }
@@ -1189,6 +1198,9 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
       if !_storage._problem.isEmpty {
         try visitor.visitSingularStringField(value: _storage._problem, fieldNumber: 40)
       }
+      if !_storage._ticket.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._ticket, fieldNumber: 50)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1215,6 +1227,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
         if _storage._units != rhs_storage._units {return false}
         if _storage._claims != rhs_storage._claims {return false}
         if _storage._problem != rhs_storage._problem {return false}
+        if _storage._ticket != rhs_storage._ticket {return false}
         return true
       }
       if !storagesAreEqual {return false}

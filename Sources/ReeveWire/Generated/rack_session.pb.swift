@@ -209,6 +209,9 @@ package nonisolated struct Reeve_V1_RackAssignment: Sendable {
   /// a node that is silent for so long is lost; 0: the default
   package var nodeTimeoutMicros: Int64 = 0
 
+  /// nodes that were removed from the cluster
+  package var removed: [UInt32] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -716,6 +719,12 @@ package nonisolated struct Reeve_V1_RackOrders: @unchecked Sendable {
   package var hasMessages: Bool {_storage._messages != nil}
   /// Clears the value of `messages`. Subsequent reads from it will return its default value.
   package mutating func clearMessages() {_uniqueStorage()._messages = nil}
+
+  /// nodes that were removed from the cluster
+  package var removals: [UInt32] {
+    get {_storage._removals}
+    set {_uniqueStorage()._removals = newValue}
+  }
 
   package var data: Reeve_V1_DataExchange {
     get {_storage._data ?? Reeve_V1_DataExchange()}
@@ -1234,7 +1243,7 @@ nonisolated extension Reeve_V1_Generation: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_V1_RackAssignment: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RackAssignment"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cluster\0\u{1}rack\0\u{1}term\0\u{1}generation\0\u{1}roster\0\u{1}name\0\u{1}drained\0\u{1}placement\0\u{3}node_timeout_micros\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cluster\0\u{1}rack\0\u{1}term\0\u{1}generation\0\u{1}roster\0\u{1}name\0\u{1}drained\0\u{1}placement\0\u{3}node_timeout_micros\0\u{1}removed\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1251,6 +1260,7 @@ nonisolated extension Reeve_V1_RackAssignment: SwiftProtobuf.Message, SwiftProto
       case 7: try { try decoder.decodeRepeatedUInt32Field(value: &self.drained) }()
       case 8: try { try decoder.decodeSingularUInt32Field(value: &self.placement) }()
       case 9: try { try decoder.decodeSingularInt64Field(value: &self.nodeTimeoutMicros) }()
+      case 10: try { try decoder.decodeRepeatedUInt32Field(value: &self.removed) }()
       default: break
       }
     }
@@ -1288,6 +1298,9 @@ nonisolated extension Reeve_V1_RackAssignment: SwiftProtobuf.Message, SwiftProto
     if self.nodeTimeoutMicros != 0 {
       try visitor.visitSingularInt64Field(value: self.nodeTimeoutMicros, fieldNumber: 9)
     }
+    if !self.removed.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.removed, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1301,6 +1314,7 @@ nonisolated extension Reeve_V1_RackAssignment: SwiftProtobuf.Message, SwiftProto
     if lhs.drained != rhs.drained {return false}
     if lhs.placement != rhs.placement {return false}
     if lhs.nodeTimeoutMicros != rhs.nodeTimeoutMicros {return false}
+    if lhs.removed != rhs.removed {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1923,7 +1937,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RackOrders"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}launches\0\u{1}kills\0\u{1}acknowledged\0\u{1}recalls\0\u{1}shapes\0\u{1}holds\0\u{1}uses\0\u{1}releases\0\u{1}known\0\u{1}services\0\u{1}arrivals\0\u{1}departures\0\u{1}placement\0\u{1}messages\0\u{2}\u{5}data\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}launches\0\u{1}kills\0\u{1}acknowledged\0\u{1}recalls\0\u{1}shapes\0\u{1}holds\0\u{1}uses\0\u{1}releases\0\u{1}known\0\u{1}services\0\u{1}arrivals\0\u{1}departures\0\u{1}placement\0\u{1}messages\0\u{2}\u{5}data\0\u{2}\u{a}removals\0")
 
   fileprivate class _StorageClass {
     var _batch: UInt64 = 0
@@ -1941,6 +1955,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
     var _departures: [UInt32] = []
     var _placement: UInt32 = 0
     var _messages: Reeve_V1_MessageColumns? = nil
+    var _removals: [UInt32] = []
     var _data: Reeve_V1_DataExchange? = nil
 
       // This property is used as the initial default value for new instances of the type.
@@ -1967,6 +1982,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
       _departures = source._departures
       _placement = source._placement
       _messages = source._messages
+      _removals = source._removals
       _data = source._data
     }
   }
@@ -2002,6 +2018,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
         case 14: try { try decoder.decodeSingularUInt32Field(value: &_storage._placement) }()
         case 15: try { try decoder.decodeSingularMessageField(value: &_storage._messages) }()
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._data) }()
+        case 30: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._removals) }()
         default: break
         }
       }
@@ -2062,6 +2079,9 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
       try { if let v = _storage._data {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
       } }()
+      if !_storage._removals.isEmpty {
+        try visitor.visitPackedUInt32Field(value: _storage._removals, fieldNumber: 30)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2086,6 +2106,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._departures != rhs_storage._departures {return false}
         if _storage._placement != rhs_storage._placement {return false}
         if _storage._messages != rhs_storage._messages {return false}
+        if _storage._removals != rhs_storage._removals {return false}
         if _storage._data != rhs_storage._data {return false}
         return true
       }

@@ -426,6 +426,15 @@ package nonisolated struct Reeve_V1_OrderRequest: Sendable {
     set {order = .deleteFiles(newValue)}
   }
 
+  /// of the cluster
+  package var removeNode: Reeve_V1_RemoveNodeOrder {
+    get {
+      if case .removeNode(let v)? = order {return v}
+      return Reeve_V1_RemoveNodeOrder()
+    }
+    set {order = .removeNode(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Order: Equatable, Sendable {
@@ -450,8 +459,23 @@ package nonisolated struct Reeve_V1_OrderRequest: Sendable {
     case placement(Reeve_V1_PlacementOrder)
     /// of whole jobs that have ended
     case deleteFiles(Reeve_V1_DeleteFilesOrder)
+    /// of the cluster
+    case removeNode(Reeve_V1_RemoveNodeOrder)
 
   }
+
+  package init() {}
+}
+
+/// Removes a node in any state, revokes its certificate and blocks its name.
+package nonisolated struct Reeve_V1_RemoveNodeOrder: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var node: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 }
@@ -1985,6 +2009,12 @@ package nonisolated struct Reeve_V1_JobProgress: @unchecked Sendable {
     set {_uniqueStorage()._keptUntilMicros = newValue}
   }
 
+  /// the users that cancelled tasks of it
+  package var cancelledBy: [String] {
+    get {_storage._cancelledBy}
+    set {_uniqueStorage()._cancelledBy = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2311,6 +2341,12 @@ package nonisolated struct Reeve_V1_TaskDetails: @unchecked Sendable {
   package var value: [String] {
     get {_storage._value}
     set {_uniqueStorage()._value = newValue}
+  }
+
+  /// a user; empty: none cancelled it
+  package var cancelledBy: String {
+    get {_storage._cancelledBy}
+    set {_uniqueStorage()._cancelledBy = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -3314,7 +3350,7 @@ nonisolated extension Reeve_V1_Problem: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension Reeve_V1_OrderRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OrderRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}what\0\u{1}cancel\0\u{1}hold\0\u{1}release\0\u{1}priority\0\u{1}retry\0\u{1}policy\0\u{1}close\0\u{2}\u{c}role\0\u{3}forget_role\0\u{3}remove_framework\0\u{1}drain\0\u{1}resume\0\u{3}move_rack\0\u{3}move_nodes\0\u{1}placement\0\u{4}5delete_files\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}what\0\u{1}cancel\0\u{1}hold\0\u{1}release\0\u{1}priority\0\u{1}retry\0\u{1}policy\0\u{1}close\0\u{2}\u{c}role\0\u{3}forget_role\0\u{3}remove_framework\0\u{1}drain\0\u{1}resume\0\u{3}move_rack\0\u{3}move_nodes\0\u{1}placement\0\u{4}5delete_files\0\u{4}\u{14}remove_node\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3531,6 +3567,19 @@ nonisolated extension Reeve_V1_OrderRequest: SwiftProtobuf.Message, SwiftProtobu
           self.order = .deleteFiles(v)
         }
       }()
+      case 100: try {
+        var v: Reeve_V1_RemoveNodeOrder?
+        var hadOneofValue = false
+        if let current = self.order {
+          hadOneofValue = true
+          if case .removeNode(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.order = .removeNode(v)
+        }
+      }()
       default: break
       }
     }
@@ -3609,6 +3658,10 @@ nonisolated extension Reeve_V1_OrderRequest: SwiftProtobuf.Message, SwiftProtobu
       guard case .deleteFiles(let v)? = self.order else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 80)
     }()
+    case .removeNode?: try {
+      guard case .removeNode(let v)? = self.order else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 100)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -3617,6 +3670,36 @@ nonisolated extension Reeve_V1_OrderRequest: SwiftProtobuf.Message, SwiftProtobu
   package static func ==(lhs: Reeve_V1_OrderRequest, rhs: Reeve_V1_OrderRequest) -> Bool {
     if lhs.what != rhs.what {return false}
     if lhs.order != rhs.order {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_RemoveNodeOrder: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".RemoveNodeOrder"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.node) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.node.isEmpty {
+      try visitor.visitSingularStringField(value: self.node, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_RemoveNodeOrder, rhs: Reeve_V1_RemoveNodeOrder) -> Bool {
+    if lhs.node != rhs.node {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -6123,7 +6206,7 @@ nonisolated extension Reeve_V1_Ancestor: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_V1_JobProgress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobProgress"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{3}submitted_micros\0\u{3}ended_micros\0\u{1}tasks\0\u{1}blocked\0\u{1}queued\0\u{1}assigned\0\u{1}running\0\u{1}completed\0\u{1}failed\0\u{1}cancelled\0\u{1}reason\0\u{1}status\0\u{1}skipped\0\u{1}open\0\u{1}stopped\0\u{4})dependency_failures\0\u{4}\u{14}kept_until_micros\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{3}submitted_micros\0\u{3}ended_micros\0\u{1}tasks\0\u{1}blocked\0\u{1}queued\0\u{1}assigned\0\u{1}running\0\u{1}completed\0\u{1}failed\0\u{1}cancelled\0\u{1}reason\0\u{1}status\0\u{1}skipped\0\u{1}open\0\u{1}stopped\0\u{4})dependency_failures\0\u{4}\u{14}kept_until_micros\0\u{4}\u{14}cancelled_by\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -6147,6 +6230,7 @@ nonisolated extension Reeve_V1_JobProgress: SwiftProtobuf.Message, SwiftProtobuf
     var _stopped: Bool = false
     var _dependencyFailures: UInt64 = 0
     var _keptUntilMicros: Int64 = 0
+    var _cancelledBy: [String] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -6178,6 +6262,7 @@ nonisolated extension Reeve_V1_JobProgress: SwiftProtobuf.Message, SwiftProtobuf
       _stopped = source._stopped
       _dependencyFailures = source._dependencyFailures
       _keptUntilMicros = source._keptUntilMicros
+      _cancelledBy = source._cancelledBy
     }
   }
 
@@ -6217,6 +6302,7 @@ nonisolated extension Reeve_V1_JobProgress: SwiftProtobuf.Message, SwiftProtobuf
         case 19: try { try decoder.decodeSingularBoolField(value: &_storage._stopped) }()
         case 60: try { try decoder.decodeSingularUInt64Field(value: &_storage._dependencyFailures) }()
         case 80: try { try decoder.decodeSingularInt64Field(value: &_storage._keptUntilMicros) }()
+        case 100: try { try decoder.decodeRepeatedStringField(value: &_storage._cancelledBy) }()
         default: break
         }
       }
@@ -6288,6 +6374,9 @@ nonisolated extension Reeve_V1_JobProgress: SwiftProtobuf.Message, SwiftProtobuf
       if _storage._keptUntilMicros != 0 {
         try visitor.visitSingularInt64Field(value: _storage._keptUntilMicros, fieldNumber: 80)
       }
+      if !_storage._cancelledBy.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._cancelledBy, fieldNumber: 100)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -6318,6 +6407,7 @@ nonisolated extension Reeve_V1_JobProgress: SwiftProtobuf.Message, SwiftProtobuf
         if _storage._stopped != rhs_storage._stopped {return false}
         if _storage._dependencyFailures != rhs_storage._dependencyFailures {return false}
         if _storage._keptUntilMicros != rhs_storage._keptUntilMicros {return false}
+        if _storage._cancelledBy != rhs_storage._cancelledBy {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -6700,7 +6790,7 @@ nonisolated extension Reeve_V1_TaskKind: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_V1_TaskDetails: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".TaskDetails"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}command\0\u{1}environment\0\u{1}after\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{1}place\0\u{2}!attempts\0\u{1}live\0\u{1}outputs\0\u{3}durable_micros\0\u{3}queued_micros\0\u{4}\u{6}priority_source\0\u{2}\u{a}value\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}command\0\u{1}environment\0\u{1}after\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{1}place\0\u{2}!attempts\0\u{1}live\0\u{1}outputs\0\u{3}durable_micros\0\u{3}queued_micros\0\u{4}\u{6}priority_source\0\u{2}\u{a}value\0\u{4}(cancelled_by\0")
 
   fileprivate class _StorageClass {
     var _command: [String] = []
@@ -6717,6 +6807,7 @@ nonisolated extension Reeve_V1_TaskDetails: SwiftProtobuf.Message, SwiftProtobuf
     var _queuedMicros: Int64 = 0
     var _prioritySource: Reeve_V1_PrioritySource? = nil
     var _value: [String] = []
+    var _cancelledBy: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -6741,6 +6832,7 @@ nonisolated extension Reeve_V1_TaskDetails: SwiftProtobuf.Message, SwiftProtobuf
       _queuedMicros = source._queuedMicros
       _prioritySource = source._prioritySource
       _value = source._value
+      _cancelledBy = source._cancelledBy
     }
   }
 
@@ -6773,6 +6865,7 @@ nonisolated extension Reeve_V1_TaskDetails: SwiftProtobuf.Message, SwiftProtobuf
         case 44: try { try decoder.decodeSingularInt64Field(value: &_storage._queuedMicros) }()
         case 50: try { try decoder.decodeSingularMessageField(value: &_storage._prioritySource) }()
         case 60: try { try decoder.decodeRepeatedStringField(value: &_storage._value) }()
+        case 100: try { try decoder.decodeSingularStringField(value: &_storage._cancelledBy) }()
         default: break
         }
       }
@@ -6827,6 +6920,9 @@ nonisolated extension Reeve_V1_TaskDetails: SwiftProtobuf.Message, SwiftProtobuf
       if !_storage._value.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._value, fieldNumber: 60)
       }
+      if !_storage._cancelledBy.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._cancelledBy, fieldNumber: 100)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -6850,6 +6946,7 @@ nonisolated extension Reeve_V1_TaskDetails: SwiftProtobuf.Message, SwiftProtobuf
         if _storage._queuedMicros != rhs_storage._queuedMicros {return false}
         if _storage._prioritySource != rhs_storage._prioritySource {return false}
         if _storage._value != rhs_storage._value {return false}
+        if _storage._cancelledBy != rhs_storage._cancelledBy {return false}
         return true
       }
       if !storagesAreEqual {return false}

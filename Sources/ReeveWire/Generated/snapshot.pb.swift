@@ -90,6 +90,14 @@ package nonisolated struct Reeve_V1_SnapshotPart: Sendable {
     set {part = .outputs(newValue)}
   }
 
+  package var cancellations: Reeve_V1_SnapshotCancellations {
+    get {
+      if case .cancellations(let v)? = part {return v}
+      return Reeve_V1_SnapshotCancellations()
+    }
+    set {part = .cancellations(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Part: Equatable, Sendable {
@@ -100,8 +108,21 @@ package nonisolated struct Reeve_V1_SnapshotPart: Sendable {
     case awaited(Reeve_V1_SnapshotAwaited)
     case unacknowledged(Reeve_V1_SnapshotUnacknowledged)
     case outputs(Reeve_V1_SnapshotOutputs)
+    case cancellations(Reeve_V1_SnapshotCancellations)
 
   }
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_SnapshotCancellations: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var records: [Reeve_V1_CommandRecord] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 }
@@ -203,6 +224,18 @@ package nonisolated struct Reeve_V1_SnapshotHead: @unchecked Sendable {
   package var lastJobID: UInt64 {
     get {_storage._lastJobID}
     set {_uniqueStorage()._lastJobID = newValue}
+  }
+
+  /// sorted by ID
+  package var credentials: [Reeve_V1_CredentialRecord] {
+    get {_storage._credentials}
+    set {_uniqueStorage()._credentials = newValue}
+  }
+
+  /// the names of removed nodes, sorted
+  package var blockedNames: [String] {
+    get {_storage._blockedNames}
+    set {_uniqueStorage()._blockedNames = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -568,7 +601,7 @@ fileprivate nonisolated let _protobuf_package = "reeve.v1"
 
 nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotPart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}jobs\0\u{1}active\0\u{1}setbacks\0\u{1}awaited\0\u{1}unacknowledged\0\u{1}outputs\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}jobs\0\u{1}active\0\u{1}setbacks\0\u{1}awaited\0\u{1}unacknowledged\0\u{1}outputs\0\u{1}cancellations\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -667,6 +700,19 @@ nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobu
           self.part = .outputs(v)
         }
       }()
+      case 8: try {
+        var v: Reeve_V1_SnapshotCancellations?
+        var hadOneofValue = false
+        if let current = self.part {
+          hadOneofValue = true
+          if case .cancellations(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.part = .cancellations(v)
+        }
+      }()
       default: break
       }
     }
@@ -706,6 +752,10 @@ nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobu
       guard case .outputs(let v)? = self.part else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
     }()
+    case .cancellations?: try {
+      guard case .cancellations(let v)? = self.part else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -718,9 +768,39 @@ nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobu
   }
 }
 
+nonisolated extension Reeve_V1_SnapshotCancellations: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SnapshotCancellations"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}records\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.records) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.records.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.records, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_SnapshotCancellations, rhs: Reeve_V1_SnapshotCancellations) -> Bool {
+    if lhs.records != rhs.records {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotHead"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{3}next_attempt\0\u{3}last_generation\0\u{1}racks\0\u{1}nodes\0\u{1}jobs\0\u{1}tasks\0\u{3}wall_micros\0\u{1}active\0\u{1}order\0\u{2}\u{a}frameworks\0\u{1}roles\0\u{2}\u{9}policy\0\u{3}run_times\0\u{4};last_job_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{3}next_attempt\0\u{3}last_generation\0\u{1}racks\0\u{1}nodes\0\u{1}jobs\0\u{1}tasks\0\u{3}wall_micros\0\u{1}active\0\u{1}order\0\u{2}\u{a}frameworks\0\u{1}roles\0\u{2}\u{9}policy\0\u{3}run_times\0\u{4};last_job_id\0\u{2}\u{a}credentials\0\u{3}blocked_names\0")
 
   fileprivate class _StorageClass {
     var _term: UInt32 = 0
@@ -738,6 +818,8 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
     var _frameworks: [Reeve_V1_SnapshotFramework] = []
     var _roles: [Reeve_V1_Role] = []
     var _lastJobID: UInt64 = 0
+    var _credentials: [Reeve_V1_CredentialRecord] = []
+    var _blockedNames: [String] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -763,6 +845,8 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
       _frameworks = source._frameworks
       _roles = source._roles
       _lastJobID = source._lastJobID
+      _credentials = source._credentials
+      _blockedNames = source._blockedNames
     }
   }
 
@@ -796,6 +880,8 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
         case 30: try { try decoder.decodeSingularMessageField(value: &_storage._policy) }()
         case 31: try { try decoder.decodeSingularMessageField(value: &_storage._runTimes) }()
         case 90: try { try decoder.decodeSingularUInt64Field(value: &_storage._lastJobID) }()
+        case 100: try { try decoder.decodeRepeatedMessageField(value: &_storage._credentials) }()
+        case 101: try { try decoder.decodeRepeatedStringField(value: &_storage._blockedNames) }()
         default: break
         }
       }
@@ -853,6 +939,12 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
       if _storage._lastJobID != 0 {
         try visitor.visitSingularUInt64Field(value: _storage._lastJobID, fieldNumber: 90)
       }
+      if !_storage._credentials.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._credentials, fieldNumber: 100)
+      }
+      if !_storage._blockedNames.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._blockedNames, fieldNumber: 101)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -877,6 +969,8 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
         if _storage._frameworks != rhs_storage._frameworks {return false}
         if _storage._roles != rhs_storage._roles {return false}
         if _storage._lastJobID != rhs_storage._lastJobID {return false}
+        if _storage._credentials != rhs_storage._credentials {return false}
+        if _storage._blockedNames != rhs_storage._blockedNames {return false}
         return true
       }
       if !storagesAreEqual {return false}

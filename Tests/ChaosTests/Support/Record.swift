@@ -104,7 +104,7 @@ struct Accounts {
       .nodeAwaited, .nodeReturned, .nodeDrained, .nodeResumed, .nodeKept, .nodeForgotten,
       .frameworkSubscribed,
       .frameworkRemoved, .endsAcknowledged,
-      .roleSet, .roleForgotten:
+      .roleSet, .roleForgotten, .accessChanged, .commanded:
       break
     }
   }

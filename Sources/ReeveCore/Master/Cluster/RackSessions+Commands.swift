@@ -113,6 +113,10 @@ extension RackSessions {
     self[rack].commands.departures.append(node)
   }
 
+  mutating func announceRemoval(of node: NodeNumber, on rack: RackNumber) {
+    self[rack].commands.removals.append(node)
+  }
+
   mutating func announce(_ change: ServiceChange, on rack: RackNumber) {
     self[rack].commands.services.append(change)
   }

@@ -70,6 +70,9 @@ extension MasterCore {
     }
     progress.isOpen = cluster.state.jobs.open(number)?.isOpen ?? false
     progress.isStopped = cluster.state.jobs.open(number)?.isStopped ?? false
+    if progress.counts[.cancelled] > 0, !cluster.state.cancellations.isEmpty {
+      progress.cancelledBy = cluster.state.cancellations.users(of: cluster.state.jobs.parts(of: number))
+    }
     if progress.counts[.failed] > 0 {
       let parts = cluster.state.jobs.parts(of: number)
       progress.dependencyFailures = parts.reduce(0) { $0 + cluster.state.jobs[$1].dependencyFailures }

@@ -15,6 +15,7 @@ extension MasterCore {
     )
     details.queued = queue.enqueueTimes.time(of: job.task(place))
     details.prioritySource = prioritySource(at: place, of: job)
+    details.cancelledBy = cluster.state.cancellations.user(at: place, of: job.number) ?? ""
     return details
   }
 

@@ -7,7 +7,15 @@ extension MasterCore {
   /// Without this wait, agents would ask again at growing intervals and connect late.
   mutating func answerPendingNodeLookups(at now: Now, into effects: inout [MasterEffect]) {
     for due in membership.takeDueLookups(in: cluster.racks, at: now.boot) {
-      locate(due.node, rack: due.label, for: due.request, mayWait: false, at: now, into: &effects)
+      locate(
+        due.node,
+        rack: due.label,
+        credential: due.credential,
+        for: due.request,
+        mayWait: false,
+        at: now,
+        into: &effects
+      )
     }
   }
 
@@ -15,11 +23,15 @@ extension MasterCore {
   mutating func locate(
     _ name: String,
     rack label: String?,
+    credential: UInt64,
     for request: RequestNumber,
     mayWait: Bool = true,
     at now: Now,
     into effects: inout [MasterEffect]
   ) {
+    if let refusal = cluster.state.credentials.rejection(ofNode: name, credential: credential) {
+      return effects.append(.located(request, .failure(refusal)))
+    }
     let known = cluster.state.registry.node(named: name)
     let keeps = known.map { cluster.state.registry[$0].isKept } ?? false
     let wanted = keeps ? usualRack(of: known) : label ?? usualRack(of: known)
@@ -29,7 +41,14 @@ extension MasterCore {
       if mayWait, let rack = served {
         let until = now.boot + settings.placeWait
         membership.add(
-          PendingNodeLookup(request: request, node: name, label: label, rack: rack, until: until)
+          PendingNodeLookup(
+            request: request,
+            node: name,
+            label: label,
+            credential: credential,
+            rack: rack,
+            until: until
+          )
         )
       } else {
         effects.append(.located(request, .failure(unserved(wanted))))

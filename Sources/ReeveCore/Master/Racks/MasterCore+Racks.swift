@@ -96,7 +96,8 @@ extension MasterCore {
           nodes: cluster.state.registry.expected(in: rack),
           drained: cluster.state.registry.drained.filter { cluster.state.registry[$0].rack == rack },
           placement: cluster.state.policy.placement ?? .pack,
-          nodeTimeout: settings.nodeTimeout
+          nodeTimeout: settings.nodeTimeout,
+          removed: cluster.state.registry.removed
         )
       )
     )
@@ -197,6 +198,7 @@ extension MasterCore {
         cluster.racks.kill(start.attempt, .nodeLost, on: rack)
         continue
       }
+      if isForged(known, by: start.node, on: rack) { continue }
       // The node has moved. Its new rack reports the attempt.
       if known.hasStarted, cluster.state.registry[start.node].rack != rack { continue }
       // The node may have been lost before the start was reported.
@@ -247,6 +249,7 @@ extension MasterCore {
     cluster.racks.acknowledge(ends, on: rack)
     for end in ends {
       guard let known = cluster.state.current(end.task, end.attempt),
+        !isForged(known, by: end.node, on: rack),
         ends.count == 1 || seen.insert(end.task).inserted
       else { continue }
       var end = end

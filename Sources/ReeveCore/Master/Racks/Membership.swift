@@ -20,6 +20,7 @@ struct PendingNodeLookup: Sendable {
   var request: RequestNumber
   var node: String
   var label: String?
+  var credential: UInt64
   var rack: RackNumber
   /// The lookup is answered by then in any case.
   var until: Instant

@@ -6,14 +6,36 @@ extension MasterCore {
   mutating func apply(
     _ command: OperatorCommand,
     _ what: [TaskSelector],
+    by user: String,
     for request: RequestNumber,
     at now: Now,
     into effects: inout [MasterEffect]
   ) {
     do throws(Refusal) {
+      var record = CommandRecord(user: user, command: command.journalName)
+      let before = effects.count
       let count = try apply(command, what, at: now, into: &effects)
+      if command == .cancel { record.cancelled = Self.cancelled(by: effects[before...], in: cluster.state) }
+      if effects[before...].contains(where: \.isRecord) { noteActor(record, into: &effects) }
       effects.append(.obeyed(request, .success(count)))
     } catch { effects.append(.obeyed(request, .failure(error))) }
+  }
+
+  /// The tasks that the entries of a command have cancelled, in the order of their numbers.
+  private static func cancelled(by effects: ArraySlice<MasterEffect>, in state: ClusterState) -> [TaskRange] {
+    var tasks: [TaskRange] = []
+    for case .record(let entry) in effects {
+      switch entry {
+      case .calledOff(let ranges, .cancelled, _): tasks += ranges
+      case .endOrdered(let numbers, .cancelled):
+        for task in numbers {
+          let isInSameJob = tasks.last.map { state.jobs.job(of: $0.first) == state.jobs.job(of: task) }
+          tasks.append(TaskRange(first: task, count: 1), joining: isInSameJob ?? false)
+        }
+      default: break
+      }
+    }
+    return distinct(tasks)
   }
 
   /// Applies a command. If a selector matches no task, nothing is changed.
@@ -33,6 +55,7 @@ extension MasterCore {
     case .resume(let nodes): return try resume(nodes, into: &effects)
     case .moveNodes(let nodes, let rack): return try moveNodes(nodes, to: rack, at: now, into: &effects)
     case .moveRack(let rack, let address): return try moveRack(rack, to: address, at: now, into: &effects)
+    case .removeNode(let node): return try removeNode(node, at: now, into: &effects)
     case .close:
       var heads: Set<JobNumber> = []
       for selector in what { heads.insert(try openJob(selector)) }

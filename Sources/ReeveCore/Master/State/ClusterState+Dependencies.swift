@@ -132,6 +132,7 @@ extension ClusterState {
       + Set(reopened.map { jobs[$0.job].head }).flatMap(edgesMet(byAllOf:))
     for (job, places) in reopened { jobs.reopen(job, places) }
     if !frameworks.unacknowledged.isEmpty { forgetEnds(of: runs) }
+    cancellations.set(nil, of: runs, in: jobs)
     for edge in unmet { jobs[edge.job].unmeet(edge.entry) }
     for (job, places) in reopened {
       for places in places {

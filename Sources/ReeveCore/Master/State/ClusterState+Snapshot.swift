@@ -20,13 +20,20 @@ extension ClusterState {
     size: PartSize = PartSize(),
     _ body: (SnapshotPart) throws -> Void
   ) rethrows {
-    try body(.head(head(at: wall)))
+    var head = head(at: wall)
+    head.credentials = credentials.sorted()
+    head.blockedNames = credentials.blockedNames.sorted()
+    try body(.head(head))
     try Self.forEachPart(of: jobs.jobs, size.bytes) { jobs in try body(.jobs(jobs.map(snapshot(of:)))) }
     try Self.forEachPart(of: active, size.tasks) { try body(.active($0)) }
     try Self.forEachPart(of: retryStates, size.tasks) { try body(.setbacks($0)) }
     try Self.forEachPart(of: awaited, size.tasks) { try body(.awaited($0)) }
     try Self.forEachPart(of: frameworks.unacknowledged, size.tasks) { try body(.unacknowledged($0)) }
     try Self.forEachPart(of: outputs, max(1, size.bytes / Limits.outputBytes)) { try body(.outputs($0)) }
+    let records = cancellations.records(in: jobs)
+    for start in stride(from: 0, to: records.count, by: size.tasks) {
+      try body(.cancellations(Array(records[start...].prefix(size.tasks))))
+    }
   }
 
   private func head(at wall: WallTime) -> SnapshotHead {

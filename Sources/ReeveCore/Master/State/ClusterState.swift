@@ -27,6 +27,8 @@ package struct ClusterState: Equatable, Sendable {
   private var holdings: [NodeRegistry.Holding] = []
   package private(set) var registry = NodeRegistry()
   package private(set) var frameworks = FrameworkTable()
+  package private(set) var credentials = CredentialTable()
+  var cancellations = CancellationTable()
   /// Tasks that wait for a job through external dependencies.
   var externalDependents: [JobNumber: ExternalDependents] = [:]
 
@@ -57,25 +59,13 @@ package struct ClusterState: Equatable, Sendable {
     self.templates = templates
     self.registry = registry
     self.frameworks = frameworks
+    credentials = CredentialTable(records: head.credentials, blockedNames: head.blockedNames)
     for job in jobs.jobs { noteTemplates(of: job.spec) }
     for i in jobs.jobs.indices where jobs.jobs[i].spec.hasDependencies {
       noteExternalDependencies(of: jobs.jobs[i])
       recountUnmet(of: jobs.jobs[i].number)
     }
   }
-
-  package var firstFreeAttempt: AttemptID { AttemptID(term: term, number: nextAttempt) }
-
-  /// Number of the next template. The first is 0.
-  package var nextTemplate: TemplateNumber { TemplateNumber(UInt32(templates.count)) }
-
-  /// State of a task. `nil`: no task has this number.
-  package func state(of task: TaskNumber) -> TaskState? {
-    jobs.number(of: task).map { jobs[$0].states[jobs[$0].place(task)] }
-  }
-
-  /// Role whose share the job's tasks count towards.
-  func role(ofJob job: JobNumber) -> String { frameworks[jobs[job].framework].info.role }
 
   private mutating func noteTemplates(of spec: JobSpec) {
     for template in spec.templates.withMemorySteps {
@@ -153,6 +143,8 @@ package struct ClusterState: Equatable, Sendable {
     case .nodeResumed(let node): registry.drain(node, nil)
     case .nodeKept(let node, let isKept): registry.keep(node, isKept)
     case .nodeForgotten(let node): registry.forget(node)
+    case .accessChanged(let change): credentials.apply(change)
+    case .commanded(let record): cancellations.set(record.user, of: record.cancelled, in: jobs)
     }
   }
 

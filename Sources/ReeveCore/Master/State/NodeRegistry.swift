@@ -96,6 +96,7 @@ package struct NodeRegistry: Equatable, Sendable {
   package func has(_ node: NodeNumber) -> Bool {
     node.index >= 1 && node.index <= nodes.count && !nodes[node.index - 1].isForgotten
   }
+  func wasRemoved(_ node: NodeNumber) -> Bool { node.index >= 1 && node.index <= nodes.count && !has(node) }
   package var nextRack: RackNumber { RackNumber(UInt32(racks.count) + 1) }
   package var nextNode: NodeNumber { NodeNumber(UInt32(nodes.count) + 1) }
   package var rackList: [RackNumber] { racks.indices.map { RackNumber(UInt32($0) + 1) } }
@@ -168,6 +169,11 @@ package struct NodeRegistry: Equatable, Sendable {
 
   /// Drained nodes, by number.
   package var drained: [NodeNumber] { drains.keys.sorted() }
+
+  /// Removed and forgotten nodes, by number.
+  var removed: [NodeNumber] {
+    nodes.indices.filter { nodes[$0].isForgotten }.map { NodeNumber(UInt32($0) + 1) }
+  }
 
   /// Nodes that a rack should expect to register.
   package func expected(in rack: RackNumber) -> [RegisteredNode] {

@@ -22,6 +22,7 @@ package struct Restoration: Sendable {
   private var awaited: [TaskNumber: NodeNumber] = [:]
   private var outputs: [TaskNumber: TaskOutputs] = [:]
   private var frameworks = FrameworkTable()
+  private var cancellations = CancellationTable()
   private var closed: [(JobNumber, FailureReason, WallTime)] = []
 
   package init() {}
@@ -38,6 +39,7 @@ package struct Restoration: Sendable {
     case .awaited(let rows): for row in rows { try take(row) }
     case .unacknowledged(let rows): for row in rows { try take(row) }
     case .outputs(let rows): for row in rows { try take(row) }
+    case .cancellations(let records): for record in records { try take(record) }
     }
   }
 
@@ -53,7 +55,7 @@ package struct Restoration: Sendable {
     }
     for (job, reason, wall) in closed { jobs.close(job, reason, at: wall) }
     frameworks.settle()
-    let state = ClusterState(
+    var state = ClusterState(
       head,
       jobs: jobs,
       active: active,
@@ -64,6 +66,7 @@ package struct Restoration: Sendable {
       registry: registry,
       frameworks: frameworks
     )
+    state.cancellations = cancellations
     try check(state)
     return (state, head.wall)
   }
@@ -105,6 +108,15 @@ package struct Restoration: Sendable {
     jobs.reserveCapacity(min(head.jobCount, Self.reservedMax))
     templates.reserveCapacity(min(head.jobCount, Self.reservedMax))
     active.reserveCapacity(min(head.activeCount, Self.reservedMax))
+  }
+
+  private mutating func take(_ record: CommandRecord) throws(SnapshotFlaw) {
+    for range in record.cancelled {
+      guard range.count > 0, let job = jobs.number(of: range.first),
+        jobs[job].place(range.first) + Int(range.count) <= jobs[job].count
+      else { throw SnapshotFlaw("the \(range.count) cancelled tasks from \(range.first) aren't in one job") }
+      cancellations.set(record.user, of: [range], in: jobs)
+    }
   }
 
   /// Upper bound for preallocation. Otherwise a wrong count in the head could exhaust the memory.

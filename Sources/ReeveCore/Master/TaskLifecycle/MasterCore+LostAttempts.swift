@@ -175,12 +175,20 @@ extension MasterCore {
   }
 
   /// Removes a lost node from the registry. Tasks no longer wait for it.
+  ///
+  /// For a removed node, this accepts its name again.
   mutating func forget(
     _ name: String,
+    by user: String,
     for request: RequestNumber,
     at now: Now,
     into effects: inout [MasterEffect]
   ) {
+    let actor = CommandRecord(user: user, command: "nodes forget")
+    if unblock(name, into: &effects) {
+      noteActor(actor, into: &effects)
+      return effects.append(.forgotten(request, .success(0)))
+    }
     guard let node = cluster.state.registry.node(named: name) else {
       let refusal = Refusal(
         .notFound,
@@ -198,9 +206,17 @@ extension MasterCore {
       return effects.append(.forgotten(request, .failure(refusal)))
     }
     let waiting = cluster.state.awaited.values.count { $0 == node }
+    unregister(node, at: now, into: &effects)
+    noteActor(actor, into: &effects)
+    effects.append(.forgotten(request, .success(waiting)))
+  }
+
+  /// Takes a node out of the registry, and gives up the attempts that were awaited on it.
+  mutating func unregister(_ node: NodeNumber, at now: Now, into effects: inout [MasterEffect]) {
     commit(.nodeForgotten(node), into: &effects)
     cluster.racks[cluster.state.registry[node].rack].nodes[node] = nil
+    // All racks are notified, because the agent may have tickets for its former racks.
+    for rack in cluster.state.registry.rackList { cluster.racks.announceRemoval(of: node, on: rack) }
     loseAwaited(on: [node, NodeNumber(0)], at: now, into: &effects)
-    effects.append(.forgotten(request, .success(waiting)))
   }
 }

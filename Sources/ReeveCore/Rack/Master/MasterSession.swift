@@ -25,6 +25,8 @@ package struct MasterSession: Sendable {
   private var report = RackReport()
   /// Grows with each change that can affect an offer.
   package private(set) var version: UInt64 = 0
+  /// Nodes that a master has removed from the cluster. They can't register again.
+  var removedNodes: Set<NodeNumber> = []
   var offerReporter = OfferReporter()
   /// When the delayed report must leave. `nil`: no report is delayed.
   var gatherUntil: Instant?

@@ -130,7 +130,7 @@ class PriorityUse(_message.Message):
     def __init__(self, role: _Optional[int] = ..., priority: _Optional[int] = ..., resources: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ...) -> None: ...
 
 class RackAssignment(_message.Message):
-    __slots__ = ["cluster", "drained", "generation", "name", "node_timeout_micros", "placement", "rack", "roster", "term"]
+    __slots__ = ["cluster", "drained", "generation", "name", "node_timeout_micros", "placement", "rack", "removed", "roster", "term"]
     CLUSTER_FIELD_NUMBER: _ClassVar[int]
     DRAINED_FIELD_NUMBER: _ClassVar[int]
     GENERATION_FIELD_NUMBER: _ClassVar[int]
@@ -138,6 +138,7 @@ class RackAssignment(_message.Message):
     NODE_TIMEOUT_MICROS_FIELD_NUMBER: _ClassVar[int]
     PLACEMENT_FIELD_NUMBER: _ClassVar[int]
     RACK_FIELD_NUMBER: _ClassVar[int]
+    REMOVED_FIELD_NUMBER: _ClassVar[int]
     ROSTER_FIELD_NUMBER: _ClassVar[int]
     TERM_FIELD_NUMBER: _ClassVar[int]
     cluster: bytes
@@ -147,9 +148,10 @@ class RackAssignment(_message.Message):
     node_timeout_micros: int
     placement: int
     rack: int
+    removed: _containers.RepeatedScalarFieldContainer[int]
     roster: _containers.RepeatedCompositeFieldContainer[RosterNode]
     term: int
-    def __init__(self, cluster: _Optional[bytes] = ..., rack: _Optional[int] = ..., term: _Optional[int] = ..., generation: _Optional[_Union[Generation, _Mapping]] = ..., roster: _Optional[_Iterable[_Union[RosterNode, _Mapping]]] = ..., name: _Optional[str] = ..., drained: _Optional[_Iterable[int]] = ..., placement: _Optional[int] = ..., node_timeout_micros: _Optional[int] = ...) -> None: ...
+    def __init__(self, cluster: _Optional[bytes] = ..., rack: _Optional[int] = ..., term: _Optional[int] = ..., generation: _Optional[_Union[Generation, _Mapping]] = ..., roster: _Optional[_Iterable[_Union[RosterNode, _Mapping]]] = ..., name: _Optional[str] = ..., drained: _Optional[_Iterable[int]] = ..., placement: _Optional[int] = ..., node_timeout_micros: _Optional[int] = ..., removed: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class RackDown(_message.Message):
     __slots__ = ["assignment", "heartbeat", "orders"]
@@ -196,7 +198,7 @@ class RackOffer(_message.Message):
     def __init__(self, total: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., fits: _Optional[_Iterable[_Union[ShapeFit, _Mapping]]] = ..., largest: _Optional[_Iterable[_Union[_job_pb2.Resources, _Mapping]]] = ..., fills_within_micros: _Optional[int] = ..., uses: _Optional[_Iterable[_Union[PriorityUse, _Mapping]]] = ..., loads: _Optional[_Iterable[_Union[ShapeLoads, _Mapping]]] = ...) -> None: ...
 
 class RackOrders(_message.Message):
-    __slots__ = ["acknowledged", "arrivals", "batch", "data", "departures", "holds", "kills", "known", "launches", "messages", "placement", "recalls", "releases", "services", "shapes", "uses"]
+    __slots__ = ["acknowledged", "arrivals", "batch", "data", "departures", "holds", "kills", "known", "launches", "messages", "placement", "recalls", "releases", "removals", "services", "shapes", "uses"]
     ACKNOWLEDGED_FIELD_NUMBER: _ClassVar[int]
     ARRIVALS_FIELD_NUMBER: _ClassVar[int]
     BATCH_FIELD_NUMBER: _ClassVar[int]
@@ -210,6 +212,7 @@ class RackOrders(_message.Message):
     PLACEMENT_FIELD_NUMBER: _ClassVar[int]
     RECALLS_FIELD_NUMBER: _ClassVar[int]
     RELEASES_FIELD_NUMBER: _ClassVar[int]
+    REMOVALS_FIELD_NUMBER: _ClassVar[int]
     SERVICES_FIELD_NUMBER: _ClassVar[int]
     SHAPES_FIELD_NUMBER: _ClassVar[int]
     USES_FIELD_NUMBER: _ClassVar[int]
@@ -226,10 +229,11 @@ class RackOrders(_message.Message):
     placement: int
     recalls: _containers.RepeatedCompositeFieldContainer[Recall]
     releases: _containers.RepeatedScalarFieldContainer[int]
+    removals: _containers.RepeatedScalarFieldContainer[int]
     services: _containers.RepeatedCompositeFieldContainer[ServiceChange]
     shapes: ShapeList
     uses: HoldUses
-    def __init__(self, batch: _Optional[int] = ..., launches: _Optional[_Union[_columns_pb2.LaunchColumns, _Mapping]] = ..., kills: _Optional[_Union[_columns_pb2.KillColumns, _Mapping]] = ..., acknowledged: _Optional[_Iterable[int]] = ..., recalls: _Optional[_Iterable[_Union[Recall, _Mapping]]] = ..., shapes: _Optional[_Union[ShapeList, _Mapping]] = ..., holds: _Optional[_Iterable[_Union[HoldRoom, _Mapping]]] = ..., uses: _Optional[_Union[HoldUses, _Mapping]] = ..., releases: _Optional[_Iterable[int]] = ..., known: _Optional[_Union[KnownAttempts, _Mapping]] = ..., services: _Optional[_Iterable[_Union[ServiceChange, _Mapping]]] = ..., arrivals: _Optional[_Iterable[_Union[RosterNode, _Mapping]]] = ..., departures: _Optional[_Iterable[int]] = ..., placement: _Optional[int] = ..., messages: _Optional[_Union[_columns_pb2.MessageColumns, _Mapping]] = ..., data: _Optional[_Union[_columns_pb2.DataExchange, _Mapping]] = ...) -> None: ...
+    def __init__(self, batch: _Optional[int] = ..., launches: _Optional[_Union[_columns_pb2.LaunchColumns, _Mapping]] = ..., kills: _Optional[_Union[_columns_pb2.KillColumns, _Mapping]] = ..., acknowledged: _Optional[_Iterable[int]] = ..., recalls: _Optional[_Iterable[_Union[Recall, _Mapping]]] = ..., shapes: _Optional[_Union[ShapeList, _Mapping]] = ..., holds: _Optional[_Iterable[_Union[HoldRoom, _Mapping]]] = ..., uses: _Optional[_Union[HoldUses, _Mapping]] = ..., releases: _Optional[_Iterable[int]] = ..., known: _Optional[_Union[KnownAttempts, _Mapping]] = ..., services: _Optional[_Iterable[_Union[ServiceChange, _Mapping]]] = ..., arrivals: _Optional[_Iterable[_Union[RosterNode, _Mapping]]] = ..., departures: _Optional[_Iterable[int]] = ..., placement: _Optional[int] = ..., messages: _Optional[_Union[_columns_pb2.MessageColumns, _Mapping]] = ..., removals: _Optional[_Iterable[int]] = ..., data: _Optional[_Union[_columns_pb2.DataExchange, _Mapping]] = ...) -> None: ...
 
 class RackReport(_message.Message):
     __slots__ = ["counted_in", "data", "ends", "held", "lost", "nodes", "offer", "preempted", "returned", "running", "unheld", "waiting"]

@@ -309,9 +309,10 @@ class HoldOrder(_message.Message):
     def __init__(self) -> None: ...
 
 class JobProgress(_message.Message):
-    __slots__ = ["assigned", "blocked", "cancelled", "completed", "dependency_failures", "ended_micros", "failed", "id", "kept_until_micros", "labels", "name", "open", "queued", "reason", "running", "skipped", "status", "stopped", "submitted_micros", "tasks", "user"]
+    __slots__ = ["assigned", "blocked", "cancelled", "cancelled_by", "completed", "dependency_failures", "ended_micros", "failed", "id", "kept_until_micros", "labels", "name", "open", "queued", "reason", "running", "skipped", "status", "stopped", "submitted_micros", "tasks", "user"]
     ASSIGNED_FIELD_NUMBER: _ClassVar[int]
     BLOCKED_FIELD_NUMBER: _ClassVar[int]
+    CANCELLED_BY_FIELD_NUMBER: _ClassVar[int]
     CANCELLED_FIELD_NUMBER: _ClassVar[int]
     COMPLETED_FIELD_NUMBER: _ClassVar[int]
     DEPENDENCY_FAILURES_FIELD_NUMBER: _ClassVar[int]
@@ -334,6 +335,7 @@ class JobProgress(_message.Message):
     assigned: int
     blocked: int
     cancelled: int
+    cancelled_by: _containers.RepeatedScalarFieldContainer[str]
     completed: int
     dependency_failures: int
     ended_micros: int
@@ -352,7 +354,7 @@ class JobProgress(_message.Message):
     submitted_micros: int
     tasks: int
     user: str
-    def __init__(self, id: _Optional[str] = ..., name: _Optional[str] = ..., user: _Optional[str] = ..., labels: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., submitted_micros: _Optional[int] = ..., ended_micros: _Optional[int] = ..., tasks: _Optional[int] = ..., blocked: _Optional[int] = ..., queued: _Optional[int] = ..., assigned: _Optional[int] = ..., running: _Optional[int] = ..., completed: _Optional[int] = ..., failed: _Optional[int] = ..., cancelled: _Optional[int] = ..., reason: _Optional[str] = ..., status: _Optional[int] = ..., skipped: _Optional[int] = ..., open: bool = ..., stopped: bool = ..., dependency_failures: _Optional[int] = ..., kept_until_micros: _Optional[int] = ...) -> None: ...
+    def __init__(self, id: _Optional[str] = ..., name: _Optional[str] = ..., user: _Optional[str] = ..., labels: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., submitted_micros: _Optional[int] = ..., ended_micros: _Optional[int] = ..., tasks: _Optional[int] = ..., blocked: _Optional[int] = ..., queued: _Optional[int] = ..., assigned: _Optional[int] = ..., running: _Optional[int] = ..., completed: _Optional[int] = ..., failed: _Optional[int] = ..., cancelled: _Optional[int] = ..., reason: _Optional[str] = ..., status: _Optional[int] = ..., skipped: _Optional[int] = ..., open: bool = ..., stopped: bool = ..., dependency_failures: _Optional[int] = ..., kept_until_micros: _Optional[int] = ..., cancelled_by: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class JobsQuery(_message.Message):
     __slots__ = ["all", "before", "job", "label", "limit", "state", "user"]
@@ -503,7 +505,7 @@ class OrderReply(_message.Message):
     def __init__(self, ordered: _Optional[int] = ..., problem: _Optional[_Union[Problem, _Mapping]] = ...) -> None: ...
 
 class OrderRequest(_message.Message):
-    __slots__ = ["cancel", "close", "delete_files", "drain", "forget_role", "hold", "move_nodes", "move_rack", "placement", "policy", "priority", "release", "remove_framework", "resume", "retry", "role", "what"]
+    __slots__ = ["cancel", "close", "delete_files", "drain", "forget_role", "hold", "move_nodes", "move_rack", "placement", "policy", "priority", "release", "remove_framework", "remove_node", "resume", "retry", "role", "what"]
     CANCEL_FIELD_NUMBER: _ClassVar[int]
     CLOSE_FIELD_NUMBER: _ClassVar[int]
     DELETE_FILES_FIELD_NUMBER: _ClassVar[int]
@@ -517,6 +519,7 @@ class OrderRequest(_message.Message):
     PRIORITY_FIELD_NUMBER: _ClassVar[int]
     RELEASE_FIELD_NUMBER: _ClassVar[int]
     REMOVE_FRAMEWORK_FIELD_NUMBER: _ClassVar[int]
+    REMOVE_NODE_FIELD_NUMBER: _ClassVar[int]
     RESUME_FIELD_NUMBER: _ClassVar[int]
     RETRY_FIELD_NUMBER: _ClassVar[int]
     ROLE_FIELD_NUMBER: _ClassVar[int]
@@ -534,11 +537,12 @@ class OrderRequest(_message.Message):
     priority: PriorityOrder
     release: ReleaseOrder
     remove_framework: RemoveFrameworkOrder
+    remove_node: RemoveNodeOrder
     resume: ResumeOrder
     retry: RetryOrder
     role: RoleOrder
     what: _containers.RepeatedCompositeFieldContainer[TaskSelector]
-    def __init__(self, what: _Optional[_Iterable[_Union[TaskSelector, _Mapping]]] = ..., cancel: _Optional[_Union[CancelOrder, _Mapping]] = ..., hold: _Optional[_Union[HoldOrder, _Mapping]] = ..., release: _Optional[_Union[ReleaseOrder, _Mapping]] = ..., priority: _Optional[_Union[PriorityOrder, _Mapping]] = ..., retry: _Optional[_Union[RetryOrder, _Mapping]] = ..., policy: _Optional[_Union[PolicyOrder, _Mapping]] = ..., close: _Optional[_Union[CloseOrder, _Mapping]] = ..., role: _Optional[_Union[RoleOrder, _Mapping]] = ..., forget_role: _Optional[_Union[ForgetRoleOrder, _Mapping]] = ..., remove_framework: _Optional[_Union[RemoveFrameworkOrder, _Mapping]] = ..., drain: _Optional[_Union[DrainOrder, _Mapping]] = ..., resume: _Optional[_Union[ResumeOrder, _Mapping]] = ..., move_rack: _Optional[_Union[MoveRackOrder, _Mapping]] = ..., move_nodes: _Optional[_Union[MoveNodesOrder, _Mapping]] = ..., placement: _Optional[_Union[PlacementOrder, _Mapping]] = ..., delete_files: _Optional[_Union[DeleteFilesOrder, _Mapping]] = ...) -> None: ...
+    def __init__(self, what: _Optional[_Iterable[_Union[TaskSelector, _Mapping]]] = ..., cancel: _Optional[_Union[CancelOrder, _Mapping]] = ..., hold: _Optional[_Union[HoldOrder, _Mapping]] = ..., release: _Optional[_Union[ReleaseOrder, _Mapping]] = ..., priority: _Optional[_Union[PriorityOrder, _Mapping]] = ..., retry: _Optional[_Union[RetryOrder, _Mapping]] = ..., policy: _Optional[_Union[PolicyOrder, _Mapping]] = ..., close: _Optional[_Union[CloseOrder, _Mapping]] = ..., role: _Optional[_Union[RoleOrder, _Mapping]] = ..., forget_role: _Optional[_Union[ForgetRoleOrder, _Mapping]] = ..., remove_framework: _Optional[_Union[RemoveFrameworkOrder, _Mapping]] = ..., drain: _Optional[_Union[DrainOrder, _Mapping]] = ..., resume: _Optional[_Union[ResumeOrder, _Mapping]] = ..., move_rack: _Optional[_Union[MoveRackOrder, _Mapping]] = ..., move_nodes: _Optional[_Union[MoveNodesOrder, _Mapping]] = ..., placement: _Optional[_Union[PlacementOrder, _Mapping]] = ..., delete_files: _Optional[_Union[DeleteFilesOrder, _Mapping]] = ..., remove_node: _Optional[_Union[RemoveNodeOrder, _Mapping]] = ...) -> None: ...
 
 class OverviewQuery(_message.Message):
     __slots__ = []
@@ -702,6 +706,12 @@ class RemoveFrameworkOrder(_message.Message):
     id: str
     def __init__(self, id: _Optional[str] = ...) -> None: ...
 
+class RemoveNodeOrder(_message.Message):
+    __slots__ = ["node"]
+    NODE_FIELD_NUMBER: _ClassVar[int]
+    node: str
+    def __init__(self, node: _Optional[str] = ...) -> None: ...
+
 class ResizeReply(_message.Message):
     __slots__ = ["problem", "resources"]
     PROBLEM_FIELD_NUMBER: _ClassVar[int]
@@ -819,9 +829,10 @@ class SubmitRequest(_message.Message):
     def __init__(self, job: _Optional[_Union[_job_pb2.JobSpec, _Mapping]] = ...) -> None: ...
 
 class TaskDetails(_message.Message):
-    __slots__ = ["after", "attempts", "command", "durable_micros", "environment", "live", "message", "outputs", "place", "priority_source", "queued_micros", "stderr_tail", "stdout_tail", "value"]
+    __slots__ = ["after", "attempts", "cancelled_by", "command", "durable_micros", "environment", "live", "message", "outputs", "place", "priority_source", "queued_micros", "stderr_tail", "stdout_tail", "value"]
     AFTER_FIELD_NUMBER: _ClassVar[int]
     ATTEMPTS_FIELD_NUMBER: _ClassVar[int]
+    CANCELLED_BY_FIELD_NUMBER: _ClassVar[int]
     COMMAND_FIELD_NUMBER: _ClassVar[int]
     DURABLE_MICROS_FIELD_NUMBER: _ClassVar[int]
     ENVIRONMENT_FIELD_NUMBER: _ClassVar[int]
@@ -836,6 +847,7 @@ class TaskDetails(_message.Message):
     VALUE_FIELD_NUMBER: _ClassVar[int]
     after: _containers.RepeatedScalarFieldContainer[str]
     attempts: _containers.RepeatedCompositeFieldContainer[AttemptView]
+    cancelled_by: str
     command: _containers.RepeatedScalarFieldContainer[str]
     durable_micros: int
     environment: _containers.RepeatedCompositeFieldContainer[_job_pb2.Variable]
@@ -848,7 +860,7 @@ class TaskDetails(_message.Message):
     stderr_tail: bytes
     stdout_tail: bytes
     value: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, command: _Optional[_Iterable[str]] = ..., environment: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., after: _Optional[_Iterable[str]] = ..., message: _Optional[str] = ..., stdout_tail: _Optional[bytes] = ..., stderr_tail: _Optional[bytes] = ..., place: _Optional[int] = ..., attempts: _Optional[_Iterable[_Union[AttemptView, _Mapping]]] = ..., live: _Optional[_Union[_columns_pb2.LiveUse, _Mapping]] = ..., outputs: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., durable_micros: _Optional[int] = ..., queued_micros: _Optional[int] = ..., priority_source: _Optional[_Union[PrioritySource, _Mapping]] = ..., value: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, command: _Optional[_Iterable[str]] = ..., environment: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., after: _Optional[_Iterable[str]] = ..., message: _Optional[str] = ..., stdout_tail: _Optional[bytes] = ..., stderr_tail: _Optional[bytes] = ..., place: _Optional[int] = ..., attempts: _Optional[_Iterable[_Union[AttemptView, _Mapping]]] = ..., live: _Optional[_Union[_columns_pb2.LiveUse, _Mapping]] = ..., outputs: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., durable_micros: _Optional[int] = ..., queued_micros: _Optional[int] = ..., priority_source: _Optional[_Union[PrioritySource, _Mapping]] = ..., value: _Optional[_Iterable[str]] = ..., cancelled_by: _Optional[str] = ...) -> None: ...
 
 class TaskFile(_message.Message):
     __slots__ = ["executable", "kind", "modified_micros", "path", "problem", "size", "target"]

@@ -1,0 +1,71 @@
+import ArgumentParser
+import ReeveClient
+import ReeveModel
+import ReeveOutput
+import ReeveRuntime
+
+struct InviteNodes: Verb {
+  static let configuration = CommandConfiguration(
+    commandName: "invite",
+    abstract: "Print the command that adds a machine to the cluster",
+    discussion: """
+      Run the printed command on the new machine. It contains a secret, which works once and expires. \
+      `reeve token list` shows open invitations, and `reeve token revoke` ends one.
+      """
+  )
+
+  @Option(
+    name: .customLong("for"),
+    help: ArgumentHelp("Time until the invitation expires (default: 1h)", valueName: "time"),
+    transform: TaskOptions.span
+  )
+  var lifetime: TimeSpan?
+
+  @Option(help: ArgumentHelp("Number of machines that can join with it", valueName: "n"))
+  var count: UInt32 = 1
+
+  @OptionGroup var output: JSONOption
+  @OptionGroup var connection: ConnectionOptions
+
+  @concurrent func perform() async throws -> Int32 {
+    let (record, invitation) = try await connection.with {
+      try await $0.invite(count: count, lifetime: lifetime ?? .seconds(3_600))
+    }
+    output.report(
+      TokenRow(record).fields + [Field("invitation", .text(invitation.text))],
+      line: "reeve agent --join \(invitation.text.shellWord)"
+    )
+    if !output.json { warnIfLocal(invitation.addresses) }
+    return ExitStatus.done
+  }
+}
+
+struct RemoveNode: Verb {
+  static let configuration = CommandConfiguration(
+    commandName: "remove",
+    abstract: "Remove a node at once, and reject its agent",
+    discussion: """
+      The tasks of the node are stopped and requeued, as if it were lost. To let them finish, drain the node \
+      first. A machine can join again with a new invitation. An agent that has the cluster's token is accepted \
+      again after `reeve nodes forget`.
+      """
+  )
+
+  @Argument(
+    help: ArgumentHelp("Name of the node, as `reeve nodes` lists it", valueName: "node"),
+    completion: .nodes
+  )
+  var node: String
+
+  @OptionGroup var output: JSONOption
+  @OptionGroup var connection: ConnectionOptions
+
+  @concurrent func perform() async throws -> Int32 {
+    let running = try await connection.with { try await $0.order(.removeNode(node), []) }
+    output.report(
+      [Field("node", .text(node)), Field("running", .integer(running))],
+      line: "node \(node) removed" + (running > 0 ? ", \(Amounts.count(running, "task")) ran there" : "")
+    )
+    return ExitStatus.done
+  }
+}

@@ -1,0 +1,123 @@
+import ArgumentParser
+import ReeveClient
+import ReeveModel
+import ReeveOutput
+import ReeveRuntime
+
+struct Tokens: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "token",
+    abstract: "Create, list or revoke the tokens of remote users",
+    subcommands: [ListTokens.self, CreateToken.self, RevokeToken.self],
+    defaultSubcommand: ListTokens.self
+  )
+}
+
+struct CreateToken: Verb {
+  static let configuration = CommandConfiguration(
+    commandName: "create",
+    abstract: "Print a login for a user on another machine",
+    discussion: """
+      Example:
+        (umask 077; reeve token create --user ada > ada.login)
+
+      Send the file to the user, who installs it with `reeve login ada.login`. Keep it secret, like a password.
+      """
+  )
+
+  @Option(help: ArgumentHelp("Name of the user's account on the nodes", valueName: "name"))
+  var user: String
+
+  @Option(
+    help: ArgumentHelp("Access level: viewer, user or operator (default: user)", valueName: "level"),
+    transform: { text in
+      guard let level = AccessLevel(rawValue: text) else {
+        throw UsageError("invalid access level \(text.quoted). Use viewer, user or operator.")
+      }
+      return level
+    }
+  )
+  var access: AccessLevel?
+
+  @Option(
+    help: ArgumentHelp("Time until the token expires (default: 30d)", valueName: "time"),
+    transform: TaskOptions.span
+  )
+  var expires: TimeSpan?
+
+  @OptionGroup var output: JSONOption
+  @OptionGroup var connection: ConnectionOptions
+
+  func validate() throws { try check(user, of: "user", as: "--user") }
+
+  @concurrent func perform() async throws -> Int32 {
+    let caller = Caller(user: user, access: access ?? .user)
+    let (record, login) = try await connection.with {
+      try await $0.createToken(for: caller, lifetime: expires ?? .seconds(30 * 86_400))
+    }
+    output.report(
+      TokenRow(record).fields + [Field("login", .text(login.text))],
+      line: login.text.last == "\n" ? String(login.text.dropLast()) : login.text
+    )
+    if !output.json { warnIfLocal(login.addresses) }
+    return ExitStatus.done
+  }
+}
+
+/// Warns if other machines can't use a login or an invitation with these addresses.
+func warnIfLocal(_ addresses: [Address]) {
+  guard addresses.allSatisfy(\.isLoopback) else { return }
+  StandardError.write(
+    """
+    reeve: the cluster listens only on \(addresses.list), so other machines can't reach it
+    hint: restart it with an address of this machine, such as --address 10.0.0.1:7070, and repeat this command
+
+    """
+  )
+}
+
+struct ListTokens: Verb {
+  static let configuration = CommandConfiguration(
+    commandName: "list",
+    abstract: "List the tokens and invitations that haven't expired"
+  )
+
+  @OptionGroup var list: ListOptions
+  @OptionGroup var connection: ConnectionOptions
+
+  @concurrent func perform() async throws -> Int32 {
+    let records = try await connection.with { try await $0.tokens() }
+    let output = ListOutput<TokenRow>(list.format)
+    output.page(records.sorted { ($0.expires, $0.id) < ($1.expires, $1.id) }.map { TokenRow($0) })
+    output.end()
+    return ExitStatus.done
+  }
+}
+
+struct RevokeToken: Verb {
+  static let configuration = CommandConfiguration(
+    commandName: "revoke",
+    abstract: "Revoke a token or an invitation",
+    discussion: "Connections with the token are closed at once. The jobs of its user continue."
+  )
+
+  @Argument(
+    help: "ID, as `reeve token list` prints it",
+    transform: { text in
+      guard let id = UInt64(text, radix: 16) else {
+        throw UsageError("invalid ID \(text.quoted). Use an ID from `reeve token list`.")
+      }
+      return id
+    }
+  )
+  var id: UInt64
+
+  @OptionGroup var output: JSONOption
+  @OptionGroup var connection: ConnectionOptions
+
+  @concurrent func perform() async throws -> Int32 {
+    let row = TokenRow(try await connection.with { try await $0.revokeToken(id) })
+    output.report(row.fields, line: "\(row.state) \(row.selector) revoked")
+    return ExitStatus.done
+  }
+}

@@ -1,0 +1,39 @@
+import ReeveModel
+
+/// The user that cancelled each task. A range of tasks takes as much memory as one task.
+struct CancellationTable: Equatable, Sendable {
+  private var users: [JobNumber: RunLengthMap<String>] = [:]
+
+  var isEmpty: Bool { users.isEmpty }
+
+  /// `nil`: no user has cancelled the task in this round.
+  func user(at index: Int, of job: JobNumber) -> String? { users[job]?[index] }
+
+  /// The users that cancelled tasks of these parts of a job, each once.
+  func users(of parts: some Sequence<JobNumber>) -> [String] {
+    var found: [String] = []
+    for part in parts {
+      for run in users[part]?.runs ?? [] where !found.contains(run.value) { found.append(run.value) }
+    }
+    return found
+  }
+
+  /// Sets the user of tasks. `nil`: the tasks begin a new round.
+  mutating func set(_ user: String?, of tasks: [TaskRange], in jobs: JobTable) {
+    guard user != nil || !isEmpty else { return }
+    for (job, indices) in jobs.places(of: tasks) {
+      users[job, default: RunLengthMap()].set(indices, to: user)
+      if users[job]?.isEmpty == true { users[job] = nil }
+    }
+  }
+
+  /// The content as records for a snapshot, in the order of the tasks.
+  func records(in jobs: JobTable) -> [CommandRecord] {
+    users.sorted { $0.key < $1.key }.flatMap { job, map in
+      map.runs.map { run in
+        let tasks = TaskRange(first: jobs[job].task(Int(run.first)), count: run.count)
+        return CommandRecord(user: run.value, command: OperatorCommand.cancel.journalName, cancelled: [tasks])
+      }
+    }
+  }
+}

@@ -1,0 +1,67 @@
+package import ReeveModel
+
+/// The journaled tokens, invitations and joined nodes, and the names of removed nodes.
+package struct CredentialTable: Equatable, Sendable {
+  package private(set) var records: [UInt64: CredentialRecord] = [:]
+  package private(set) var blockedNames: Set<String> = []
+  /// The ID of each joined node, by name.
+  private var nodeIDs: [String: UInt64] = [:]
+
+  /// The maximum number of records. All of them are in one part of a snapshot.
+  static let recordsMax = 100_000
+
+  init(records: [CredentialRecord] = [], blockedNames: [String] = []) {
+    for record in records { apply(.recorded(record)) }
+    self.blockedNames = Set(blockedNames)
+  }
+
+  /// The record of a node. `nil`: the node hasn't joined with an invitation.
+  package func record(ofNode name: String) -> CredentialRecord? { nodeIDs[name].flatMap { records[$0] } }
+
+  /// The records that meet a condition, sorted by ID.
+  func sorted(where isWanted: (CredentialRecord) -> Bool = { _ in true }) -> [CredentialRecord] {
+    records.values.filter(isWanted).sorted { $0.id < $1.id }
+  }
+
+  mutating func apply(_ change: AccessChange) {
+    switch change {
+    case .recorded(let record):
+      records[record.id] = record
+      if let name = record.nodeName { nodeIDs[name] = record.id }
+    case .dropped(let ids):
+      for id in ids {
+        if let name = records.removeValue(forKey: id)?.nodeName { nodeIDs[name] = nil }
+      }
+    case .nameBlocked(let name, true): blockedNames.insert(name)
+    case .nameBlocked(let name, false): blockedNames.remove(name)
+    }
+  }
+
+  /// Decides whether an agent may be the node with this name.
+  /// - Parameters:
+  ///   - name: the name of the node.
+  ///   - credential: the ID in the agent's certificate. 0: the agent has the cluster token.
+  /// - Returns: the reason to reject it. `nil`: it is accepted.
+  func rejection(ofNode name: String, credential: UInt64) -> Refusal? {
+    if credential != 0 { return nodeIDs[name] == credential ? nil : .nodeRemoved(name) }
+    guard blockedNames.contains(name) else { return nil }
+    return Refusal(
+      .denied,
+      field: "node",
+      "Node \(name.quoted) was removed from the cluster. Stop its agent. To accept the node again, run: "
+        + "reeve nodes forget \(name)"
+    )
+  }
+}
+
+extension Refusal {
+  /// The answer to a joined agent whose node was removed.
+  package static func nodeRemoved(_ name: String) -> Refusal {
+    Refusal(
+      .denied,
+      field: "node",
+      "Node \(name.quoted) was removed from the cluster. To add it again, run `reeve nodes invite` on the "
+        + "master, and start the agent with the new invitation."
+    )
+  }
+}

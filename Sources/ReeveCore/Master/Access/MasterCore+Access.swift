@@ -1,0 +1,169 @@
+import ReeveModel
+
+// Tokens, invitations, and nodes that join or are removed.
+extension MasterCore {
+  mutating func handle(
+    _ request: AccessRequest,
+    by user: String,
+    for number: RequestNumber,
+    at wall: WallTime,
+    into effects: inout [MasterEffect]
+  ) {
+    do throws(Refusal) {
+      let records = try answer(request, by: user, at: wall, into: &effects)
+      effects.append(.accessAnswered(number, .success(records)))
+    } catch { effects.append(.accessAnswered(number, .failure(error))) }
+  }
+
+  private mutating func answer(
+    _ request: AccessRequest,
+    by user: String,
+    at wall: WallTime,
+    into effects: inout [MasterEffect]
+  ) throws(Refusal) -> [CredentialRecord] {
+    switch request {
+    case .list: return cluster.state.credentials.sorted { $0.nodeName == nil && !$0.hasExpired(at: wall) }
+    case .create(let record):
+      try create(record, at: wall, into: &effects)
+      let command = if case .user = record.purpose { "token create" } else { "nodes invite" }
+      noteActor(CommandRecord(user: user, command: command), into: &effects)
+      return [record]
+    case .revoke(let id):
+      let record = try revoke(id, into: &effects)
+      noteActor(CommandRecord(user: user, command: "token revoke"), into: &effects)
+      return [record]
+    case .join(let invitation, let id, let node, let keyDigest):
+      let record = CredentialRecord(id: id, .node(name: node, keyDigest: keyDigest))
+      return [try join(node, as: record, with: invitation, at: wall, into: &effects)]
+    case .renew(let id): return cluster.state.credentials.records[id].map { [$0] } ?? []
+    }
+  }
+
+  /// Journals the user of a command. An empty name means that the command has no user, as in simulations.
+  mutating func noteActor(_ record: CommandRecord, into effects: inout [MasterEffect]) {
+    if !record.user.isEmpty { commit(.commanded(record), into: &effects) }
+  }
+
+  /// Records a token or an invitation. Expired records are dropped here, so that they can't pile up.
+  private mutating func create(
+    _ record: CredentialRecord,
+    at wall: WallTime,
+    into effects: inout [MasterEffect]
+  ) throws(Refusal) {
+    let expired = cluster.state.credentials.sorted { $0.hasExpired(at: wall) }
+    if !expired.isEmpty { commit(.accessChanged(.dropped(expired.map(\.id))), into: &effects) }
+    try checkRoom(for: record)
+    commit(.accessChanged(.recorded(record)), into: &effects)
+  }
+
+  private func checkRoom(for record: CredentialRecord) throws(Refusal) {
+    guard !leadership.isDiskLow else {
+      throw Refusal(.unavailable, "The disk of the master is nearly full. Free some space, and try again.")
+    }
+    guard cluster.state.credentials.records.count < CredentialTable.recordsMax else {
+      throw Refusal(
+        .tooLarge,
+        "The cluster has \(CredentialTable.recordsMax) tokens, invitations and joined nodes, which is the "
+          + "limit. Revoke some with `reeve token revoke`."
+      )
+    }
+    guard record.id != 0, cluster.state.credentials.records[record.id] == nil else {
+      throw Refusal(.unavailable, "The random ID is in use. Try again.")
+    }
+  }
+
+  private mutating func revoke(_ id: UInt64, into effects: inout [MasterEffect]) throws(Refusal)
+    -> CredentialRecord
+  {
+    guard let record = cluster.state.credentials.records[id], record.nodeName == nil else {
+      throw Refusal(
+        .notFound,
+        field: "id",
+        "Token \(CredentialRecord.text(ofID: id)) not found. List all tokens with `reeve token list`."
+      )
+    }
+    commit(.accessChanged(.dropped([id])), into: &effects)
+    return record
+  }
+
+  /// Records a node. A repeated request with the same key gets the first record, and uses no invitation.
+  private mutating func join(
+    _ name: String,
+    as record: CredentialRecord,
+    with id: UInt64,
+    at wall: WallTime,
+    into effects: inout [MasterEffect]
+  ) throws(Refusal) -> CredentialRecord {
+    let known = cluster.state.credentials.record(ofNode: name)
+    if let known, known.purpose == record.purpose { return known }
+    let invitation = try invitation(afterUseOf: id, at: wall)
+    guard known == nil, cluster.state.registry.node(named: name) == nil else {
+      throw Refusal(
+        .conflict,
+        field: "name",
+        "The cluster already has a node \(name.quoted). Choose another --name. To replace the node, first run "
+          + "on the master: reeve nodes remove \(name)"
+      )
+    }
+    try checkRoom(for: record)
+    commit(.accessChanged(.recorded(invitation)), into: &effects)
+    commit(.accessChanged(.recorded(record)), into: &effects)
+    _ = unblock(name, into: &effects)
+    return record
+  }
+
+  /// The record of an invitation with one use less.
+  private func invitation(afterUseOf id: UInt64, at wall: WallTime) throws(Refusal) -> CredentialRecord {
+    func rejection(_ problem: String) -> Refusal {
+      Refusal(.denied, field: "join", "The invitation \(problem). Get a new one with `reeve nodes invite`.")
+    }
+    guard var record = cluster.state.credentials.records[id], case .invitation(let usesLeft) = record.purpose
+    else { throw rejection("has expired or was revoked") }
+    guard usesLeft > 0 else { throw rejection("has already been used") }
+    guard !record.hasExpired(at: wall) else { throw rejection("has expired") }
+    record.purpose = .invitation(usesLeft: usesLeft - 1)
+    return record
+  }
+
+  /// Accepts agents with the name of a removed node again.
+  /// - Returns: `false` if the name wasn't blocked.
+  mutating func unblock(_ name: String, into effects: inout [MasterEffect]) -> Bool {
+    guard cluster.state.credentials.blockedNames.contains(name) else { return false }
+    commit(.accessChanged(.nameBlocked(name, false)), into: &effects)
+    return true
+  }
+
+  /// Removes a node in any state. A repeated command succeeds, because its first answer may have been lost.
+  /// - Returns: the number of tasks that ran on the node.
+  mutating func removeNode(_ name: String, at now: Now, into effects: inout [MasterEffect]) throws(Refusal)
+    -> Int
+  {
+    let record = cluster.state.credentials.record(ofNode: name)
+    let node = cluster.state.registry.node(named: name)
+    guard record != nil || node != nil || cluster.state.credentials.blockedNames.contains(name) else {
+      throw Refusal(.notFound, field: "node", "Node \(name.quoted) not found. List all with `reeve nodes`.")
+    }
+    if let record { commit(.accessChanged(.dropped([record.id])), into: &effects) }
+    if !cluster.state.credentials.blockedNames.contains(name) {
+      commit(.accessChanged(.nameBlocked(name, true)), into: &effects)
+    }
+    guard let node else { return 0 }
+    let attempts = cluster.state.active.filter { $0.value.node == node }.sorted { $0.key < $1.key }
+      .map { LostAttempt(TaskAttempt(attempt: $0.value.attempt, task: $0.key), on: node) }
+    unregister(node, at: now, into: &effects)
+    lose(attempts, at: now, into: &effects)
+    return attempts.count
+  }
+
+  /// Whether a joined node reports an attempt that it can't have.
+  ///
+  /// An attempt without a known start belongs to a rack. Only a node that has moved can bring it to another
+  /// rack. Agents with the cluster token aren't checked, because they could also act as a rack scheduler.
+  @inline(__always) func isForged(_ known: ActiveTask, by node: NodeNumber, on rack: RackNumber) -> Bool {
+    guard known.hasStarted ? known.node != node : known.rack != rack else { return false }
+    // A removed node has no record any more, and reports of it may still be in transit.
+    guard cluster.state.registry.has(node) else { return cluster.state.registry.wasRemoved(node) }
+    return cluster.state.credentials.record(ofNode: cluster.state.registry[node].name) != nil
+      && (known.hasStarted || cluster.state.registry[node].since == .none)
+  }
+}

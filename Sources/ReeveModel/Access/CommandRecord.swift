@@ -1,0 +1,38 @@
+/// Names the user whose command caused the journal entries before this one.
+package struct CommandRecord: Hashable, Sendable {
+  package var user: String
+  /// The command, such as `cancel` or `nodes drain`.
+  package var command: String
+  /// The tasks that the command cancelled.
+  package var cancelled: [TaskRange]
+
+  package init(user: String, command: String, cancelled: [TaskRange] = []) {
+    self.user = user
+    self.command = command
+    self.cancelled = cancelled
+  }
+}
+
+extension OperatorCommand {
+  /// The name of the command in the journal.
+  package var journalName: String {
+    switch self {
+    case .cancel: "cancel"
+    case .hold: "hold"
+    case .release: "release"
+    case .priority: "priority"
+    case .retry: "retry"
+    case .close: "close"
+    case .deleteFiles: "delete"
+    case .policy, .placement: "policy"
+    case .role: "roles set"
+    case .forgetRole: "roles forget"
+    case .removeFramework: "frameworks remove"
+    case .drain: "nodes drain"
+    case .resume: "nodes resume"
+    case .moveRack: "racks move"
+    case .moveNodes: "nodes move"
+    case .removeNode: "nodes remove"
+    }
+  }
+}

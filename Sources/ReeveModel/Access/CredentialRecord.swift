@@ -1,0 +1,65 @@
+/// The journaled record of a user's token, an invitation or a joined node. It contains no secret.
+package struct CredentialRecord: Hashable, Sendable {
+  package enum Subject: Hashable, Sendable {
+    case user(Caller)
+    /// A used invitation stays until it expires, so that the next machine gets a precise error.
+    case invitation(usesLeft: UInt32)
+    /// `keyDigest` identifies the node's public key.
+    case node(name: String, keyDigest: String)
+  }
+
+  /// A random number, never 0. A counter could repeat after a lost journal, and revive revoked tokens.
+  package var id: UInt64
+  package var purpose: Subject
+  /// `.none`: never.
+  package var expires: WallTime
+
+  package init(id: UInt64, _ purpose: Subject, expires: WallTime = .none) {
+    self.id = id
+    self.purpose = purpose
+    self.expires = expires
+  }
+
+  package func hasExpired(at wall: WallTime) -> Bool { expires != .none && expires <= wall }
+
+  /// The name of a joined node. `nil`: the record is a token or an invitation.
+  package var nodeName: String? {
+    if case .node(let name, _) = purpose { name } else { nil }
+  }
+
+  /// Checks the time for which a new token or invitation is valid.
+  package static func validate(lifetime: TimeSpan, field: String) throws(Refusal) {
+    guard lifetime < .seconds(1) || lifetime > Limits.timeLimit else { return }
+    throw Refusal(.invalid, field: field, "The time is out of range. Use 1s to 3650d.")
+  }
+
+  /// An ID as users see it: 16 hexadecimal digits.
+  package static func text(ofID id: UInt64) -> String {
+    let digits = String(id, radix: 16)
+    return String(repeating: "0", count: 16 - digits.count) + digits
+  }
+}
+
+/// A journaled change of the credentials that the cluster accepts.
+package enum AccessChange: Hashable, Sendable {
+  /// A new record, or an invitation with fewer uses.
+  case recorded(CredentialRecord)
+  /// The records were revoked or have expired.
+  case dropped([UInt64])
+  /// Whether agents with this name are rejected, because an operator removed the node.
+  case nameBlocked(String, Bool)
+}
+
+/// A request to list or change the credentials. The runtime has checked the caller's rights.
+package enum AccessRequest: Hashable, Sendable {
+  /// Lists the tokens and invitations that haven't expired.
+  case list
+  /// Records a token or an invitation.
+  case create(CredentialRecord)
+  /// Revokes a token or an invitation.
+  case revoke(UInt64)
+  /// Uses an invitation to record a node under the ID `id`. The runtime has verified the secret.
+  case join(invitation: UInt64, id: UInt64, node: String, keyDigest: String)
+  /// Looks up the record of a joined node that wants a new certificate.
+  case renew(UInt64)
+}

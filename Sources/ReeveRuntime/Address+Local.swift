@@ -1,0 +1,44 @@
+import Glibc
+
+extension Address {
+  /// The IP address from which this machine reaches this address. `nil`: there is no route.
+  ///
+  /// Connecting a UDP socket makes the kernel choose the route, and sends no packet.
+  package func localHost() -> String? {
+    var hints = addrinfo()
+    hints.ai_socktype = Int32(SOCK_DGRAM.rawValue)
+    var list: UnsafeMutablePointer<addrinfo>?
+    guard getaddrinfo(host, "\(port)", &hints, &list) == 0, let list else { return nil }
+    defer { freeaddrinfo(list) }
+    for target in sequence(first: list, next: { $0.pointee.ai_next }) {
+      if let host = Self.source(toward: target.pointee) { return host }
+    }
+    return nil
+  }
+
+  private static func source(toward target: addrinfo) -> String? {
+    let descriptor = socket(target.ai_family, target.ai_socktype | Int32(SOCK_CLOEXEC.rawValue), 0)
+    guard descriptor >= 0 else { return nil }
+    defer { close(descriptor) }
+    guard connect(descriptor, target.ai_addr, target.ai_addrlen) == 0 else { return nil }
+    var (storage, length) = (sockaddr_storage(), socklen_t(MemoryLayout<sockaddr_storage>.size))
+    var name = [CChar](repeating: 0, count: 128)
+    let isKnown = withUnsafeMutablePointer(to: &storage) { storage in
+      storage.withMemoryRebound(to: sockaddr.self, capacity: 1) { own in
+        getsockname(descriptor, own, &length) == 0
+          && getnameinfo(own, length, &name, 128, nil, 0, NI_NUMERICHOST) == 0
+      }
+    }
+    return isKnown ? text(of: name) : nil
+  }
+
+  /// The host name of this machine.
+  package static var machineName: String {
+    var name = [CChar](repeating: 0, count: 65)
+    return gethostname(&name, 64) == 0 ? text(of: name) : "localhost"
+  }
+
+  private static func text(of name: [CChar]) -> String {
+    String(decoding: name.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
+  }
+}

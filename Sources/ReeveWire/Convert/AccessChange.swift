@@ -1,0 +1,74 @@
+package import ReeveModel
+
+extension Reeve_V1_CredentialRecord {
+  package init(_ record: CredentialRecord) {
+    self.init()
+    id = record.id
+    expiresMicros = record.expires.microseconds
+    switch record.purpose {
+    case .user(let caller): (user.name, user.access) = (caller.user, caller.access.rawValue)
+    case .invitation(let usesLeft): invitationUses = usesLeft
+    case .node(let name, let keyDigest): (node.name, node.keyDigest) = (name, keyDigest)
+    }
+  }
+}
+
+extension CredentialRecord {
+  package init(wire: Reeve_V1_CredentialRecord) throws(WireError) {
+    let purpose: Subject
+    switch wire.purpose {
+    case .user(let user):
+      guard let access = AccessLevel(rawValue: user.access) else {
+        throw WireError("user.access", "unknown level \(user.access.quoted)")
+      }
+      purpose = .user(Caller(user: user.name, access: access))
+    case .invitationUses(let count): purpose = .invitation(usesLeft: count)
+    case .node(let node): purpose = .node(name: node.name, keyDigest: node.keyDigest)
+    case nil: throw WireError("purpose", "none that this version knows")
+    }
+    self.init(id: wire.id, purpose, expires: try WallTime("expires_micros", wire: wire.expiresMicros))
+  }
+}
+
+extension Reeve_V1_AccessChange {
+  init(_ model: AccessChange) {
+    self.init()
+    switch model {
+    case .recorded(let record): recorded = Reeve_V1_CredentialRecord(record)
+    case .dropped(let ids): dropped.ids = ids
+    case .nameBlocked(let name, true): blockedName = name
+    case .nameBlocked(let name, false): unblockedName = name
+    }
+  }
+}
+
+extension AccessChange {
+  init(_ field: String, wire: Reeve_V1_AccessChange) throws(WireError) {
+    switch wire.change {
+    case .recorded(let record):
+      self = .recorded(
+        try part(field + ".recorded") { () throws(WireError) in try CredentialRecord(wire: record) }
+      )
+    case .dropped(let dropped): self = .dropped(dropped.ids)
+    case .blockedName(let name): self = .nameBlocked(name, true)
+    case .unblockedName(let name): self = .nameBlocked(name, false)
+    case nil: throw WireError(field, "none that this version knows")
+    }
+  }
+}
+
+extension Reeve_V1_CommandRecord {
+  init(_ record: CommandRecord) {
+    self.init()
+    user = record.user
+    command = record.command
+    cancelled = Reeve_V1_TaskRuns(record.cancelled)
+  }
+}
+
+extension CommandRecord {
+  init(wire: Reeve_V1_CommandRecord) throws(WireError) {
+    let cancelled = try [TaskRange]("cancelled", wire: wire.cancelled)
+    self.init(user: wire.user, command: wire.command, cancelled: cancelled)
+  }
+}

@@ -1,0 +1,65 @@
+import Foundation
+import ReeveModel
+import ReeveRuntime
+import Testing
+
+extension ClusterTests.ParallelTests {
+  @Suite("Remote users", .timeLimit(.minutes(5))) struct RemoteUserTests {
+    /// Runs `reeve` with nothing but the installed login.
+    private func remote(_ cluster: TemporaryCluster, _ words: String...) async throws -> Ended {
+      try await cluster.reeve(words, environment: ["REEVE_ADDRESS": "", "REEVE_TOKEN_FILE": ""])
+    }
+
+    @Test func `a login works until it is revoked, also after a restart of the master`() async throws {
+      try await TemporaryCluster.run(nodes: 1) { cluster in
+        let file = try cluster.write(
+          try await cluster.reeve("token", "create", "--user", "ada").stdout,
+          to: "ada"
+        )
+        let installed = try await remote(cluster, "login", file)
+        #expect(installed.stdout.contains("as ada with the access level user"), "\(installed)")
+        let copy = try FileManager.default.attributesOfItem(
+          atPath: "\(cluster.directory)/.config/reeve/login"
+        )
+        #expect(copy[.posixPermissions] as? Int == 0o600)
+        #expect(try await remote(cluster, "submit", "--id", "mine", "--hold", "--", "true").status == 0)
+        #expect(try await remote(cluster, "cancel", "mine").status == 0)
+        #expect(try await remote(cluster, "token", "create", "--user", "root").status == 5)
+        #expect(try await remote(cluster, "token", "list").status == 5)
+        #expect(try await remote(cluster, "nodes", "invite").status == 5)
+        #expect(try await remote(cluster, "nodes", "remove", "node-1").status == 5)
+
+        try await cluster.killRole("master")
+        for what in ["mine", "mine/true"] {
+          #expect(try await remote(cluster, "show", what).stdout.contains("cancelled by ada"))
+        }
+        let id = try await cluster.reeve("token", "list", "-o", "name").stdout.filter { !$0.isNewline }
+        #expect(try await cluster.reeve("token", "revoke", id).status == 0)
+        let rejected = try await remote(cluster, "ps")
+        #expect(rejected.status == 5 && rejected.stderr.contains("revoked"), "\(rejected)")
+        #expect(try await cluster.reeve("token", "revoke", id).status == 4)
+        #expect(try await remote(cluster, "logout").stdout == "logged out\n")
+      }
+    }
+
+    @Test func `a truncated, expired or foreign login isn't installed`() async throws {
+      try await TemporaryCluster.run(nodes: 1) { cluster in
+        func login(of token: Token, expires: Int64) throws -> String {
+          let user = UserToken(caller: Caller(user: "ada", access: .user), expires: expires)
+          return try LoginIssuer(token).login(user, at: [try Address(parsing: cluster.address)]).text
+        }
+        let (own, other) = (try Token.read(cluster.token), Token(text: String(repeating: "f", count: 64)))
+        let later = WallTime.machine.wholeSeconds + 3_600
+        for (text, problem) in [
+          (String(try login(of: own, expires: later).dropLast(100)), "incomplete"),
+          (try login(of: own, expires: 1_000), "expired"),
+          (try login(of: other, expires: later), "another cluster"),
+        ] {
+          let ended = try await remote(cluster, "login", try cluster.write(text, to: "bad"))
+          #expect(ended.status == 5 && ended.stderr.contains(problem), "\(ended.stderr)")
+        }
+        #expect(cluster.text(".config/reeve/login") == "")
+      }
+    }
+  }
+}
