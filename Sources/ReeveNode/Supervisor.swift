@@ -172,7 +172,7 @@ package final class Supervisor: Sendable {
   }
 
   /// The supervisor's process.
-  package var process: Peer { connection.peer }
+  package var process: PeerProcess { connection.peer }
 
   /// Acknowledges ends and failures, so that the supervisor deletes its records of them.
   package func forget(_ attempts: [UInt64]) {

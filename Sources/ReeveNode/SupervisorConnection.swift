@@ -5,7 +5,7 @@ import Synchronization
 /// A socket to the supervisor, with its unread frames and unsent bytes.
 final class SupervisorConnection: Sendable {
   private let file: Int32
-  let peer: Peer
+  let peer: PeerProcess
   private let onEvents: @Sendable ([SupervisorEvent]) -> Void
   private let unsent = Mutex(Unsent())
   private let early: Mutex<[UInt8]>
@@ -18,7 +18,7 @@ final class SupervisorConnection: Sendable {
 
   private init(_ file: Int32, early: [UInt8], onEvents: @escaping @Sendable ([SupervisorEvent]) -> Void) {
     self.file = file
-    peer = Peer(of: file)
+    peer = PeerProcess(of: file)
     self.early = Mutex(early)
     self.onEvents = onEvents
   }
@@ -53,7 +53,7 @@ extension SupervisorConnection {
       var waiting = pollfd(fd: file, events: Int16(POLLIN), revents: 0)
       guard ContinuousClock.now < deadline else { return nil }
       guard poll(&waiting, 1, 100) > 0 else {
-        Peer(of: file).resume()
+        PeerProcess(of: file).resume()
         continue
       }
       guard try inbox.fill(from: file) else { return nil }

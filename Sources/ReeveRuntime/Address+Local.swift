@@ -1,6 +1,15 @@
 import Glibc
 
 extension Address {
+  /// Replaces a host that stands for all interfaces by the one at which other machines reach this one.
+  package var reachable: Address {
+    guard isAnywhere else { return self }
+    return Address(host: Self.anyOtherMachine.localHost() ?? Self.machineName, port: port)
+  }
+
+  /// An address for documentation (RFC 5737). The route to it is the default route.
+  private static let anyOtherMachine = Address(host: "192.0.2.1", port: 9)
+
   /// The IP address from which this machine reaches this address. `nil`: there is no route.
   ///
   /// Connecting a UDP socket makes the kernel choose the route, and sends no packet.

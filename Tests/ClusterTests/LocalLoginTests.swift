@@ -52,7 +52,8 @@ extension ClusterTests.ParallelTests {
           cd '\(cluster.data)'; find . -type f -size +0 |
             setpriv --reuid nobody --regid 65534 --clear-groups xargs sh -c 'for f; do [ -r $f ] && echo $f; done' -
           """
-        #expect(try await cluster.shell(prelude(cluster) + script).stdout == "./ca.pem\n")
+        let ended = try await cluster.shell(prelude(cluster) + script)
+        #expect(ended.stdout == "./ca.pem\n", "\(ended)")
       }
     }
 

@@ -7,7 +7,7 @@ extension ClusterTests.ParallelTests {
     private static let pages = [
       "Checkpoints", "Data", "ExitCodes", "Files", "Frameworks", "Install", "Orders", "Output", "Placement",
       "Policies", "Proxy", "Results", "Start", "StatesAndReasons", "Submit", "Upload", "Users",
-      "AddMachine", "RemoteUsers",
+      "AddMachine", "RemoteUsers", "Security",
     ]
 
     @Test(arguments: pages)

@@ -3,15 +3,15 @@ import ReeveNode
 import ReeveRuntime
 import Synchronization
 
+/// The process at the other end of a connection.
+struct TaskCaller: Sendable {
+  fileprivate let origin: ProcessOrigin
+  /// `.none`: the process is no task, or the supervisor hasn't reported its start yet.
+  fileprivate let attempt: AttemptID
+}
+
 /// Identifies the tasks that connect to the node's socket, and limits their connections.
 final class TaskCallers: Sendable {
-  /// The process at the other end of a connection.
-  struct Caller: Sendable {
-    fileprivate let origin: ProcessOrigin
-    /// `.none`: the process is no task, or the supervisor hasn't reported its start yet.
-    fileprivate let attempt: AttemptID
-  }
-
   private let running: LockedDictionary<AttemptID, AttemptMetadata>
   private let connections = Mutex<[AttemptID: Int]>([:])
 
@@ -26,18 +26,18 @@ final class TaskCallers: Sendable {
 
   /// Counts a new connection of a process. Call `release` when it is closed.
   /// - Returns: `nil` if there are too many connections.
-  func admit(_ pid: Int32) -> Caller? {
+  func admit(_ pid: Int32) -> TaskCaller? {
     let origin = ProcessOrigin(of: pid)
     let attempt = origin.task(among: running.all.compactMapValues(\.pid)) ?? AttemptID.none
     return connections.withLock { counts in
       let limit = counts.values.reduce(0, +) < Self.nodeMax ? Self.taskMax : Self.guaranteed
       guard counts[attempt, default: 0] < limit else { return nil }
       counts[attempt, default: 0] += 1
-      return Caller(origin: origin, attempt: attempt)
+      return TaskCaller(origin: origin, attempt: attempt)
     }
   }
 
-  func release(_ caller: Caller) {
+  func release(_ caller: TaskCaller) {
     connections.withLock { counts in
       let left = counts[caller.attempt, default: 1] - 1
       counts[caller.attempt] = left == 0 ? nil : left
@@ -46,7 +46,8 @@ final class TaskCallers: Sendable {
 
   /// Checks that the caller is a process of the attempt that it names.
   /// - Throws: `notFound` if the attempt doesn't run here, `denied` if the caller doesn't belong to it.
-  func verify(_ caller: Caller, names name: String) async throws(Refusal) -> (AttemptID, AttemptMetadata) {
+  func verify(_ caller: TaskCaller, names name: String) async throws(Refusal) -> (AttemptID, AttemptMetadata)
+  {
     guard let attempt = AttemptID(text: name), let metadata = await started(attempt), let pid = metadata.pid
     else {
       throw Refusal(
@@ -67,7 +68,7 @@ final class TaskCallers: Sendable {
   }
 
   /// Finds the attempt of a caller. `nil`: the process belongs to none.
-  func task(of caller: Caller) async -> (AttemptID, AttemptMetadata)? {
+  func task(of caller: TaskCaller) async -> (AttemptID, AttemptMetadata)? {
     if let metadata = running[caller.attempt] { return (caller.attempt, metadata) }
     for attempt in running.all.keys {
       guard let metadata = await started(attempt), let pid = metadata.pid else { continue }

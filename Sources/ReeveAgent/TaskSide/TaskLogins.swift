@@ -38,7 +38,7 @@ struct TaskLogins: Sendable {
     )
   }
 
-  @concurrent private func login(of caller: TaskCallers.Caller, user: UInt32) async throws -> ClusterLogin {
+  @concurrent private func login(of caller: TaskCaller, user: UInt32) async throws -> ClusterLogin {
     guard let (attempt, metadata) = await callers.task(of: caller),
       user == 0 || user == owner(of: metadata.pid)
     else {

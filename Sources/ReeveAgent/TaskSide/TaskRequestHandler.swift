@@ -43,7 +43,7 @@ final class TaskRequestHandler: Sendable {
 
   @concurrent func answer(
     _ request: Reeve_V1_TaskRequest,
-    of caller: TaskCallers.Caller
+    of caller: TaskCaller
   ) async -> Reeve_V1_TaskReply {
     var reply = Reeve_V1_TaskReply()
     do throws(Refusal) {

@@ -52,7 +52,7 @@ struct TaskSocket: Sendable {
   }
 
   /// - Returns: `nil` if the connection was closed, because its task has too many.
-  private func admit(_ connection: Connection) async -> TaskCallers.Caller? {
+  private func admit(_ connection: Connection) async -> TaskCaller? {
     // The option is a `struct ucred`. Its first number is the process ID.
     let option = ChannelOptions.socketOption(NIOBSDSocket.Option(rawValue: SO_PEERCRED))
     let pid = try? await connection.channel.getOption(option).get()
@@ -62,7 +62,7 @@ struct TaskSocket: Sendable {
   }
 
   /// Answers requests one after the other. An invalid one ends the connection.
-  @concurrent private func talk(on connection: Connection, to caller: TaskCallers.Caller) async {
+  @concurrent private func talk(on connection: Connection, to caller: TaskCaller) async {
     defer { desk.callers.release(caller) }
     try? await connection.executeThenClose { requests, replies in
       for try await bytes in requests {

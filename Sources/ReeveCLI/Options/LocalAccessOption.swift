@@ -5,7 +5,7 @@ import ReeveRuntime
 
 /// The option for the rights of the other users of a master's machine.
 struct LocalAccessOption: ParsableArguments {
-  enum Choice: String, CaseIterable, ExpressibleByArgument {
+  enum LocalAccess: String, CaseIterable, ExpressibleByArgument {
     case user
     case viewer
     case closed = "none"
@@ -17,7 +17,7 @@ struct LocalAccessOption: ParsableArguments {
       valueName: "level"
     )
   )
-  var localAccess: Choice?
+  var localAccess: LocalAccess?
 
   /// `nil`: other users get no login.
   var level: AccessLevel? {

@@ -145,9 +145,11 @@ struct LocalCluster: Sendable {
   }
 
   private func role(_ verb: String, _ name: String, _ masters: [Address]) -> [String] {
-    [
+    // Other nodes fetch data from an agent, and can't connect to 0.0.0.0.
+    let host = verb == "agent" ? masters[0].reachable.host : masters[0].host
+    return [
       verb, "--name", name, "--master", masters.list, "--token-file", directory.token, "--address",
-      "\(Address(host: masters[0].host, port: 0))", "--exit-with-parent",
+      "\(Address(host: host, port: 0))", "--exit-with-parent",
     ] + log
   }
 }

@@ -1,3 +1,4 @@
+import HTTPTypes
 import Hummingbird
 import NIOCore
 import ReeveCore
@@ -171,6 +172,9 @@ extension Routes {
         message: "\(type.quoted) is no job file. Send application/yaml or application/json."
       )
     }
+    let isSmall = asked.request.headers[.contentLength].flatMap { Int($0) }.map { $0 <= 1 << 20 } ?? false
+    let pass = isSmall ? nil : await asked.cluster.admitLargeJob()
+    defer { pass?.release() }
     let body = try await readBody(of: asked.request, upTo: Self.bodyMax, within: Self.bodyTime)
     let (id, user) = (asked.text("id").map { JobID($0) }, asked.text("user") ?? "")
     // Parsing a large file takes seconds. A separate thread does it, because the pool for Swift tasks has

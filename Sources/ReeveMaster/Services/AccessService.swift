@@ -11,9 +11,6 @@ struct AccessService: Reeve_V1_Access.SimpleServiceProtocol {
   /// Gets the requests to join, which have no user.
   let audit: AuditLog
 
-  /// An address for documentation (RFC 5737). The route to it is the default route.
-  private static let anyOtherMachine = Address(host: "192.0.2.1", port: 9)
-
   @concurrent func createToken(request: Reeve_V1_CreateTokenRequest, context: ServerContext) async throws
     -> Reeve_V1_CreateTokenReply
   {
@@ -106,9 +103,6 @@ struct AccessService: Reeve_V1_Access.SimpleServiceProtocol {
     guard !known.isEmpty else {
       throw Refusal(.unavailable, "The master hasn't published its address yet. Try again.")
     }
-    return known.map { address in
-      guard address.isAnywhere else { return address }
-      return Address(host: anyOtherMachine.localHost() ?? Address.machineName, port: address.port)
-    }
+    return known.map(\.reachable)
   }
 }

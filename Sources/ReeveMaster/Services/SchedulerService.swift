@@ -26,6 +26,8 @@ struct SchedulerService: Reeve_V1_Scheduler.SimpleServiceProtocol {
     context: ServerContext
   ) async throws -> Reeve_V1_SubmitReply {
     let call = try gate.enter(context, for: .submit)
+    let pass = await call.cluster.admitLargeJob()
+    defer { pass?.release() }
     var staging = JobStaging()
     for try await chunk in request {
       do {

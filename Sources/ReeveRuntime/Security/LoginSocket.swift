@@ -17,7 +17,7 @@ package enum LoginSocket {
   }
 
   /// A client that waits for its answer. Its connection ends with this object.
-  package final class Request: Sendable {
+  package final class LoginRequest: Sendable {
     package let process: Int32
     package let user: UInt32
     private let descriptor: Int32
@@ -60,7 +60,7 @@ package enum LoginSocket {
     at path: String,
     isPublic: Bool,
     onFailure: @escaping @Sendable (String) -> Void,
-    handle: @escaping @Sendable (Request) -> Void
+    handle: @escaping @Sendable (LoginRequest) -> Void
   ) {
     let thread = Thread {
       do throws(UnixSocket.Failure) {
@@ -71,7 +71,11 @@ package enum LoginSocket {
         while true {
           let connection = accept(listener, nil, nil)
           // Without free descriptors, the loop would use a whole CPU.
-          if connection < 0 { usleep(10_000) } else if let request = Request(connection) { handle(request) }
+          if connection < 0 {
+            usleep(10_000)
+          } else if let request = LoginRequest(connection) {
+            handle(request)
+          }
         }
       } catch { onFailure("\(path): \(error)") }
     }

@@ -1,7 +1,7 @@
 import Glibc
 
 /// The process at the other end of a local socket.
-package struct Peer: Equatable, Sendable {
+package struct PeerProcess: Equatable, Sendable {
   /// 0: unknown.
   package let pid: Int32
 
