@@ -34,28 +34,36 @@ struct API: Sendable {
     let token = cluster.text("data/token").trimmingCharacters(in: .whitespacesAndNewlines)
     let id = cluster.text("data/master/cluster").trimmingCharacters(in: .whitespacesAndNewlines)
     let bytes = try #require(UInt128(id, radix: 16)).bigEndian
-    let (node, scheduler) = (try cluster.certificate(ProcessName(.node, "x")), try cluster.certificate(.rack))
-    try await withGRPC(masterPort, token: token) { master in
-      try await withGRPC(rackPort, as: node) { rack in
-        try await withGRPC(masterPort, as: scheduler) { asRack in
-          try await withGRPC(masterPort, as: node) { asNode in
-            try await withGRPC(masterPort) { stranger in
-              let id = withUnsafeBytes(of: bytes) { Data($0) }
-              try await body(
-                API(
-                  master: master,
-                  asRack: asRack,
-                  asNode: asNode,
-                  rack: rack,
-                  stranger: stranger,
-                  cluster: id
-                )
-              )
-            }
-          }
-        }
+    let node = try cluster.certificate(ProcessName(.node, "x"))
+    let api = API(
+      master: try client(masterPort, token: token),
+      asRack: try client(masterPort, as: cluster.certificate(.rack)),
+      asNode: try client(masterPort, as: node),
+      rack: try client(rackPort, as: node),
+      stranger: try client(masterPort),
+      cluster: withUnsafeBytes(of: bytes) { Data($0) }
+    )
+    let clients = [api.master, api.asRack, api.asNode, api.rack, api.stranger]
+    let connections = clients.map { client in Task { try await client.runConnections() } }
+    defer { for connection in connections { connection.cancel() } }
+    try await body(api)
+  }
+
+  /// Creates a client for a local port. It accepts any certificate of the server.
+  fileprivate static func client(
+    _ port: Int,
+    token: String? = nil,
+    as certificate: TestCertificate? = nil
+  ) throws -> Client {
+    let transport = try HTTP2ClientTransport.Posix(
+      target: .ipv4(address: "127.0.0.1", port: port),
+      transportSecurity: .tls { tls in
+        tls.serverCertificateVerification = .noVerification
+        tls.certificateChain = certificate.map { [.bytes($0.bytes, format: .der)] } ?? []
+        tls.privateKey = certificate.map { .bytes($0.key, format: .der) }
       }
-    }
+    )
+    return GRPCClient(transport: transport, interceptors: token.map { [Bearer(text: $0)] } ?? [])
   }
 
   static func port(_ address: String) throws -> Int {
@@ -121,26 +129,17 @@ extension TemporaryCluster {
   }
 }
 
-/// Runs `body` with a connection to a local port. It accepts any certificate of the server.
+/// Runs `body` with a connection to a local port.
 func withGRPC<R: Sendable>(
   _ port: Int,
   token: String? = nil,
   as certificate: TestCertificate? = nil,
   _ body: @Sendable (API.Client) async throws -> R
 ) async throws -> R {
-  let transport = try HTTP2ClientTransport.Posix(
-    target: .ipv4(address: "127.0.0.1", port: port),
-    transportSecurity: .tls { tls in
-      tls.serverCertificateVerification = .noVerification
-      tls.certificateChain = certificate.map { [.bytes($0.bytes, format: .der)] } ?? []
-      tls.privateKey = certificate.map { .bytes($0.key, format: .der) }
-    }
-  )
-  return try await withGRPCClient(
-    transport: transport,
-    interceptors: token.map { [Bearer(text: $0)] } ?? [],
-    handleClient: body
-  )
+  let client = try API.client(port, token: token, as: certificate)
+  let connections = Task { try await client.runConnections() }
+  defer { connections.cancel() }
+  return try await body(client)
 }
 
 /// Adds a token to every call.
