@@ -16,6 +16,7 @@ package struct Gateway: Sendable {
   private let gate: Gate
   private let settings: WebSettings
   private let authenticator: RequestAuthenticator
+  private let anonymous = AnonymousConnections()
   private let log: Logger
 
   /// Idle and very slow connections are closed after this time. Browsers keep theirs open for a while.
@@ -54,7 +55,12 @@ package struct Gateway: Sendable {
     listening: @escaping @Sendable (Address) -> Void
   ) async throws {
     let history = ClusterUsageHistory()
-    let plain = HTTPServerBuilder.http1(configuration: HTTP1Channel.Configuration(idleTimeout: Self.idleTime))
+    let plain = HTTPServerBuilder.http1(
+      configuration: HTTP1Channel.Configuration(
+        additionalChannelHandlers: [AnonymousConnections.Registrar(anonymous)],
+        idleTimeout: Self.idleTime
+      )
+    )
     let application = Application(
       router: router(history),
       server: try settings.tls.map { try .tls(plain, tlsConfiguration: $0) } ?? plain,
@@ -83,7 +89,7 @@ package struct Gateway: Sendable {
     router.add(middleware: OriginMiddleware(authenticator: authenticator, routes: routes))
     Login(authenticator: authenticator, gate: gate).add(to: router)
     Pages().add(to: router)
-    let webGate = WebGate(cluster, feed: feed, gate: gate, authenticator: authenticator)
+    let webGate = WebGate(cluster, feed: feed, gate: gate, authenticator: authenticator, anonymous: anonymous)
     ClusterMetrics(gate: webGate).add(to: router.group("metrics"))
     routes.add(to: router.group("api/v1"), behind: webGate)
     return router

@@ -8,6 +8,7 @@ extension HTTPField.Name {
   static let lastEventID = literal("Last-Event-ID")
   static let accelBuffering = literal("X-Accel-Buffering")
   static let referrerPolicy = literal("Referrer-Policy")
+  static let pageKey = literal("Reeve-Page-Key")
 
   private static func literal(_ name: String) -> HTTPField.Name {
     guard let name = HTTPField.Name(name) else { preconditionFailure("\(name) is no name of a header") }

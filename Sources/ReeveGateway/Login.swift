@@ -19,7 +19,9 @@ struct Login: Sendable {
       var response = Response(status: .seeOther, headers: [.location: "/", .cacheControl: "no-store"])
       guard let code = request.uri.queryParameters.get("code") else { return response }
       if let user = authenticator.sessions.takeLink(code) {
-        response.headers[.setCookie] = try await logIn(user, context)
+        let (cookie, key) = try await logIn(user, context)
+        // Browsers send a fragment to no server.
+        (response.headers[.setCookie], response.headers[.location]) = (cookie, "/#key=\(key)")
       } else {
         gate.recordRejection(of: request.uri.path, from: context.peer)
       }
@@ -35,7 +37,8 @@ struct Login: Sendable {
         gate.recordRejection(of: request.uri.path, from: context.peer)
         throw LoginRequired(refusal: error)
       }
-      return Response(status: .noContent, headers: [.setCookie: try await logIn(user, context)])
+      let (cookie, key) = try await logIn(user, context)
+      return Response(status: .noContent, headers: [.setCookie: cookie, .pageKey: key])
     }
     router.post("api/v1/logout") { request, context in
       for secret in authenticator.secrets(in: request.headers) {
@@ -46,11 +49,12 @@ struct Login: Sendable {
     }
   }
 
-  /// - Returns: the cookie of the new session.
-  private func logIn(_ user: UserToken, _ context: WebContext) async throws -> String {
+  /// - Returns: the cookie of the new session, and the key for its page.
+  private func logIn(_ user: UserToken, _ context: WebContext) async throws -> (cookie: String, key: String) {
     try record("login", user, context)
     let session = await onThread { authenticator.sessions.begin(for: user) }
-    return authenticator.cookie(session.secret, seconds: session.seconds)
+    let key = authenticator.sessions.pageKey(ofSession: session.secret)
+    return (authenticator.cookie(session.secret, seconds: session.seconds), key)
   }
 
   private func record(_ verb: String, _ user: UserToken, _ context: WebContext) throws {

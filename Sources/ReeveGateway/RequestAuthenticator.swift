@@ -50,16 +50,27 @@ struct RequestAuthenticator: Sendable {
 
   /// Finds the user of a request. An `Authorization` header with a token takes precedence over the cookie.
   /// - Throws: `denied` with the reason and the next step.
-  func user(of headers: HTTPFields) throws(Refusal) -> UserToken {
+  func user(of headers: HTTPFields, key: String?) throws(Refusal) -> UserToken {
     // A proxy may add a header of another scheme for its own login.
     if let header = headers[.authorization], header.hasPrefix("Bearer ") {
       return try verifier.verify(header: header)
     }
-    if let user = secrets(in: headers).lazy.compactMap({ sessions.user(ofSession: $0) }).first { return user }
+    let own = secrets(in: headers).first { sessions.isPageKey(key ?? "", ofSession: $0) }
+    if let user = own.flatMap({ sessions.user(ofSession: $0) }) { return user }
     throw Refusal(
       .denied,
       "You aren't logged in. Send your token as `Authorization: Bearer TOKEN`, or open the link of `reeve ui`."
     )
+  }
+
+  /// The query parameter for the key of the page. Links and event streams can't send a header.
+  static let keyParameter = "pageKey"
+
+  /// The second secret of a session, which only the page itself can read.
+  ///
+  /// Browsers send the cookie to all ports of a host, and so to the servers of its other users.
+  static func pageKey(in request: Request) -> String? {
+    request.headers[.pageKey] ?? request.uri.queryParameters.get(keyParameter)
   }
 
   /// The values of this cluster's cookies.

@@ -28,6 +28,7 @@ struct RequestParameters: Sendable {
     var names: Set<String> = []
     for (key, value) in query {
       let name = String(key)
+      if name == RequestAuthenticator.keyParameter { continue }
       guard let parameter = known.first(where: { $0.name == name }) else {
         let list = known.map(\.name).joined(separator: ", ")
         throw Refusal(

@@ -10,23 +10,32 @@ struct WebGate: Sendable {
   private let feed: EventHub
   private let gate: Gate
   private let authenticator: RequestAuthenticator
+  private let anonymous: AnonymousConnections
 
-  init(_ cluster: any ClusterAPI, feed: EventHub, gate: Gate, authenticator: RequestAuthenticator) {
+  init(
+    _ cluster: any ClusterAPI,
+    feed: EventHub,
+    gate: Gate,
+    authenticator: RequestAuthenticator,
+    anonymous: AnonymousConnections
+  ) {
+    self.anonymous = anonymous
     (self.cluster, self.feed, self.gate, self.authenticator) = (cluster, feed, gate, authenticator)
   }
 
   /// Admits a request if its user is logged in, and the user's level allows the action.
   /// - Throws: `LoginRequired`, or a `Refusal` if the level is too low.
   func admit(_ request: Request, _ context: WebContext, for action: AccessAction) throws -> Admission {
-    let headers = request.headers
+    let (headers, key) = (request.headers, RequestAuthenticator.pageKey(in: request))
     let user: UserToken
-    do { user = try authenticator.user(of: headers) } catch {
+    do { user = try authenticator.user(of: headers, key: key) } catch {
       gate.recordRejection(of: request.uri.path, from: context.peer)
       throw LoginRequired(refusal: error)
     }
+    anonymous.remove(context.connection)
     let permit = try gate.authorize(user.caller, at: context.peer, action, object: request.uri.path)
     return Admission(cluster: GuardedCluster(cluster, feed: feed, permit: permit)) {
-      _ = try authenticator.user(of: headers)
+      _ = try authenticator.user(of: headers, key: key)
     }
   }
 }
@@ -61,9 +70,11 @@ struct LoginRequired: HTTPResponseError {
 struct WebContext: RequestContext {
   var coreContext: CoreRequestContextStorage
   let peer: String
+  let connection: ObjectIdentifier
 
   init(source: ApplicationRequestContextSource) {
     coreContext = CoreRequestContextStorage(source: source)
+    connection = ObjectIdentifier(source.channel)
     let remote = source.channel.remoteAddress
     peer = Address(host: remote?.ipAddress ?? "", port: remote?.port ?? 0).description
   }

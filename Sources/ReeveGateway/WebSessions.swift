@@ -68,6 +68,13 @@ package final class WebSessions: Sendable {
     return validToken(of: sessions.withLock { $0[key] }, at: now)
   }
 
+  /// The secret that a request needs besides the cookie of its session.
+  package func pageKey(ofSession secret: String) -> String { token.code(of: "key \(secret)", for: .session) }
+
+  func isPageKey(_ key: String, ofSession secret: String) -> Bool {
+    Token(text: pageKey(ofSession: secret)).matches(key.utf8)
+  }
+
   /// Ends a session. Waits for the disk.
   package func end(_ secret: String) {
     let key = token.code(of: secret, for: .session)

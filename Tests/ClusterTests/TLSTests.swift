@@ -122,18 +122,21 @@ extension ClusterTests.ParallelTests {
 
     @Test func `idle connections without a login keep no client out`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
+        let web = try await Web(cluster)
         let ended = try await cluster.shell(
           """
           prlimit --pid \(try cluster.pid("master")) --nofile=1024:1024
           ulimit -n 2048
           for _ in $(seq 1100); do exec {line}<>/dev/tcp/127.0.0.1/\(try API.port(cluster.address)); done
+          for _ in $(seq 500); do exec {line}<>/dev/tcp/127.0.0.1/\(try API.port(web.address)); done
           reeve run -- echo served
+          for _ in $(seq 50); do [ $(ls /proc/\(try cluster.pid("master"))/fd | wc -l) -lt 500 ] || sleep 0.1; done
           ls /proc/\(try cluster.pid("master"))/fd | wc -l
           """
         )
         let lines = ended.stdout.split(separator: "\n")
         #expect(
-          lines.first == "served" && lines.last.flatMap { Int($0) }.map { $0 < 300 } == true,
+          lines.first == "served" && lines.last.flatMap { Int($0) }.map { $0 < 500 } == true,
           "\(ended)"
         )
       }

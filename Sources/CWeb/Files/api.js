@@ -2,6 +2,18 @@
 
 export const root = '/api/v1';
 
+// A session needs its cookie and this key. Servers on other ports of this host get the cookie, but can't read the key.
+const keyName = 'Reeve-Page-Key';
+if (location.hash.startsWith('#key=')) {
+  localStorage.setItem(keyName, location.hash.slice('#key='.length));
+  history.replaceState(null, '', location.pathname);
+}
+
+// The address for a link or an event stream, which can't send the key in a header.
+export function withKey(where) {
+  return `${root}${where}${where.includes('?') ? '&' : '?'}pageKey=${localStorage.getItem(keyName) ?? ''}`;
+}
+
 // What the cluster answered instead: a sentence for people, and the field that it is about.
 export class Refusal extends Error {
   constructor(status, problem) {
@@ -32,11 +44,13 @@ export function post(where, body, type = 'application/json') {
 async function request(where, options) {
   let response;
   try {
-    response = await fetch(root + where, options);
+    const headers = { ...options.headers, [keyName]: localStorage.getItem(keyName) ?? '' };
+    response = await fetch(root + where, { ...options, headers });
   } catch (error) {
     if (error.name === 'AbortError') throw error;
     throw new Refusal(0, { detail: 'The cluster does not answer.' });
   }
+  if (response.headers.has(keyName)) localStorage.setItem(keyName, response.headers.get(keyName));
   if (response.ok) return response.status === 204 ? null : response.json();
   if (response.status === 401) document.dispatchEvent(new Event('denied'));
   throw new Refusal(response.status, await response.json().catch(() => ({})));

@@ -2,7 +2,7 @@
 // A tab that nobody sees has none: browsers allow few connections.
 
 import { clock } from './amounts.js';
-import { get, root } from './api.js';
+import { get, withKey } from './api.js';
 
 let source = null;
 let topics = '';
@@ -25,7 +25,7 @@ export function unwatch() {
 
 function open() {
   if (document.hidden || !topics) return;
-  const stream = new EventSource(`${root}/events?${topics}`);
+  const stream = new EventSource(withKey(`/events?${topics}`));
   source = stream;
   const news = new Map();
   const tell = () => {

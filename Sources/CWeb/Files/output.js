@@ -1,7 +1,7 @@
 // What a task writes, as it comes. The end is followed unless somebody has scrolled up.
 
 import { size } from './amounts.js';
-import { path, root } from './api.js';
+import { path, withKey } from './api.js';
 import { h } from './dom.js';
 import { lineOf } from './terminal.js';
 
@@ -28,7 +28,7 @@ class Stream {
     };
     this.follows = true;
     this.length = h('span.quiet', 'nothing yet');
-    const file = root + path('jobs', task.job, 'tasks', task.name, 'logs', name);
+    const file = withKey(path('jobs', task.job, 'tasks', task.name, 'logs', name));
     this.element = h(
       'figure.output',
       h('figcaption', h('h2', label), this.length, h('a', { href: file, target: '_blank' }, 'Whole file')),
@@ -102,7 +102,7 @@ export function outputOf(page, task, ended) {
     stdout: new Stream('stdout', task, 'Output'),
     stderr: new Stream('stderr', task, 'Errors'),
   };
-  const address = root + path('jobs', task.job, 'tasks', task.name, 'logs', { tail: 65536 });
+  const address = withKey(path('jobs', task.job, 'tasks', task.name, 'logs', { tail: 65536 }));
   let source = null;
   let isOver = false;
   const close = () => {

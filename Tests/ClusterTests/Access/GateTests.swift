@@ -155,7 +155,11 @@ extension ClusterTests.ParallelTests {
         let byLink = try await web.bare(String(link.dropFirst("http://\(web.address)".count)))
         let byToken = try await web.bare("login", ["-d", #"{"token":"\#(viewer.login.token)"}"#])
         for login in [byLink, byToken] {
-          let cookie = ["-H", "Cookie: \(try #require(login.headers["set-cookie"]).prefix { $0 != ";" })"]
+          let key = try #require(login.headers["reeve-page-key"] ?? login.headers["location"]).suffix(64)
+          let cookie = [
+            "-H", "Cookie: \(try #require(login.headers["set-cookie"]).prefix { $0 != ";" })", "-H",
+            "Reeve-Page-Key: \(key)",
+          ]
           #expect(try await web.bare("me", cookie).body.hasSuffix(#""access":"viewer"}"#))
           #expect(try await web.bare("nodes/node-0/drain", cookie + ["-X", "POST"]).status == 403)
           #expect(try await web.bare("logout", cookie + ["-X", "POST"]).status == 204)

@@ -132,22 +132,27 @@ extension ClusterTests.ParallelTests {
         )
         let path = String(link.dropFirst("http://\(web.address)".count))
         let login = try await web.bare(path)
-        #expect(login.status == 303 && login.headers["location"] == "/")
+        let location = try #require(login.headers["location"])
+        #expect(login.status == 303 && location.hasPrefix("/#key="))
+        let jobs = "jobs?pageKey=\(location.dropFirst("/#key=".count))"
         let cookie = try #require(login.headers["set-cookie"])
         #expect(cookie.contains("HttpOnly") && cookie.contains("SameSite=Strict"))
         let pass = String(cookie.split(separator: ";")[0])
-        #expect(try await web.bare("jobs", ["-H", "Cookie: a=b; \(pass)"]).status == 200)
-        #expect(try await web.bare("jobs", ["-H", "Cookie: \(pass.dropLast())"]).status == 401)
+        #expect(try await web.bare(jobs, ["-H", "Cookie: a=b; \(pass)"]).status == 200)
+        #expect(try await web.bare(jobs, ["-H", "Cookie: \(pass.dropLast())"]).status == 401)
+        // A server on another port of this host gets the cookie, too.
+        #expect(try await web.bare("jobs", ["-H", "Cookie: \(pass)"]).status == 401)
+        #expect(try await web.bare(jobs).status == 401)
         for header in [
           "Host: evil.example", "Origin: http://evil.example", "Origin: null", "Sec-Fetch-Site: cross-site",
         ] {
           #expect(
-            try await web.bare("jobs", ["-H", "Cookie: \(pass)", "-H", header]).status == 403,
+            try await web.bare(jobs, ["-H", "Cookie: \(pass)", "-H", header]).status == 403,
             "\(header)"
           )
         }
         let own = ["-H", "Cookie: \(pass)", "-H", "Origin: http://\(web.address)"]
-        #expect(try await web.bare("jobs", own).status == 200)
+        #expect(try await web.bare(jobs, own).status == 200)
         #expect(try await web.bare(path).headers["set-cookie"] == nil)
         #expect(try await web.bare("login", ["-d", #"{"token":"nope"}"#]).status == 401)
         #expect(try await web.bare("login", ["-d", #"{"token":"\#(web.token)"}"#]).status == 204)
