@@ -86,6 +86,13 @@ final class ConnectionTable: Sendable {
     }
   }
 
+  /// Otherwise a stream would outlive its token. Clients renew unlisted tokens, so those don't end streams.
+  private static func abort(_ channel: any NIOCore.Channel, atExpiryOf token: UserToken) {
+    let seconds = min(token.expires - WallTime.machine.wholeSeconds, Int64(Int32.max))
+    let timer = channel.eventLoop.scheduleTask(in: .seconds(seconds)) { abort(channel) }
+    channel.closeFuture.whenComplete { _ in timer.cancel() }
+  }
+
   /// The name of the TLS handler, which is the first in each pipeline.
   static let tlsHandlerName = "tls"
 
@@ -138,16 +145,19 @@ final class ConnectionTable: Sendable {
   /// - Throws: `unavailable` if the client has too many connections or calls.
   func begin(on number: UInt64, by peer: Peer) throws(Refusal) -> Call {
     let (client, limit) = Self.callLimit(of: peer)
-    try state.withLock { state throws(Refusal) in
+    let firstUse = try state.withLock { state throws(Refusal) -> (any NIOCore.Channel)? in
       guard state.entries[number] != nil else { throw Self.closed }
       guard state.calls[client, default: 0] < limit else {
         throw Refusal(.unavailable, "You have \(limit) open calls, which is the limit. End some of them.")
       }
       if let caller = peer.caller, state.entries[number]?.user == nil { try admit(caller, number, &state) }
-      if peer.credential != 0 { state.entries[number]?.credentials.insert(peer.credential) }
       if peer.identity != .anonymous { state.strangers.remove(number) }
       state.calls[client, default: 0] += 1
+      let isNew =
+        peer.credential != 0 && state.entries[number]?.credentials.insert(peer.credential).inserted == true
+      return isNew ? state.entries[number]?.channel : nil
     }
+    if let firstUse, case .user(let token) = peer.identity { Self.abort(firstUse, atExpiryOf: token) }
     return Call { self.state.withLock { $0.calls.decrement(client) } }
   }
 
