@@ -329,6 +329,8 @@ let package = Package(
       dependencies: [
         "ReeveModel", "ReeveProcess", "ReeveRuntime", "ReeveClient", "ReeveFaults", "ReeveFramework",
         "ReeveWire", "ReeveTestSupport",
+        // Not imported. The programs are then compiled beside the tests, and not afterwards on one CPU.
+        "ReeveCLI", "ReeveBench",
       ] + grpc + protobuf,
       exclude: ["Support/slow_line.py", "HTTP/browser.py", "HTTP/failover.py", "HTTP/strangers.py"],
       swiftSettings: tests
