@@ -221,12 +221,11 @@ extension AgentOptions {
   _ body: @escaping @concurrent @Sendable (Address) async throws -> Void
 ) async throws {
   try await withThrowingTaskGroup(of: Void.self) { group in
-    group.addTask { try await listener.serve() }
+    let port = try await start(listener, in: &group)
     group.addTask {
       await waitForTermination()
       await beforeEnd()
     }
-    guard let port = await listeningPort(of: listener) else { return }
     group.addTask { try await body(reach.advertised ?? Address(host: reach.address.host, port: port)) }
     defer { group.cancelAll() }
     try await group.next()

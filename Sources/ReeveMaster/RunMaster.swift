@@ -118,9 +118,8 @@ private struct Ending {
   let entrances = LeaderEntrances(cluster, options)
   let listener = entrances.listener(at: address)
   try await withThrowingTaskGroup(of: Void.self) { group in
-    group.addTask { try await listener.serve() }
+    let port = try await start(listener, in: &group)
     group.addTask { for await _ in ending.news {} }
-    guard let port = await listeningPort(of: listener) else { return }
     let own = Address(host: address.host, port: port)
     let http = try await entrances.gateway.open(
       at: (succession.proxies.map { [$0.http] } ?? []) + options.httpAddresses(beside: own),

@@ -17,10 +17,9 @@ import ReeveRuntime
     check: PeerCheck(log: log) { _ in [.process(.node)] }
   )
   try await withThrowingTaskGroup(of: Void.self) { group in
-    group.addTask { try await listener.serve() }
+    let port = try await start(listener, in: &group)
     group.addTask { await waitForTermination() }
     group.addTask {
-      guard let port = await listeningPort(of: listener) else { return }
       let own = options.advertised ?? Address(host: options.address.host, port: port)
       await process.serve(options, reachedAt: own)
     }

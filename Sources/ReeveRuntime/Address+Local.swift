@@ -4,7 +4,24 @@ extension Address {
   /// Replaces a host that stands for all interfaces by the one at which other machines reach this one.
   package var reachable: Address {
     guard isAnywhere else { return self }
-    return Address(host: Self.anyOtherMachine.localHost() ?? Self.machineName, port: port)
+    return Address(host: Self.anyOtherMachine.localHost() ?? Self.firstInterface ?? "127.0.0.1", port: port)
+  }
+
+  /// The first IPv4 address of this machine besides loopback. A cluster's network may have no default route.
+  private static var firstInterface: String? {
+    var list: UnsafeMutablePointer<ifaddrs>?
+    guard getifaddrs(&list) == 0, let list else { return nil }
+    defer { freeifaddrs(list) }
+    for interface in sequence(first: list, next: { $0.pointee.ifa_next }) {
+      var name = [CChar](repeating: 0, count: 128)
+      guard let address = interface.pointee.ifa_addr, address.pointee.sa_family == AF_INET,
+        interface.pointee.ifa_flags & UInt32(IFF_UP | IFF_LOOPBACK) == IFF_UP,
+        getnameinfo(address, socklen_t(MemoryLayout<sockaddr_in>.size), &name, 128, nil, 0, NI_NUMERICHOST)
+          == 0
+      else { continue }
+      return text(of: name)
+    }
+    return nil
   }
 
   /// An address for documentation (RFC 5737). The route to it is the default route.

@@ -63,6 +63,7 @@ struct AnswerTimeout: Sendable {
 ) async {
   var backoff = Backoff()
   var timeout = AnswerTimeout(first)
+  var lastDenial: Refusal?
   while !Task.isCancelled {
     let started = BootClock.boot()
     var wasTooSlow = false
@@ -75,7 +76,14 @@ struct AnswerTimeout: Sendable {
       return
     } catch {
       guard !Task.isCancelled else { return }
-      log.notice("no stream to \(peer)", metadata: ["reason": "\(error)"])
+      // A denial lasts until an operator acts, so it is logged once.
+      let denial = Refusal(error).flatMap { $0.code == .denied ? $0 : nil }
+      if denial == nil {
+        log.notice("no stream to \(peer)", metadata: ["reason": "\(error)"])
+      } else if let denial, denial != lastDenial {
+        log.error("access denied", metadata: ["reason": "\(denial.message)"])
+      }
+      lastDenial = denial
       wasTooSlow = error is PeerTimeout || (error as? RPCError)?.code == .deadlineExceeded
     }
     let hasLasted = BootClock.boot() - started > .seconds(1)

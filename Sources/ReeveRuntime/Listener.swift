@@ -1,5 +1,6 @@
 package import GRPCCore
 package import GRPCNIOTransportHTTP2
+import Glibc
 package import NIOCore
 import NIOPosix
 import NIOSSL
@@ -32,10 +33,21 @@ package func makeListener(
   )
 }
 
-/// Waits until a server listens, and returns its port. `nil`: the server has failed.
-@concurrent package func listeningPort(of listener: Listener) async -> Int? {
+/// Runs a server in an empty group, and waits until it listens.
+/// - Returns: Its port.
+/// - Throws: The reason why it can't listen.
+package func start(_ listener: Listener, in group: inout ThrowingTaskGroup<Void, any Error>) async throws
+  -> Int
+{
+  group.addTask {
+    do { try await listener.serve() } catch let error as RuntimeError {
+      throw error.cause as? Refusal ?? error
+    }
+  }
   let address = await listener.transport.listeningAddress
-  return address?.ipv4?.port ?? address?.ipv6?.port
+  if let port = address?.ipv4?.port ?? address?.ipv6?.port { return port }
+  try await group.next()
+  throw CancellationError()
 }
 
 /// Accepts TLS connections with or without a client certificate.
@@ -57,15 +69,24 @@ package struct TLSListenerFactory: HTTP2ServerTransport.ListenerFactory {
     connectionConfigurator: HTTP2ServerTransport.ConnectionConfigurator
   ) async throws -> NIOAsyncChannel<HTTP2ServerTransport.ConnectionConfigurator.ConnectionChannel, Never> {
     let context = try NIOSSLContext(configuration: configuration())
-    return try await ServerBootstrap(group: eventLoopGroup)
-      .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
-      .serverChannelOption(.backlog, value: Self.backlog)
-      .serverChannelInitializer { listenerConfigurator.configure(channel: $0) }
-      .bind(to: NIOCore.SocketAddress(ipAddress: address.host, port: address.port)) { channel in
-        channel.eventLoop.makeCompletedFuture { try secure(channel, context) }.flatMap {
-          connectionConfigurator.configure(channel: channel, tls: .configured(requireALPN: false))
+    do {
+      return try await ServerBootstrap(group: eventLoopGroup)
+        .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+        .serverChannelOption(.backlog, value: Self.backlog)
+        .serverChannelInitializer { listenerConfigurator.configure(channel: $0) }
+        .bind(host: address.host, port: address.port) { channel in
+          channel.eventLoop.makeCompletedFuture { try secure(channel, context) }.flatMap {
+            connectionConfigurator.configure(channel: channel, tls: .configured(requireALPN: false))
+          }
         }
-      }
+    } catch {
+      let reason = (error as? IOError).map { String(cString: strerror($0.errnoCode)) } ?? "Unknown host name"
+      throw Refusal(
+        .unavailable,
+        field: "--address",
+        "can't listen on \(address): \(reason). Use an address of this machine with a free port."
+      )
+    }
   }
 
   private func configuration() throws -> TLSConfiguration {

@@ -10,6 +10,29 @@ extension ClusterTests {
       return up
     }
 
+    @Test(arguments: ["up", "master", "rack", "agent"])
+    func `a process that can't listen says why, and ends`(verb: String) async throws {
+      try await TemporaryCluster.run(nodes: 1) { cluster in
+        let data = verb == "rack" ? [] : ["--data", "\(cluster.directory)/other"]
+        for (address, reason) in [(cluster.address, "already in use"), ("192.0.2.1:7070", "Cannot assign")] {
+          let ended = try await cluster.begin([verb, "--address", address] + data).end(within: .seconds(20))
+          #expect(ended.status == 6 && ended.stderr.contains(reason), "\(ended)")
+        }
+      }
+    }
+
+    @Test func `the next start has the first address again, also after a fail-over`() async throws {
+      try await TemporaryCluster.prepare { cluster in
+        try await cluster.start("--masters", "2")
+        let first = String(cluster.address.prefix { $0 != "," })
+        #expect(try await cluster.reeve("masters", "promote").status == 0)
+        try await waitUntil("another master leads") { !cluster.text("data/address").hasPrefix(first) }
+        try await cluster.stop()
+        try await cluster.start()
+        #expect(cluster.address == first)
+      }
+    }
+
     private func stop(_ up: Program) async throws -> String {
       up.send(SIGINT)
       let ended = try await up.end(within: .seconds(30))

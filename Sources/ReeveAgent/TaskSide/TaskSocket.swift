@@ -43,6 +43,8 @@ struct TaskSocket: Sendable {
               guard let caller = await admit(connection) else { continue }
               group.addTask { await talk(on: connection, to: caller) }
             }
+          } catch is CancellationError {
+            // The agent ends.
           } catch { log.error("tasks cannot talk to this node any more", metadata: ["reason": "\(error)"]) }
         }
       }

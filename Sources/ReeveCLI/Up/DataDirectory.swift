@@ -21,6 +21,7 @@ struct DataDirectory {
   var checkpoints: String { "\(path)/checkpoints" }
 
   init(holding path: String) throws {
+    try FileTrust.check("\(path)/token")
     for name in ["log", "checkpoints"] { try makeDirectory("\(path)/\(name)") }
     self.path = try wholePath(path)
     lock = open(Self.lock(in: path), O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
@@ -53,16 +54,21 @@ struct DataDirectory {
     return flock(lock, LOCK_SH | LOCK_NB) != 0
   }
 
-  /// Renames the address file, so that clients don't use it.
+  /// Removes the address file, so that clients don't use it.
   ///
   /// Call this when no master listens: before the first one starts, and after the last one has ended.
-  func retireAddress() { rename(address, lastAddress) }
+  func retireAddress() { unlink(address) }
+
+  /// Keeps the addresses for the next start, in the order in which the masters were started.
+  ///
+  /// The address file begins with the leader. After a fail-over, that isn't the address that the user chose.
+  func remember(_ addresses: [Address]) { try? writeWhole(addresses.list + "\n", to: lastAddress) }
 
   /// The last addresses of the masters, if they are free. Reusing them keeps the variables of open shells
   /// valid.
   var lastAddresses: [Address] {
-    // The address file exists only if the last `reeve up` was killed.
-    let text = [address, lastAddress].lazy.compactMap { try? String(contentsOfFile: $0, encoding: .utf8) }
+    // A `reeve master` may have used the directory before.
+    let text = [lastAddress, address].lazy.compactMap { try? String(contentsOfFile: $0, encoding: .utf8) }
       .first
     guard let text, let last = try? [Address](parsing: text.filter { !$0.isWhitespace }, field: "address")
     else { return [] }

@@ -50,6 +50,7 @@ struct LocalCluster: Sendable {
     let roles = RoleSupervisor(logs: directory.logs, parentDeathPipe: try ParentDeathPipe())
     do {
       let masters = try await startMasters(roles)
+      directory.remember(masters)
       startRest(roles, masters)
       try await announce(ClusterAddress(addresses: masters, token: token), roles)
     } catch {

@@ -31,6 +31,14 @@ struct UI: Verb {
     let base = "\(page.usesHTTPS ? "https" : "http")://\(address)"
     let link = "\(base)/login?code=\(page.code)"
     output.report([Field("link", .text(link)), Field("api", .text("\(base)/api/v1"))], line: link)
+    if address.isLoopback, let master = cluster.addresses.first, !master.isLoopback, !master.isAnywhere,
+      master.localHost() != master.host, !ErrorReport.wantsJSON(CommandLine.arguments)
+    {
+      StandardError.write(
+        "hint: if the master is another machine, open a tunnel first: "
+          + "ssh -L \(address.port):\(address) \(master.host)\n"
+      )
+    }
     if !onlyPrints { try await open(link) }
     return ExitStatus.done
   }

@@ -26,7 +26,10 @@ extension AccessService {
 
   private func note(_ request: Reeve_V1_JoinRequest, from peer: Peer, result: String) {
     let object = "invitation=\(CredentialRecord.text(ofID: request.invitation)) node=\(request.node)"
-    audit.record(AuditRecord(actor: "", peer: peer.address, action: "join", object: object, result: result))
+    let actor = result == AuditRecord.success ? "node \(request.node)" : ""
+    audit.record(
+      AuditRecord(actor: actor, peer: peer.address, action: "join", object: object, result: result)
+    )
   }
 
   private func enrol(_ request: Reeve_V1_JoinRequest, key: [UInt8]) async throws(Refusal) -> CredentialRecord
