@@ -190,16 +190,24 @@ extension ClusterTests.ParallelTests {
     @Test func `a node is rejected by a rack that isn't its own`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         let id = cluster.text("data/master/cluster").trimmingCharacters(in: .whitespacesAndNewlines)
-        let bytes = try #require(UInt128(id, radix: 16)).bigEndian
+        let own = ClusterID(value: try #require(UInt128(id, radix: 16)))
+        let token = try Token.read(cluster.token)
         let port = try await cluster.ports()[1]
         func answer(toRack rack: UInt32) async -> RPCError? {
           var up = Reeve_V1_NodeUp()
           up.statement.`protocol` = 1
-          up.statement.cluster = withUnsafeBytes(of: bytes) { Data($0) }
+          up.statement.cluster = Data(own.bytes)
           up.statement.node = 9
           up.statement.name = "stranger"
           up.statement.address = "127.0.0.1:1"
           up.statement.rack = rack
+          let ticket = PlacementTicket(
+            cluster: own,
+            rack: RackNumber(rack),
+            node: NodeNumber(9),
+            name: "stranger"
+          )
+          up.statement.ticket = ticket.signature(by: token)
           return await failure {
             try await withGRPC(port, as: cluster.certificate(ProcessName(.node, "stranger"))) { [up] client in
               try await Reeve_V1_NodeSession.Client(wrapping: client).open(

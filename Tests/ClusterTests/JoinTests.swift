@@ -98,7 +98,7 @@ extension ClusterTests.ParallelTests {
           let access = Reeve_V1_Access.Client(wrapping: channel)
           var request = Reeve_V1_JoinRequest()
           (request.invitation, request.secret) = (invitation.id, invitation.secret)
-          (request.node, request.publicKey) = ("node-1", Data(ProcessKey().publicBytes))
+          (request.node, request.publicKey) = ("node-0", Data(ProcessKey().publicBytes))
           let taken = await #expect(throws: RPCError.self) { try await access.join(request) }
           #expect(taken?.message.contains("already has a node") == true)
           // The second request is one whose first answer was lost.
@@ -138,10 +138,10 @@ extension ClusterTests.ParallelTests {
         try await API.run(cluster) { api in
           let directory = Reeve_V1_Directory.Client(wrapping: api.asNode)
           let located = await #expect(throws: RPCError.self) {
-            try await directory.locate(.with { $0.node = "node-1" })
+            try await directory.locate(.with { $0.node = "node-0" })
           }
           let sought = await #expect(throws: RPCError.self) {
-            try await directory.findHolders(.with { ($0.node, $0.cluster) = ("node-1", api.cluster) })
+            try await directory.findHolders(.with { ($0.node, $0.cluster) = ("node-0", api.cluster) })
           }
           #expect(located?.code == .permissionDenied && sought?.code == .permissionDenied)
           let own = try await directory.locate(.with { $0.node = "x" })
@@ -158,7 +158,7 @@ extension ClusterTests.ParallelTests {
             #expect(error?.code == .permissionDenied, "\(name) \(number): \(error?.message ?? "")")
           }
         }
-        #expect(try await states(cluster).filter { $0.value == "up" }.map(\.key) == ["node-1"])
+        #expect(try await states(cluster).filter { $0.value == "up" }.map(\.key) == ["node-0"])
       }
     }
 

@@ -174,17 +174,17 @@ extension BadRequest {
       let head: [UInt8] = try head.serializedBytes()
       try await $0.send([head, [7, 7, 7]], to: "SubmitLarge")
     },
-    call("a question without a token", .unauthenticated, .denied, "", "REEVE_TOKEN_FILE") {
+    call("a question without a token", .unauthenticated, .denied, "token", "REEVE_TOKEN_FILE") {
       _ = try await Reeve_V1_Scheduler.Client(wrapping: $0.stranger).ask(.init())
     },
-    call("a job without a token", .unauthenticated, .denied, "", "REEVE_TOKEN_FILE") {
+    call("a job without a token", .unauthenticated, .denied, "token", "REEVE_TOKEN_FILE") {
       _ = try await Reeve_V1_Scheduler.Client(wrapping: $0.stranger).submit(.with { $0.job = job })
     },
-    call("an order without a token", .unauthenticated, .denied, "", "REEVE_TOKEN_FILE") {
+    call("an order without a token", .unauthenticated, .denied, "token", "REEVE_TOKEN_FILE") {
       let order = Reeve_V1_OrderRequest.with { $0.policy.name = "priority" }
       _ = try await Reeve_V1_Scheduler.Client(wrapping: $0.stranger).order(order)
     },
-    call("a location without a token", .unauthenticated, .denied, "", "REEVE_TOKEN_FILE") {
+    call("a location without a token", .unauthenticated, .denied, "token", "REEVE_TOKEN_FILE") {
       _ = try await Reeve_V1_Directory.Client(wrapping: $0.stranger).locate(.with { $0.node = "x" })
     },
     call("checkpoints for a node that is none", .invalidArgument, .invalid, "node", "\"a/b\"") {
