@@ -16,15 +16,13 @@ package struct Gateway: Sendable {
   private let gate: Gate
   private let settings: WebSettings
   private let authenticator: RequestAuthenticator
-  private let anonymous = AnonymousConnections()
+  private let connections = WebConnections()
   private let log: Logger
 
   /// Idle and very slow connections are closed after this time. Browsers keep theirs open for a while.
   private static let idleTime = TimeAmount.seconds(10)
   /// Separate from the event loops of the cluster's own streams, which may be busy.
   private static let eventLoop = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-  /// Further connections wait until others are closed. The journal and the racks keep their descriptors.
-  private static let connectionsMax = min(8_000, fileLimit() * 2 / 5)
 
   /// - Parameters:
   ///   - cluster: the master that runs this gateway.
@@ -57,7 +55,7 @@ package struct Gateway: Sendable {
     let history = ClusterUsageHistory()
     let plain = HTTPServerBuilder.http1(
       configuration: HTTP1Channel.Configuration(
-        additionalChannelHandlers: [AnonymousConnections.Registrar(anonymous)],
+        additionalChannelHandlers: [WebConnections.Registrar(connections)],
         idleTimeout: Self.idleTime
       )
     )
@@ -66,7 +64,7 @@ package struct Gateway: Sendable {
       server: try settings.tls.map { try .tls(plain, tlsConfiguration: $0) } ?? plain,
       configuration: ApplicationConfiguration(
         address: .hostname(address.host, port: address.port),
-        availableConnectionsDelegate: MaximumAvailableConnections(Self.connectionsMax)
+        availableConnectionsDelegate: MaximumAvailableConnections(WebConnections.countMax)
       ),
       onServerRunning: { channel in
         listening(Address(host: address.host, port: channel.localAddress?.port ?? address.port))
@@ -89,7 +87,13 @@ package struct Gateway: Sendable {
     router.add(middleware: OriginMiddleware(authenticator: authenticator, routes: routes))
     Login(authenticator: authenticator, gate: gate).add(to: router)
     Pages().add(to: router)
-    let webGate = WebGate(cluster, feed: feed, gate: gate, authenticator: authenticator, anonymous: anonymous)
+    let webGate = WebGate(
+      cluster,
+      feed: feed,
+      gate: gate,
+      authenticator: authenticator,
+      connections: connections
+    )
     ClusterMetrics(gate: webGate).add(to: router.group("metrics"))
     routes.add(to: router.group("api/v1"), behind: webGate)
     return router

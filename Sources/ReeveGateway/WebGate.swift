@@ -10,16 +10,16 @@ struct WebGate: Sendable {
   private let feed: EventHub
   private let gate: Gate
   private let authenticator: RequestAuthenticator
-  private let anonymous: AnonymousConnections
+  private let connections: WebConnections
 
   init(
     _ cluster: any ClusterAPI,
     feed: EventHub,
     gate: Gate,
     authenticator: RequestAuthenticator,
-    anonymous: AnonymousConnections
+    connections: WebConnections
   ) {
-    self.anonymous = anonymous
+    self.connections = connections
     (self.cluster, self.feed, self.gate, self.authenticator) = (cluster, feed, gate, authenticator)
   }
 
@@ -32,7 +32,7 @@ struct WebGate: Sendable {
       gate.recordRejection(of: request.uri.path, from: context.peer)
       throw LoginRequired(refusal: error)
     }
-    anonymous.remove(context.connection)
+    try connections.logIn(context.connection, as: user.caller)
     let permit = try gate.authorize(user.caller, at: context.peer, action, object: request.uri.path)
     return Admission(cluster: GuardedCluster(cluster, feed: feed, permit: permit)) {
       _ = try authenticator.user(of: headers, key: key)

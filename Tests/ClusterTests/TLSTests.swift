@@ -4,6 +4,7 @@ import Glibc
 import ReeveModel
 import ReeveRuntime
 import ReeveWire
+import SwiftProtobuf
 import Testing
 
 extension TemporaryCluster {
@@ -139,6 +140,19 @@ extension ClusterTests.ParallelTests {
           lines.first == "served" && lines.last.flatMap { Int($0) }.map { $0 < 500 } == true,
           "\(ended)"
         )
+      }
+    }
+
+    @Test func `a client without a login can't make the master buffer a large message`() async throws {
+      try await TemporaryCluster.run(nodes: 1) { cluster in
+        let error = try await withGRPC(API.port(cluster.address)) { client in
+          await #expect(throws: RPCError.self) {
+            let request = Reeve_V1_JoinRequest.with { $0.secret = String(repeating: "x", count: 3 << 20) }
+            return try await Reeve_V1_Access.Client(wrapping: client).join(request)
+          }
+        }
+        // The service would reject the secret, but the stream is reset before it is read.
+        #expect(error != nil && error?.code != .permissionDenied, "\(error as Any)")
       }
     }
 

@@ -1,3 +1,5 @@
+import CoreFoundation
+import Glibc
 import ReeveModel
 import ReeveNode
 import ReeveRuntime
@@ -8,12 +10,16 @@ struct TaskCaller: Sendable {
   fileprivate let origin: ProcessOrigin
   /// `.none`: the process is no task, or the supervisor hasn't reported its start yet.
   fileprivate let attempt: AttemptID
+  /// The user of a process without an attempt. Otherwise any user could use up the connections of new tasks.
+  fileprivate let user: UInt32?
+
+  fileprivate var account: String { user.map { "user \($0)" } ?? "\(attempt)" }
 }
 
 /// Identifies the tasks that connect to the node's socket, and limits their connections.
 final class TaskCallers: Sendable {
   private let running: LockedDictionary<AttemptID, AttemptMetadata>
-  private let connections = Mutex<[AttemptID: Int]>([:])
+  private let connections = Mutex<[String: Int]>([:])
 
   /// Connections per task. Each process of a parallel program may wait for a warning.
   private static let taskMax = 128
@@ -29,19 +35,25 @@ final class TaskCallers: Sendable {
   func admit(_ pid: Int32) -> TaskCaller? {
     let origin = ProcessOrigin(of: pid)
     let attempt = origin.task(among: running.all.compactMapValues(\.pid)) ?? AttemptID.none
+    let caller = TaskCaller(
+      origin: origin,
+      attempt: attempt,
+      user: attempt == .none ? Self.user(of: pid) : nil
+    )
     return connections.withLock { counts in
       let limit = counts.values.reduce(0, +) < Self.nodeMax ? Self.taskMax : Self.guaranteed
-      guard counts[attempt, default: 0] < limit else { return nil }
-      counts[attempt, default: 0] += 1
-      return TaskCaller(origin: origin, attempt: attempt)
+      guard counts[caller.account, default: 0] < limit else { return nil }
+      counts[caller.account, default: 0] += 1
+      return caller
     }
   }
 
-  func release(_ caller: TaskCaller) {
-    connections.withLock { counts in
-      let left = counts[caller.attempt, default: 1] - 1
-      counts[caller.attempt] = left == 0 ? nil : left
-    }
+  func release(_ caller: TaskCaller) { connections.withLock { $0.decrement(caller.account) } }
+
+  /// The user of a process. `nil`: the process has ended.
+  static func user(of pid: Int32) -> UInt32? {
+    var found = stat()
+    return stat("/proc/\(pid)", &found) == 0 ? found.st_uid : nil
   }
 
   /// Checks that the caller is a process of the attempt that it names.

@@ -1,6 +1,4 @@
-import CoreFoundation
 import GRPCCore
-import Glibc
 import Logging
 import ReeveModel
 import ReeveRuntime
@@ -39,8 +37,9 @@ struct TaskLogins: Sendable {
   }
 
   @concurrent private func login(of caller: TaskCaller, user: UInt32) async throws -> ClusterLogin {
+    // A caller could end after connecting, and another user's task could get its process ID.
     guard let (attempt, metadata) = await callers.task(of: caller),
-      user == 0 || user == owner(of: metadata.pid)
+      user == 0 || user == metadata.pid.flatMap(TaskCallers.user)
     else {
       throw Refusal(.denied, "This process belongs to no running task. Unset REEVE_LOGIN_SOCKET.")
     }
@@ -57,11 +56,5 @@ struct TaskLogins: Sendable {
     var login = try ClusterLogin(parsing: reply.login, from: "the master")
     login.addresses = membership.masters.addresses
     return login
-  }
-
-  /// The user of a process. A caller could end after connecting, and another user's task could get its ID.
-  private func owner(of process: Int32?) -> UInt32? {
-    var found = stat()
-    return process.flatMap { stat("/proc/\($0)", &found) == 0 ? found.st_uid : nil }
   }
 }

@@ -1,7 +1,5 @@
 import GRPCCore
 import NIOCore
-import NIOHPACK
-import NIOHTTP2
 import OrderedCollections
 import ReeveModel
 import Synchronization
@@ -12,8 +10,10 @@ final class ConnectionTable: Sendable {
     let channel: any NIOCore.Channel
     /// `nil`: the client has sent no certificate.
     var certificate: Result<CertifiedProcess, Refusal>?
-    /// The first user that has made a call.
-    var user: String?
+    /// The first client that has logged in.
+    var client: String?
+    var isLimited = false
+    var isUser = false
     /// The revocable credentials of its calls.
     var credentials: Set<UInt64> = []
   }
@@ -24,13 +24,14 @@ final class ConnectionTable: Sendable {
     var entries: [UInt64: Entry] = [:]
     /// Connections without a successful login, the oldest first.
     var strangers = OrderedSet<UInt64>()
-    var connectionsByUser: [String: Int] = [:]
+    var connections: [String: Int] = [:]
     var userConnections = 0
     var calls: [String: Int] = [:]
+    var bytes: [String: Int] = [:]
   }
 
-  /// Counts as a call of its client until it is released.
-  final class Call: Sendable {
+  /// Counts against a limit of its client until it is released.
+  final class Claim: Sendable {
     private let end: @Sendable () -> Void
     fileprivate init(end: @escaping @Sendable () -> Void) { self.end = end }
     deinit { end() }
@@ -38,14 +39,16 @@ final class ConnectionTable: Sendable {
 
   /// Connections without a successful login. Each further one closes the oldest.
   static let strangersMax = 200
-  /// Connections of one user below the level `operator`. A workflow tool may run a command for each job.
-  static let userConnectionsMax = 2_000
-  /// Calls of one user below the level `operator`.
-  static let userCallsMax = 10_000
+  /// Connections of one ordinary user or joined node. A workflow tool may run a command for each job.
+  static let connectionsMax = 2_000
+  /// Calls of one ordinary user or joined node.
+  static let callsMax = 10_000
+  /// Bytes of the large messages that one ordinary user or joined node is sending.
+  static let incompleteBytesMax = 4 * messageBytesMax
   /// Calls without a login from one machine.
   static let anonymousCallsMax = 64
   /// The header that tells the interceptor the connection of a call.
-  private static let header = "reeve-connection"
+  static let header = "reeve-connection"
 
   private let state = Mutex(State())
   /// Connections of all users. The other descriptors remain for racks, nodes, HTTP and the journal.
@@ -72,9 +75,9 @@ final class ConnectionTable: Sendable {
     state.withLock { state in
       state.strangers.remove(number)
       state.numbers[key] = nil
-      guard let user = state.entries.removeValue(forKey: number)?.user else { return }
-      state.connectionsByUser.decrement(user)
-      state.userConnections -= 1
+      guard let entry = state.entries.removeValue(forKey: number), let client = entry.client else { return }
+      state.connections.decrement(client)
+      if entry.isUser { state.userConnections -= 1 }
     }
   }
 
@@ -106,22 +109,23 @@ final class ConnectionTable: Sendable {
   /// Marks the call of a new stream with the number of its connection. Call it on the stream's event loop.
   func mark(_ stream: any NIOCore.Channel) throws {
     let number = stream.parent.flatMap { parent in state.withLock { $0.numbers[ObjectIdentifier(parent)] } }
-    try stream.pipeline.syncOperations.addHandler(Marker(value: "\(number ?? 0)"), position: .first)
+    try stream.pipeline.syncOperations.addHandler(StreamMeter(number ?? 0, in: self), position: .first)
   }
 
-  /// Sets the header, and removes any value that the client has sent for it.
-  private final class Marker: ChannelInboundHandler {
-    typealias InboundIn = HTTP2Frame.FramePayload
-    typealias InboundOut = HTTP2Frame.FramePayload
-    private let value: String
-
-    init(value: String) { self.value = value }
-
-    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-      guard case .headers(var frame) = unwrapInboundIn(data) else { return context.fireChannelRead(data) }
-      frame.headers.replaceOrAdd(name: ConnectionTable.header, value: value)
-      context.fireChannelRead(wrapInboundOut(.headers(frame)))
+  /// Counts a large message that has begun to arrive, until the result is released.
+  /// - Returns: `nil` if the client has no limit, or hasn't logged in yet.
+  /// - Throws: If the client's incomplete messages are too large together. The connection is then closed.
+  func reserve(_ bytes: Int, on number: UInt64) throws(Refusal) -> Claim? {
+    let found = state.withLock { state -> (client: String, total: Int, channel: any NIOCore.Channel)? in
+      guard let entry = state.entries[number], entry.isLimited, let client = entry.client else { return nil }
+      state.bytes[client, default: 0] += bytes
+      return (client, state.bytes[client, default: 0], entry.channel)
     }
+    guard let (client, total, channel) = found else { return nil }
+    let claim = Claim { self.state.withLock { $0.bytes.decrement(client, by: bytes) } }
+    guard total > Self.incompleteBytesMax else { return claim }
+    Self.abort(channel)
+    throw Self.closed
   }
 
   private static let closed = Refusal(.unavailable, "The connection was closed.")
@@ -143,50 +147,39 @@ final class ConnectionTable: Sendable {
 
   /// Counts a call. With a login, its connection is no longer closed for others.
   /// - Throws: `unavailable` if the client has too many connections or calls.
-  func begin(on number: UInt64, by peer: Peer) throws(Refusal) -> Call {
-    let (client, limit) = Self.callLimit(of: peer)
+  func begin(on number: UInt64, by peer: Peer) throws(Refusal) -> Claim {
+    let (client, isLimited) = (peer.account, peer.isLimited)
+    let limit = peer.identity == .anonymous ? Self.anonymousCallsMax : isLimited ? Self.callsMax : .max
     let firstUse = try state.withLock { state throws(Refusal) -> (any NIOCore.Channel)? in
       guard state.entries[number] != nil else { throw Self.closed }
       guard state.calls[client, default: 0] < limit else {
         throw Refusal(.unavailable, "You have \(limit) open calls, which is the limit. End some of them.")
       }
-      if let caller = peer.caller, state.entries[number]?.user == nil { try admit(caller, number, &state) }
-      if peer.identity != .anonymous { state.strangers.remove(number) }
+      if peer.identity != .anonymous, state.entries[number]?.client == nil { try admit(peer, number, &state) }
       state.calls[client, default: 0] += 1
       let isNew =
         peer.credential != 0 && state.entries[number]?.credentials.insert(peer.credential).inserted == true
       return isNew ? state.entries[number]?.channel : nil
     }
     if let firstUse, case .user(let token) = peer.identity { Self.abort(firstUse, atExpiryOf: token) }
-    return Call { self.state.withLock { $0.calls.decrement(client) } }
+    return Claim { self.state.withLock { $0.calls.decrement(client) } }
   }
 
-  private static func callLimit(of peer: Peer) -> (client: String, limit: Int) {
-    switch peer.identity {
-    case .anonymous:
-      (
-        "host \(peer.address[..<(peer.address.lastIndex(of: ":") ?? peer.address.endIndex)])",
-        anonymousCallsMax
-      )
-    case .user(let token):
-      ("user \(token.caller.user)", token.caller.access == .operator ? .max : userCallsMax)
-    case .process: ("processes", .max)
-    }
-  }
-
-  private func admit(_ caller: Caller, _ number: UInt64, _ state: inout State) throws(Refusal) {
-    let isOperator = caller.access == .operator
-    let limit = isOperator ? allUsersMax : min(Self.userConnectionsMax, allUsersMax / 4)
-    guard state.connectionsByUser[caller.user, default: 0] < limit else {
+  private func admit(_ peer: Peer, _ number: UInt64, _ state: inout State) throws(Refusal) {
+    let (limit, isUser) = (min(Self.connectionsMax, allUsersMax / 4), peer.caller != nil)
+    guard !peer.isLimited || state.connections[peer.account, default: 0] < limit else {
       throw Refusal(.unavailable, "You have \(limit) connections, which is the limit. Close some of them.")
     }
     // Operators must still get in, so that they can revoke tokens.
-    guard state.userConnections < (isOperator ? allUsersMax : allUsersMax * 9 / 10) else {
+    guard !isUser || state.userConnections < (peer.isLimited ? allUsersMax * 9 / 10 : allUsersMax) else {
       throw Refusal(.unavailable, "The master has too many connections. Raise its limit of open files.")
     }
-    state.entries[number]?.user = caller.user
-    state.connectionsByUser[caller.user, default: 0] += 1
-    state.userConnections += 1
+    state.entries[number]?.client = peer.account
+    state.entries[number]?.isLimited = peer.isLimited
+    state.entries[number]?.isUser = isUser
+    state.connections[peer.account, default: 0] += 1
+    if isUser { state.userConnections += 1 }
+    state.strangers.remove(number)
   }
 
   /// Closes the connections that have used one of these revoked credentials.
@@ -198,9 +191,24 @@ final class ConnectionTable: Sendable {
   }
 }
 
+extension Peer {
+  /// The name under which the client's connections and calls are counted.
+  fileprivate var account: String {
+    switch identity {
+    case .anonymous: "host \(address[..<(address.lastIndex(of: ":") ?? address.endIndex)])"
+    case .user(let token): "user \(token.caller.user)"
+    case .process(let process): process.name.description
+    }
+  }
+
+  /// Operators and processes with the cluster's token have no limits of their own.
+  fileprivate var isLimited: Bool { caller.map { $0.access != .operator } ?? (process?.id != 0) }
+}
+
 extension [String: Int] {
-  fileprivate mutating func decrement(_ key: String) {
-    let left = self[key, default: 1] - 1
+  /// Lowers a count, and removes it at zero.
+  package mutating func decrement(_ key: String, by amount: Int = 1) {
+    let left = self[key, default: amount] - amount
     self[key] = left == 0 ? nil : left
   }
 }
