@@ -127,7 +127,7 @@ import Testing
     #expect(master.place("local", rack: "r") == 2)
   }
 
-  @Test mutating func `a joined node can't end the attempt of another node`() {
+  @Test mutating func `a joined node can neither end nor lose the attempt of another node`() {
     _ = master.place("local", rack: "r")
     invite(1)
     ask(join("a"))
@@ -139,6 +139,7 @@ import Testing
     var end = master.end(1)
     end.node = 2
     master.report { $0.ends = [end] }
+    master.report { $0.lost = [LostAttempt(TaskAttempt(attempt: end.attempt, task: end.task), on: 2)] }
     #expect(master.state(1) == .running)
     end.node = 1
     master.report { $0.ends = [end] }

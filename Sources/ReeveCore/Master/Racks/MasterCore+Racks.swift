@@ -162,7 +162,11 @@ extension MasterCore {
     note(report.nodes, on: rack, into: &effects)
     data.handle(report.data, from: rack, in: &cluster)
     takeBack(report.returned, at: now, into: &effects)
-    lose(dropAttemptsOfMovedNodes(report.lost, by: rack, at: now, into: &effects), at: now, into: &effects)
+    let lost = report.lost.filter { lost in
+      cluster.state.current(lost.name.task, lost.name.attempt).map { !isForged($0, by: lost.node, on: rack) }
+        ?? true
+    }
+    lose(dropAttemptsOfMovedNodes(lost, by: rack, at: now, into: &effects), at: now, into: &effects)
     loseUnstated(on: report.nodes, of: rack, at: now, into: &effects)
     if let offer = report.offer { cluster.racks[rack].took(offer, countedIn: report.countedIn, at: now.boot) }
     handle(preempted: report.preempted, on: rack)
