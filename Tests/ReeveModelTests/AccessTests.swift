@@ -70,3 +70,10 @@ import Testing
     #expect(job.templates[0].inputs == [":%{value}", "scenes:%{index}", "plain"])
   }
 }
+
+@Suite("Reserved job IDs") struct ReservedIDTests {
+  @Test func `a job can't have the name of an upload`() throws {
+    #expect(throws: Refusal.self) { try JobID("upload-0123456789abcdef").validateChoice() }
+    try JobID("upload-photos").validateChoice()
+  }
+}

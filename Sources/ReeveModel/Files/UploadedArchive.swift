@@ -32,6 +32,12 @@ extension DataName {
     return self == DataName(upload: checksum)
   }
 
+  /// Whether a name has the form of an upload's data set.
+  static func isUploadSet(_ name: String) -> Bool {
+    name.utf8.count == uploadSet.utf8.count + 16 && name.hasPrefix(uploadSet)
+      && name.dropFirst(uploadSet.count).allSatisfy(\.isHexDigit)
+  }
+
   /// Whether an input of a task, as it is in a template, is an uploaded archive.
   package static func isUpload(_ input: String) -> Bool {
     input.hasPrefix(uploadSet) && (try? DataName(parsing: input))?.isUpload == true

@@ -34,6 +34,14 @@ extension JobID {
 
   /// Rejects IDs that a new job can't have, because they stand for a job's number or its tasks.
   package func validateChoice(field: String = "id") throws(Refusal) {
+    // Otherwise the outputs of a job could replace the uploaded files of another user.
+    if DataName.isUploadSet(text) {
+      throw Refusal(
+        .invalid,
+        field: field,
+        "\(text.quoted) is reserved for uploaded files. Choose another ID."
+      )
+    }
     // Parsing the indices is slow, and most IDs begin with a letter.
     guard let first = text.utf8.first, (0x30...0x39).contains(first) else { return }
     if isNumber {
