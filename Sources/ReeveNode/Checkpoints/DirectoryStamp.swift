@@ -13,7 +13,7 @@ package struct DirectoryStamp: Equatable, Sendable {
   package init(of path: String) {
     SandboxUse.visit(path) { found in
       entries += 1
-      if found.st_mode & S_IFMT == S_IFREG { bytes += Int64(found.st_size) }
+      if found.st_mode & S_IFMT == S_IFREG { bytes = bytes.saturatingAdd(Int64(found.st_size)) }
       // Uses the change time, because programs can set the other times.
       sum &+= Self.mixed([
         UInt64(found.st_ino), UInt64(bitPattern: Int64(found.st_size)),
