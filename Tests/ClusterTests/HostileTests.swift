@@ -204,7 +204,7 @@ extension ClusterTests.ParallelTests {
           let ticket = PlacementTicket(
             cluster: own,
             rack: RackNumber(rack),
-            node: NodeNumber(9),
+            node: NodeNumber(up.statement.node),
             name: "stranger"
           )
           up.statement.ticket = ticket.signature(by: token)
