@@ -6,12 +6,7 @@ import ReeveOutput
 package protocol Verb: ParsableCommand, Sendable {
   /// - Returns: the exit status.
   @concurrent func perform() async throws -> Int32
-
-  /// Whether the command runs with low CPU priority.
-  var yields: Bool { get }
 }
-
-extension Verb { package var yields: Bool { false } }
 
 /// A process that runs one command.
 package enum CommandProcess {
@@ -57,29 +52,12 @@ package enum CommandProcess {
       let words = try words.get()
       try ProcessEnvironment.check(for: words.first)
       var command = try parse(words)
-      if let verb = command as? any Verb {
-        return try await verb.yields ? performYielding(verb) : verb.perform()
-      }
+      if let verb = command as? any Verb { return try await verb.perform() }
       try command.run()
       return ExitStatus.done
     } catch {
       StandardOutput.flush()
       return ErrorReport(error).report(asJSON: ErrorReport.wantsJSON(CommandLine.arguments))
-    }
-  }
-
-  /// Runs a verb with low CPU priority.
-  ///
-  /// Dispatch sets the niceness of pool threads by the priority of their tasks, not by the niceness of the
-  /// process.
-  private static func performYielding(_ verb: any Verb) async throws -> Int32 {
-    try await withCheckedThrowingContinuation { continuation in
-      // Awaiting the task itself would raise its priority to that of this task.
-      Task(priority: .background) {
-        do { continuation.resume(returning: try await verb.perform()) } catch {
-          continuation.resume(throwing: error)
-        }
-      }
     }
   }
 

@@ -109,8 +109,8 @@ struct LocalCluster: Sendable {
       roles.add(
         "rack-\(scheduler)",
         role("rack", "rack-\(scheduler)", masters) + others + locality,
-        // Virtual nodes and their rack schedulers run with low priority. Otherwise they would take this
-        // machine's cores from the master.
+        // Virtual nodes and their rack schedulers run as batch processes. Otherwise they would interrupt
+        // the master. A higher niceness would also let all other programs of a busy machine starve them.
         yields: virtual != nil
       )
     }

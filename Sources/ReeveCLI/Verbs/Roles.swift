@@ -257,8 +257,6 @@ struct RackRole: Verb {
   @OptionGroup var reach: AdvertiseOption
   @OptionGroup var metrics: MetricsOption
 
-  var yields: Bool { BatchPolicy.isOwn }
-
   @concurrent func perform() async throws -> Int32 {
     role.begin()
     let (masters, token) = try locator.find()
