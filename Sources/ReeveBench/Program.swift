@@ -33,6 +33,8 @@ struct Program: Sendable {
     if let parentDeathPipe {
       files[ParentDeathPipe.descriptor] = .descriptor(parentDeathPipe.childEnd)
     }
+    // The rack schedulers and virtual nodes of a benchmark leave the CPUs to the master.
+    let variables = variables.merging(["REEVE_YIELD": "1"]) { $1 }
     do {
       pid = try BatchPolicy.apply(if: yields) {
         try ProcessSpawn.start(arguments, variables: variables, files: files)

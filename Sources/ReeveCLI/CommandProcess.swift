@@ -1,11 +1,23 @@
 package import ArgumentParser
 import Glibc
 import ReeveOutput
+import ReeveRuntime
 
 /// A command with an exit status.
 package protocol Verb: ParsableCommand, Sendable {
   /// - Returns: the exit status.
   @concurrent func perform() async throws -> Int32
+
+  /// Whether the command runs with low CPU priority.
+  var yields: Bool { get }
+}
+
+extension Verb { package var yields: Bool { false } }
+
+extension BatchPolicy {
+  /// Whether this batch process should also get a high niceness. Benchmarks set the variable, so that the
+  /// master is nearly as fast as on a machine of its own. On a busy machine, such a process would starve.
+  static var yieldsFully: Bool { isOwn && getenv("REEVE_YIELD") != nil }
 }
 
 /// A process that runs one command.
@@ -52,12 +64,29 @@ package enum CommandProcess {
       let words = try words.get()
       try ProcessEnvironment.check(for: words.first)
       var command = try parse(words)
-      if let verb = command as? any Verb { return try await verb.perform() }
+      if let verb = command as? any Verb {
+        return try await verb.yields ? performYielding(verb) : verb.perform()
+      }
       try command.run()
       return ExitStatus.done
     } catch {
       StandardOutput.flush()
       return ErrorReport(error).report(asJSON: ErrorReport.wantsJSON(CommandLine.arguments))
+    }
+  }
+
+  /// Runs a verb with low CPU priority.
+  ///
+  /// Dispatch sets the niceness of pool threads by the priority of their tasks, not by the niceness of the
+  /// process.
+  private static func performYielding(_ verb: any Verb) async throws -> Int32 {
+    try await withCheckedThrowingContinuation { continuation in
+      // Awaiting the task itself would raise its priority to that of this task.
+      Task(priority: .background) {
+        do { continuation.resume(returning: try await verb.perform()) } catch {
+          continuation.resume(throwing: error)
+        }
+      }
     }
   }
 

@@ -97,6 +97,9 @@ struct AgentRole: Verb {
   @OptionGroup var reach: AdvertiseOption
   @OptionGroup var metrics: MetricsOption
 
+  /// Only virtual agents yield, because real tasks would inherit the low priority.
+  var yields: Bool { virtual.count != nil && BatchPolicy.yieldsFully }
+
   @concurrent func perform() async throws -> Int32 {
     role.begin()
     let attributes = try attributes.ofNodes(virtual.count ?? 1)

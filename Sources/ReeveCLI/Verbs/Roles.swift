@@ -257,6 +257,8 @@ struct RackRole: Verb {
   @OptionGroup var reach: AdvertiseOption
   @OptionGroup var metrics: MetricsOption
 
+  var yields: Bool { BatchPolicy.yieldsFully }
+
   @concurrent func perform() async throws -> Int32 {
     role.begin()
     let (masters, token) = try locator.find()
