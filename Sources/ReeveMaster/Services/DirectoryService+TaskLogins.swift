@@ -24,8 +24,8 @@ extension DirectoryService {
         "The task \(selector.description) doesn't run on this node, so it gets no login."
       )
     }
-    let answer = await runtime.answer(.jobs(Query.JobFilter(job: task.job, all: true, limit: 1)))
-    guard case .jobs(let jobs, _) = answer, let owner = jobs.first?.user, !owner.isEmpty else {
+    let owner = await runtime.owner(ofJob: task.job)
+    guard !owner.isEmpty else {
       throw Refusal(.denied, "The job \(task.job) has no owner. Set REEVE_TOKEN_FILE for its tasks.")
     }
     let token = UserToken(caller: Caller(user: owner, access: .user), for: Self.taskLoginLifetime)
