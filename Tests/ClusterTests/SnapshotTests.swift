@@ -35,10 +35,12 @@ extension ClusterTests {
         let tasks = try await cluster.tasks("many")
         #expect(tasks.count == Self.count && tasks.allSatisfy { $0.attempts == 1 && $0.exitCode == 0 })
         #expect(Set(cluster.lines("ran")).count == Self.count)
+        try await waitUntil("only two snapshots remain") { try snapshots(cluster).whole.count == 2 }
         try await cluster.stop()
         #expect(cluster.log("master").contains("[ReeveMaster] snapshot"))
         #expect(!cluster.log("master").contains("passed over"), "\(cluster.log("master"))")
-        #expect(try snapshots(cluster).whole.count == 2)
+        // The master can stop after it has written a snapshot, and before it has deleted the oldest.
+        #expect((2...3).contains(try snapshots(cluster).whole.count))
         try await cluster.start()
         #expect(try snapshots(cluster).other.isEmpty)
         #expect(try await cluster.tasks("many").map(\.id) == tasks.map(\.id))
