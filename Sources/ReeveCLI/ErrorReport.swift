@@ -18,13 +18,14 @@ struct ErrorReport {
   private var code: String
   private var field = ""
   private var message: String
+  private var hint = ""
 
   init(_ error: any Error) {
     if let error = error as? UsageError {
       (status, code, message) = (ExitStatus.usage, "usage", error.message)
     } else if let refusal = Refusal(error) {
       (status, code) = (ExitStatus.of(refusal), refusal.code.rawValue)
-      (field, message) = (refusal.field, refusal.message)
+      (field, message, hint) = (refusal.field, refusal.message, refusal.hint)
     } else if Self.isFromParser(error) {
       // The parser's own codes follow sysexits.h. Only requested output, such as help, is a success.
       let succeeded = Reeve.exitCode(for: error).isSuccess
@@ -42,11 +43,13 @@ struct ErrorReport {
     } else if asJSON {
       let fields = [
         Field("code", .text(code)), Field("field", .text(field)), Field("message", .text(plainMessage)),
+        Field("hint", .text(hint)),
       ]
       StandardError.write(JSON.line(.object(fields)) + "\n")
     } else {
       let prefix = field.isEmpty || message.hasPrefix(field) ? "" : "\(field): "
       StandardError.write("reeve: \(prefix)\(Self.shown(plainMessage))\n")
+      if !hint.isEmpty { StandardError.write("hint: \(Self.shown(hint))\n") }
     }
     return status
   }

@@ -81,7 +81,7 @@ extension TaskUpdate.State {
 
 extension FrameworkError {
   init(_ refusal: Refusal) {
-    self.init(code: refusal.code.rawValue, field: refusal.field, message: refusal.message)
+    self.init(code: refusal.code.rawValue, field: refusal.field, message: refusal.text)
   }
 }
 

@@ -20,27 +20,35 @@ struct Problem: HTTPResponseError {
   }
 
   var fields: [Field] {
-    Self.fields(status, refusal.message, code: refusal.code.rawValue, field: refusal.field)
+    Self.fields(
+      status,
+      refusal.message,
+      code: refusal.code.rawValue,
+      field: refusal.field,
+      hint: refusal.hint
+    )
   }
 
   func response(from request: Request, context: some RequestContext) -> Response { .problem(status, fields) }
 
   /// - Parameters:
   ///   - status: the HTTP status. Its phrase becomes the title.
-  ///   - detail: a full sentence that tells users what to do.
+  ///   - detail: the problem with its value.
   ///   - code: a code for programs.
   ///   - field: the path of the invalid field. Empty: the whole request.
+  ///   - hint: the next step. Empty: there is none.
   /// - Returns: the members of the JSON object.
   static func fields(
     _ status: HTTPResponse.Status,
     _ detail: String,
     code: String,
-    field: String
+    field: String,
+    hint: String
   ) -> [Field] {
     [
       Field("type", .text("about:blank")), Field("title", .text(status.reasonPhrase)),
       Field("status", .integer(status.code)), Field("detail", .text(detail)), Field("code", .text(code)),
-      Field("field", .word(field)),
+      Field("field", .word(field)), Field("hint", .word(hint)),
     ]
   }
 }
@@ -54,8 +62,9 @@ extension Response {
     _ status: HTTPResponse.Status,
     _ detail: String,
     code: String,
-    field: String = ""
-  ) -> Response { problem(status, Problem.fields(status, detail, code: code, field: field)) }
+    field: String = "",
+    hint: String = ""
+  ) -> Response { problem(status, Problem.fields(status, detail, code: code, field: field, hint: hint)) }
 
   fileprivate static func problem(_ status: HTTPResponse.Status, _ fields: [Field]) -> Response {
     var bytes: [UInt8] = []

@@ -59,7 +59,8 @@ struct LoginRequired: HTTPResponseError {
       status,
       refusal.message,
       code: refusal.code.rawValue,
-      field: refusal.field
+      field: refusal.field,
+      hint: refusal.hint
     )
     response.headers[.wwwAuthenticate] = "Bearer"
     return response

@@ -4,7 +4,8 @@ package import ReeveModel
 import SwiftProtobuf
 
 // A failed call returns a gRPC code and a message. Its details (`google.rpc.ErrorInfo`) contain Reeve's own
-// code, which is stable, and the field.
+// code, which is stable, the field and the hint. The message ends with the hint, too, because most gRPC tools show
+// nothing else.
 
 extension RPCError {
   package init(_ refusal: Refusal) { self.init(refusal, as: refusal.code.status) }
@@ -12,11 +13,11 @@ extension RPCError {
   /// Creates an error with another gRPC code than the refusal's own. The code can say that a stream must not
   /// be opened again, for example.
   package init(_ refusal: Refusal, as code: Code) {
-    let metadata = refusal.field.isEmpty ? [:] : ["field": refusal.field]
+    let metadata = ["field": refusal.field, "hint": refusal.hint].filter { !$0.value.isEmpty }
     self.init(
       GoogleRPCStatus(
         code: code,
-        message: refusal.message,
+        message: refusal.text,
         details: [.errorInfo(reason: refusal.code.rawValue, domain: "reeve", metadata: metadata)]
       )
     )
@@ -52,7 +53,11 @@ extension Refusal {
   /// A status without details doesn't come from the master itself.
   package init?(status error: RPCError) {
     if let info = error.info, let code = Code(rawValue: info.reason) {
-      self.init(code, field: info.metadata["field"] ?? "", error.message)
+      let hint = info.metadata["hint"] ?? ""
+      let suffix = "; \(hint)"
+      let message =
+        error.message.hasSuffix(suffix) ? String(error.message.dropLast(suffix.count)) : error.message
+      self.init(code, field: info.metadata["field"] ?? "", message, hint: hint)
     } else {
       guard let code = Code(error.code) else { return nil }
       let isAway = code == .unavailable

@@ -224,6 +224,7 @@ static void tell_reply(
       .field = problem == NULL ? "" : problem->field,
       .message = problem == NULL ? "" : problem->message,
       .tasks = told->tasks,
+      .hint = problem == NULL ? "" : problem->hint,
   };
   callbacks->reply(r, &reply, context);
 }

@@ -117,8 +117,9 @@ struct reeve_reply {
   uint64_t serial;
   const char *code;     ///< NULL: done; else why not, as a code such as `invalid`
   const char *field;    ///< what of the request is meant; may be empty
-  const char *message;  ///< a sentence; empty where it is done
+  const char *message;  ///< the problem; empty if the request succeeded
   uint64_t tasks;       ///< of an accept: how many it has; of a kill: how many it changes
+  const char *hint;     ///< the next step after a problem; may be empty
 };
 
 /// Each may be NULL. They may call any function of the handle but `reeve_dispatch` and `reeve_close`.

@@ -84,7 +84,9 @@ extension RandomValues {
     return overview
   }
 
-  mutating func refusal() -> Refusal { Refusal(one(of: Refusal.Code.allCases), field: word(), word()) }
+  mutating func refusal() -> Refusal {
+    Refusal(one(of: Refusal.Code.allCases), field: word(), word(), hint: word())
+  }
   mutating func selector() -> TaskSelector {
     TaskSelector(
       job: name(),

@@ -17,7 +17,8 @@ export function withKey(where) {
 // What the cluster answered instead: a sentence for people, and the field that it is about.
 export class Refusal extends Error {
   constructor(status, problem) {
-    super(problem.detail ?? `The cluster answered with status ${status}.`);
+    const detail = problem.detail ?? `The cluster answered with status ${status}.`;
+    super(problem.hint ? `${detail}; ${problem.hint}` : detail);
     this.status = status;
     this.field = problem.field;
   }

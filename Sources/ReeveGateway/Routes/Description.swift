@@ -44,7 +44,7 @@ struct Description {
   }
 
   private var problems: Field {
-    let example = Problem.fields(.badRequest, "", code: "invalid", field: "limit")
+    let example = Problem.fields(.badRequest, "", code: "invalid", field: "limit", hint: "use a number")
     return Field("schemas", .object([Field("Problem", ValueSchema.example(example).value)]))
   }
 

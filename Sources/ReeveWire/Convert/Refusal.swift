@@ -6,6 +6,7 @@ extension Reeve_V1_Problem {
     code = refusal.code.rawValue
     field = refusal.field
     message = refusal.message
+    hint = refusal.hint
   }
 }
 
@@ -23,6 +24,6 @@ extension Refusal {
     guard let code = Code(rawValue: wire.code) else {
       throw WireError("code", "\"\(wire.code)\" is no known code, of: \(wire.message)")
     }
-    self.init(code, field: wire.field, wire.message)
+    self.init(code, field: wire.field, wire.message, hint: wire.hint)
   }
 }

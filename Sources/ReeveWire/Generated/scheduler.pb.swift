@@ -279,6 +279,9 @@ package nonisolated struct Reeve_V1_Problem: Sendable {
 
   package var message: String = String()
 
+  /// the next step. Empty: there is none
+  package var hint: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2705,70 +2708,82 @@ package nonisolated struct Reeve_V1_LogsRequest: Sendable {
   fileprivate var _files: Reeve_V1_FilesRequest? = nil
 }
 
-package nonisolated struct Reeve_V1_LogsReply: Sendable {
+package nonisolated struct Reeve_V1_LogsReply: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var stderr: Bool = false
+  package var stderr: Bool {
+    get {_storage._stderr}
+    set {_uniqueStorage()._stderr = newValue}
+  }
 
-  package var data: Data = Data()
+  package var data: Data {
+    get {_storage._data}
+    set {_uniqueStorage()._data = newValue}
+  }
 
   package var problem: Reeve_V1_Problem {
-    get {_problem ?? Reeve_V1_Problem()}
-    set {_problem = newValue}
+    get {_storage._problem ?? Reeve_V1_Problem()}
+    set {_uniqueStorage()._problem = newValue}
   }
   /// Returns true if `problem` has been explicitly set.
-  package var hasProblem: Bool {self._problem != nil}
+  package var hasProblem: Bool {_storage._problem != nil}
   /// Clears the value of `problem`. Subsequent reads from it will return its default value.
-  package mutating func clearProblem() {self._problem = nil}
+  package mutating func clearProblem() {_uniqueStorage()._problem = nil}
 
   /// with `ended`: why some of the output is not here
   package var missing: Reeve_V1_Problem {
-    get {_missing ?? Reeve_V1_Problem()}
-    set {_missing = newValue}
+    get {_storage._missing ?? Reeve_V1_Problem()}
+    set {_uniqueStorage()._missing = newValue}
   }
   /// Returns true if `missing` has been explicitly set.
-  package var hasMissing: Bool {self._missing != nil}
+  package var hasMissing: Bool {_storage._missing != nil}
   /// Clears the value of `missing`. Subsequent reads from it will return its default value.
-  package mutating func clearMissing() {self._missing = nil}
+  package mutating func clearMissing() {_uniqueStorage()._missing = nil}
 
   /// of one; last, when the task has ended
   package var ended: Reeve_V1_TaskViewColumns {
-    get {_ended ?? Reeve_V1_TaskViewColumns()}
-    set {_ended = newValue}
+    get {_storage._ended ?? Reeve_V1_TaskViewColumns()}
+    set {_uniqueStorage()._ended = newValue}
   }
   /// Returns true if `ended` has been explicitly set.
-  package var hasEnded: Bool {self._ended != nil}
+  package var hasEnded: Bool {_storage._ended != nil}
   /// Clears the value of `ended`. Subsequent reads from it will return its default value.
-  package mutating func clearEnded() {self._ended = nil}
+  package mutating func clearEnded() {_uniqueStorage()._ended = nil}
 
   /// Where in which attempt's stream `data` stand. What is between two of them has not been kept.
-  package var attempt: UInt64 = 0
+  package var attempt: UInt64 {
+    get {_storage._attempt}
+    set {_uniqueStorage()._attempt = newValue}
+  }
 
-  package var offset: UInt64 = 0
+  package var offset: UInt64 {
+    get {_storage._offset}
+    set {_uniqueStorage()._offset = newValue}
+  }
 
   /// of the whole stream, when `data` was read
-  package var size: UInt64 = 0
+  package var size: UInt64 {
+    get {_storage._size}
+    set {_uniqueStorage()._size = newValue}
+  }
 
   /// in each reply but a problem, if files were requested
   package var files: Reeve_V1_FilesReply {
-    get {_files ?? Reeve_V1_FilesReply()}
-    set {_files = newValue}
+    get {_storage._files ?? Reeve_V1_FilesReply()}
+    set {_uniqueStorage()._files = newValue}
   }
   /// Returns true if `files` has been explicitly set.
-  package var hasFiles: Bool {self._files != nil}
+  package var hasFiles: Bool {_storage._files != nil}
   /// Clears the value of `files`. Subsequent reads from it will return its default value.
-  package mutating func clearFiles() {self._files = nil}
+  package mutating func clearFiles() {_uniqueStorage()._files = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _problem: Reeve_V1_Problem? = nil
-  fileprivate var _missing: Reeve_V1_Problem? = nil
-  fileprivate var _ended: Reeve_V1_TaskViewColumns? = nil
-  fileprivate var _files: Reeve_V1_FilesReply? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// Either the content of files, or a list.
@@ -3310,7 +3325,7 @@ nonisolated extension Reeve_V1_ResizeReply: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_Problem: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Problem"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{1}field\0\u{1}message\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{1}field\0\u{1}message\0\u{1}hint\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3321,6 +3336,7 @@ nonisolated extension Reeve_V1_Problem: SwiftProtobuf.Message, SwiftProtobuf._Me
       case 1: try { try decoder.decodeSingularStringField(value: &self.code) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.field) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.message) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.hint) }()
       default: break
       }
     }
@@ -3336,6 +3352,9 @@ nonisolated extension Reeve_V1_Problem: SwiftProtobuf.Message, SwiftProtobuf._Me
     if !self.message.isEmpty {
       try visitor.visitSingularStringField(value: self.message, fieldNumber: 3)
     }
+    if !self.hint.isEmpty {
+      try visitor.visitSingularStringField(value: self.hint, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3343,6 +3362,7 @@ nonisolated extension Reeve_V1_Problem: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs.code != rhs.code {return false}
     if lhs.field != rhs.field {return false}
     if lhs.message != rhs.message {return false}
+    if lhs.hint != rhs.hint {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -7550,71 +7570,123 @@ nonisolated extension Reeve_V1_LogsReply: SwiftProtobuf.Message, SwiftProtobuf._
   package static let protoMessageName: String = _protobuf_package + ".LogsReply"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stderr\0\u{1}data\0\u{2}\u{2}problem\0\u{1}missing\0\u{1}ended\0\u{1}attempt\0\u{1}offset\0\u{1}size\0\u{2}=files\0\u{c}\u{3}\u{1}")
 
+  fileprivate class _StorageClass {
+    var _stderr: Bool = false
+    var _data: Data = Data()
+    var _problem: Reeve_V1_Problem? = nil
+    var _missing: Reeve_V1_Problem? = nil
+    var _ended: Reeve_V1_TaskViewColumns? = nil
+    var _attempt: UInt64 = 0
+    var _offset: UInt64 = 0
+    var _size: UInt64 = 0
+    var _files: Reeve_V1_FilesReply? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _stderr = source._stderr
+      _data = source._data
+      _problem = source._problem
+      _missing = source._missing
+      _ended = source._ended
+      _attempt = source._attempt
+      _offset = source._offset
+      _size = source._size
+      _files = source._files
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularBoolField(value: &self.stderr) }()
-      case 2: try { try decoder.decodeSingularBytesField(value: &self.data) }()
-      case 4: try { try decoder.decodeSingularMessageField(value: &self._problem) }()
-      case 5: try { try decoder.decodeSingularMessageField(value: &self._missing) }()
-      case 6: try { try decoder.decodeSingularMessageField(value: &self._ended) }()
-      case 7: try { try decoder.decodeSingularFixed64Field(value: &self.attempt) }()
-      case 8: try { try decoder.decodeSingularUInt64Field(value: &self.offset) }()
-      case 9: try { try decoder.decodeSingularUInt64Field(value: &self.size) }()
-      case 70: try { try decoder.decodeSingularMessageField(value: &self._files) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularBoolField(value: &_storage._stderr) }()
+        case 2: try { try decoder.decodeSingularBytesField(value: &_storage._data) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._problem) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._missing) }()
+        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._ended) }()
+        case 7: try { try decoder.decodeSingularFixed64Field(value: &_storage._attempt) }()
+        case 8: try { try decoder.decodeSingularUInt64Field(value: &_storage._offset) }()
+        case 9: try { try decoder.decodeSingularUInt64Field(value: &_storage._size) }()
+        case 70: try { try decoder.decodeSingularMessageField(value: &_storage._files) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.stderr != false {
-      try visitor.visitSingularBoolField(value: self.stderr, fieldNumber: 1)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._stderr != false {
+        try visitor.visitSingularBoolField(value: _storage._stderr, fieldNumber: 1)
+      }
+      if !_storage._data.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._data, fieldNumber: 2)
+      }
+      try { if let v = _storage._problem {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
+      try { if let v = _storage._missing {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
+      try { if let v = _storage._ended {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      } }()
+      if _storage._attempt != 0 {
+        try visitor.visitSingularFixed64Field(value: _storage._attempt, fieldNumber: 7)
+      }
+      if _storage._offset != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._offset, fieldNumber: 8)
+      }
+      if _storage._size != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._size, fieldNumber: 9)
+      }
+      try { if let v = _storage._files {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 70)
+      } }()
     }
-    if !self.data.isEmpty {
-      try visitor.visitSingularBytesField(value: self.data, fieldNumber: 2)
-    }
-    try { if let v = self._problem {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-    } }()
-    try { if let v = self._missing {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-    } }()
-    try { if let v = self._ended {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
-    } }()
-    if self.attempt != 0 {
-      try visitor.visitSingularFixed64Field(value: self.attempt, fieldNumber: 7)
-    }
-    if self.offset != 0 {
-      try visitor.visitSingularUInt64Field(value: self.offset, fieldNumber: 8)
-    }
-    if self.size != 0 {
-      try visitor.visitSingularUInt64Field(value: self.size, fieldNumber: 9)
-    }
-    try { if let v = self._files {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 70)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_LogsReply, rhs: Reeve_V1_LogsReply) -> Bool {
-    if lhs.stderr != rhs.stderr {return false}
-    if lhs.data != rhs.data {return false}
-    if lhs._problem != rhs._problem {return false}
-    if lhs._missing != rhs._missing {return false}
-    if lhs._ended != rhs._ended {return false}
-    if lhs.attempt != rhs.attempt {return false}
-    if lhs.offset != rhs.offset {return false}
-    if lhs.size != rhs.size {return false}
-    if lhs._files != rhs._files {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._stderr != rhs_storage._stderr {return false}
+        if _storage._data != rhs_storage._data {return false}
+        if _storage._problem != rhs_storage._problem {return false}
+        if _storage._missing != rhs_storage._missing {return false}
+        if _storage._ended != rhs_storage._ended {return false}
+        if _storage._attempt != rhs_storage._attempt {return false}
+        if _storage._offset != rhs_storage._offset {return false}
+        if _storage._size != rhs_storage._size {return false}
+        if _storage._files != rhs_storage._files {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -314,7 +314,8 @@ class Framework:
         finally:
             del self._unanswered[request.serial]
         if reply.HasField("problem"):
-            raise ReeveError(reply.problem.code, reply.problem.message, reply.problem.field)
+            message = "; ".join(filter(None, (reply.problem.message, reply.problem.hint)))
+            raise ReeveError(reply.problem.code, message, reply.problem.field)
         return reply
 
     def _answer(self, reply: pb.FrameworkReply) -> None:
@@ -324,7 +325,8 @@ class Framework:
             if not answer.done():
                 answer.set_result(reply)
         elif reply.HasField("problem"):
-            log.warning("%s: %s", reply.problem.field or reply.problem.code, reply.problem.message)
+            message = "; ".join(filter(None, (reply.problem.message, reply.problem.hint)))
+            log.warning("%s: %s", reply.problem.field or reply.problem.code, message)
 
     # Demand.
 

@@ -587,14 +587,16 @@ class PrioritySource(_message.Message):
     def __init__(self, priority: _Optional[int] = ..., task: _Optional[str] = ...) -> None: ...
 
 class Problem(_message.Message):
-    __slots__ = ["code", "field", "message"]
+    __slots__ = ["code", "field", "hint", "message"]
     CODE_FIELD_NUMBER: _ClassVar[int]
     FIELD_FIELD_NUMBER: _ClassVar[int]
+    HINT_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_FIELD_NUMBER: _ClassVar[int]
     code: str
     field: str
+    hint: str
     message: str
-    def __init__(self, code: _Optional[str] = ..., field: _Optional[str] = ..., message: _Optional[str] = ...) -> None: ...
+    def __init__(self, code: _Optional[str] = ..., field: _Optional[str] = ..., message: _Optional[str] = ..., hint: _Optional[str] = ...) -> None: ...
 
 class Query(_message.Message):
     __slots__ = ["explain", "file_needs", "frameworks", "jobs", "nodes", "offers", "overview", "policy", "queue", "racks", "roles", "tasks", "users"]
