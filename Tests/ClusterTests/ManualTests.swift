@@ -4,25 +4,9 @@ import Testing
 extension ClusterTests.ParallelTests {
   /// Runs all examples of the manual and the README.
   @Suite("Manual", .timeLimit(.minutes(5))) struct ManualTests {
-    private static let pages = [
-      "Checkpoints", "Data", "ExitCodes", "Files", "Frameworks", "Install", "Orders", "Output", "Placement",
-      "Policies", "Proxy", "Results", "Start", "StatesAndReasons", "Submit", "Upload", "Users",
-      "AddMachine", "RemoteUsers", "Security",
-    ]
-
-    @Test(arguments: pages)
-    func `each example of a page prints the output shown there`(page: String) async throws {
-      try await ManualPage.run("\(page).md", in: ManualPage.catalog)
-    }
-
-    @Test func `each example of the README prints the output shown there`() async throws {
-      try await ManualPage.run("README.md", in: ManualPage.root)
-    }
-
-    @Test func `every page is tested`() throws {
-      let found = try FileManager.default.contentsOfDirectory(atPath: ManualPage.catalog.path)
-      let tested = Self.pages + ClusterTests.TimedManualTests.pages
-      #expect(found.filter { $0.hasSuffix(".md") }.sorted() == tested.sorted().map { "\($0).md" })
+    @Test(arguments: ManualPage.all.filter { !$0.has(.measuresTime) })
+    func `each example of a page prints the output shown there`(page: ManualPage) async throws {
+      try await page.run()
     }
   }
 
@@ -56,33 +40,9 @@ extension ClusterTests.ParallelTests {
 
 extension ClusterTests {
   @Suite("Manual: pages that measure time", .timeLimit(.minutes(5))) struct TimedManualTests {
-    fileprivate static let pages = ["Monitoring", "Performance"]
-
-    @Test(arguments: pages)
-    func `each example of a page prints the output shown there`(page: String) async throws {
-      try await ManualPage.run("\(page).md", in: ManualPage.catalog)
-    }
-  }
-}
-
-/// Runs a page of the manual, or the README, on its own cluster.
-private enum ManualPage {
-  static let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-    .deletingLastPathComponent()
-  static let catalog = root.appending(path: "Sources/ReeveCLI/Documentation.docc")
-
-  static func run(_ name: String, in folder: URL) async throws {
-    let page = try Manual(String(contentsOf: folder.appending(path: name), encoding: .utf8))
-    try await TemporaryCluster.run(nodes: 4, racks: 2) { cluster in
-      let ended = try await cluster.shell(page.script)
-      let outputs = page.outputs(in: ended.stdout)
-      for (command, printed) in zip(page.commands, outputs) {
-        #expect(
-          command.expects(printed),
-          "\(name):\(command.line): \(command.text)\n\(printed.joined(separator: "\n"))"
-        )
-      }
-      #expect(outputs.count == page.commands.count, "the shell ended early: \(ended.stdout.suffix(1_000))")
+    @Test(arguments: ManualPage.all.filter { $0.has(.measuresTime) })
+    func `each example of a page prints the output shown there`(page: ManualPage) async throws {
+      try await page.run()
     }
   }
 }

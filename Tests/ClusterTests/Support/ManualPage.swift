@@ -1,0 +1,66 @@
+import Foundation
+import Testing
+
+/// A page of the manual, or the README, with examples that a test runs.
+struct ManualPage: Sendable, CustomTestStringConvertible {
+  /// A line `<!-- test: … -->` that changes how a page is tested.
+  enum Marker: String {
+    /// The page has no block marked `sh`.
+    case noExamples = "no examples"
+    /// The page runs while no other test does.
+    case measuresTime = "measures time"
+    /// The test starts no cluster, because the page needs none or starts its own.
+    case noCluster = "no cluster"
+  }
+
+  /// Relative to the manual, or `README.md`.
+  let name: String
+  private let text: String
+
+  var testDescription: String { name }
+
+  private static let root = URL(filePath: #filePath + "/../../../..").standardized
+  private static let catalog = root.appending(path: "Sources/ReeveCLI/Documentation.docc")
+
+  /// All pages, or those whose name contains one of the comma-separated texts in `REEVE_PAGES`.
+  static let all: [ManualPage] = {
+    let names = (try? FileManager.default.subpathsOfDirectory(atPath: catalog.path)) ?? []
+    let pages =
+      names.filter { $0.hasSuffix(".md") }.sorted().map { ManualPage($0, in: catalog) }
+      + [ManualPage("README.md", in: root)]
+    precondition(pages.count > 20, "the manual wasn't found in \(catalog.path)")
+    guard let wanted = ProcessInfo.processInfo.environment["REEVE_PAGES"] else { return pages }
+    let selected = pages.filter { page in wanted.split(separator: ",").contains { page.name.contains($0) } }
+    precondition(!selected.isEmpty, "no page matches REEVE_PAGES=\(wanted)")
+    return selected
+  }()
+
+  /// An unreadable page is empty, so its test fails.
+  private init(_ name: String, in folder: URL) {
+    self.name = name
+    text = (try? String(contentsOf: folder.appending(path: name), encoding: .utf8)) ?? ""
+  }
+
+  func has(_ marker: Marker) -> Bool {
+    text.split(separator: "\n").contains("<!-- test: \(marker.rawValue) -->")
+  }
+
+  /// Runs all examples in one shell, on a new cluster, and compares their output with the page.
+  func run() async throws {
+    guard !has(.noExamples) else {
+      #expect(!text.split(separator: "\n").contains("```sh"), "\(name) has examples: remove its marker")
+      return
+    }
+    let manual = try Manual(text)
+    try await TemporaryCluster.prepare(nodes: 4, racks: 2) { cluster in
+      if !has(.noCluster) { try await cluster.start() }
+      let ended = try await cluster.shell(manual.script)
+      let outputs = manual.outputs(in: ended.stdout)
+      for (command, printed) in zip(manual.commands, outputs) {
+        let isExpected = command.expects(printed)
+        #expect(isExpected, "\(name):\(command.line): \(command.text)\n\(printed.joined(separator: "\n"))")
+      }
+      #expect(outputs.count == manual.commands.count, "the shell ended early: \(ended.stdout.suffix(1_000))")
+    }
+  }
+}
