@@ -12,7 +12,7 @@ from pathlib import Path
 
 from segments import count
 
-from reeve import ReeveError, ReeveExecutor
+from reeve_scheduler import ReeveError, ReeveExecutor
 
 
 def primes_below(n: int) -> int:

@@ -125,7 +125,7 @@ struct StatusDetails: ServerInterceptor {
       return RPCError(
         Refusal(
           .syntax,
-          "The request of \(method) cannot be read: \(reason). Send it as proto/reeve/v1 says."
+          "The request of \(method) cannot be read: \(reason). Send it as proto/reeve/internal/v1 says."
         )
       )
     }

@@ -24,7 +24,7 @@ LIBRARIES = $(shell pkg-config --libs libprotobuf-c) -lgrpc -lgpr -pthread
 # and refuses others.
 GENERATED = $(BUILD)/generated
 PROTO = ../../proto
-PROTOS = $(addprefix reeve/v1/,framework_session job rack_session columns scheduler task)
+PROTOS = $(addprefix reeve/internal/v1/,framework_session job rack_session columns scheduler task)
 PB_C = $(PROTOS:%=$(GENERATED)/%.pb-c.c)
 PB_H = $(PB_C:.c=.h)
 
@@ -94,7 +94,7 @@ $(BUILD)/fuzz: $(FUZZED) incoming.h reeve.h
 SEEDS = $(patsubst $(TESTS)/seeds/%.txt,$(BUILD)/seeds/%,$(wildcard $(TESTS)/seeds/*.txt))
 $(BUILD)/seeds/%: $(TESTS)/seeds/%.txt
 	@mkdir -p $(@D) $(BUILD)/corpus
-	protoc -I $(PROTO) --encode=reeve.v1.FrameworkDown reeve/v1/framework_session.proto <$< >$@
+	protoc -I $(PROTO) --encode=reeve.internal.v1.FrameworkDown reeve/internal/v1/framework_session.proto <$< >$@
 
 fuzz: $(BUILD)/fuzz $(SEEDS)
 	$< -max_total_time=$(FUZZ_SECONDS) -max_len=4096 -timeout=5 -rss_limit_mb=1024 -artifact_prefix=$(BUILD)/ \

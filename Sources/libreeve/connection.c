@@ -65,9 +65,9 @@ static void pump(struct connection *c) {
 }
 
 static void beat(struct connection *c) {
-  Reeve__V1__Heartbeat heartbeat = REEVE__V1__HEARTBEAT__INIT;
-  Reeve__V1__FrameworkUp up = REEVE__V1__FRAMEWORK_UP__INIT;
-  up.message_case = REEVE__V1__FRAMEWORK_UP__MESSAGE_HEARTBEAT;
+  Reeve__Internal__V1__Heartbeat heartbeat = REEVE__INTERNAL__V1__HEARTBEAT__INIT;
+  Reeve__Internal__V1__FrameworkUp up = REEVE__INTERNAL__V1__FRAMEWORK_UP__INIT;
+  up.message_case = REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_HEARTBEAT;
   up.heartbeat = &heartbeat;
   outbox_add(&c->outbox, message_pack(&up));
   pump(c);
@@ -91,7 +91,7 @@ enum send_result connection_send(struct connection *c, struct message *message) 
   return result;
 }
 
-enum send_result connection_demand(struct connection *c, Reeve__V1__Demand *demand, uint64_t serial) {
+enum send_result connection_demand(struct connection *c, Reeve__Internal__V1__Demand *demand, uint64_t serial) {
   pthread_mutex_lock(&c->lock);
   enum send_result result = c->phase == OVER ? SEND_OVER : SENT;
   if (result == SENT) {
@@ -103,7 +103,7 @@ enum send_result connection_demand(struct connection *c, Reeve__V1__Demand *dema
     }
   }
   pthread_mutex_unlock(&c->lock);
-  reeve__v1__demand__free_unpacked(demand, NULL);
+  reeve__internal__v1__demand__free_unpacked(demand, NULL);
   return result;
 }
 
@@ -132,7 +132,7 @@ static void leave(struct connection *c, const char *why) {
   ignore_what_comes(c);
 }
 
-static void subscribe(struct connection *c, const Reeve__V1__Subscribed *subscribed) {
+static void subscribe(struct connection *c, const Reeve__Internal__V1__Subscribed *subscribed) {
   int64_t heartbeat = subscribed->heartbeat_micros;
   if (heartbeat < HEARTBEAT_LEAST) heartbeat = HEARTBEAT_LEAST;
   c->heartbeat = heartbeat > HEARTBEAT_MOST ? HEARTBEAT_MOST : heartbeat;
@@ -144,8 +144,8 @@ static void subscribe(struct connection *c, const Reeve__V1__Subscribed *subscri
 }
 
 /// Takes in a message. Returns whether it is to be told.
-static bool take_in(struct connection *c, const Reeve__V1__FrameworkDown *down) {
-  bool is_subscribed = down->message_case == REEVE__V1__FRAMEWORK_DOWN__MESSAGE_SUBSCRIBED;
+static bool take_in(struct connection *c, const Reeve__Internal__V1__FrameworkDown *down) {
+  bool is_subscribed = down->message_case == REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_SUBSCRIBED;
   switch (c->phase) {
     case CALLING:
       if (is_subscribed) {
@@ -159,11 +159,11 @@ static bool take_in(struct connection *c, const Reeve__V1__FrameworkDown *down) 
         leave(c, "the master has answered the subscription twice");
         return false;
       }
-      if (down->message_case == REEVE__V1__FRAMEWORK_DOWN__MESSAGE_REPLY) {
+      if (down->message_case == REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_REPLY) {
         if (outbox_take_reply(&c->outbox, down->reply)) c->is_torn_down = true;
         pump(c);
       }
-      return down->message_case != REEVE__V1__FRAMEWORK_DOWN__MESSAGE_HEARTBEAT;
+      return down->message_case != REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_HEARTBEAT;
     default:
       // Said before the master heard that the stream is left.
       return false;
@@ -171,13 +171,13 @@ static bool take_in(struct connection *c, const Reeve__V1__FrameworkDown *down) 
 }
 
 /// Takes the message that was received, and decodes it without the lock.
-static Reeve__V1__FrameworkDown *decode(struct connection *c, size_t *length, char *why, size_t why_size) {
+static Reeve__Internal__V1__FrameworkDown *decode(struct connection *c, size_t *length, char *why, size_t why_size) {
   grpc_byte_buffer *buffer = c->stream.received;
   c->stream.received = NULL;
   pthread_mutex_unlock(&c->lock);
   grpc_slice bytes = stream_bytes(buffer);
   *length = GRPC_SLICE_LENGTH(bytes);
-  Reeve__V1__FrameworkDown *down = incoming_decode(GRPC_SLICE_START_PTR(bytes), *length, why, why_size);
+  Reeve__Internal__V1__FrameworkDown *down = incoming_decode(GRPC_SLICE_START_PTR(bytes), *length, why, why_size);
   grpc_slice_unref(bytes);
   pthread_mutex_lock(&c->lock);
   return down;
@@ -187,7 +187,7 @@ static void receive(struct connection *c) {
   c->last_heard = now_micros();
   char why[256], sentence[320];
   size_t length;
-  Reeve__V1__FrameworkDown *down = decode(c, &length, why, sizeof why);
+  Reeve__Internal__V1__FrameworkDown *down = decode(c, &length, why, sizeof why);
   if (down == NULL) {
     snprintf(sentence, sizeof sentence, "the master has sent nonsense: %s", why);
     if (c->phase == CALLING || c->phase == SUBSCRIBED) leave(c, sentence);

@@ -12,7 +12,7 @@
 #include "cluster.h"
 #include "news.h"
 #include "outbox.h"
-#include "reeve/v1/framework_session.pb-c.h"
+#include "reeve/internal/v1/framework_session.pb-c.h"
 #include "stream.h"
 
 struct connection {
@@ -55,7 +55,7 @@ enum send_result { SENT, SEND_FULL, SEND_OVER };
 /// Takes the message over. The slices of an accept are taken off the demand.
 enum send_result connection_send(struct connection *, struct message *);
 /// Replaces the demand, which it takes over, and whose shapes have keys of their own.
-enum send_result connection_demand(struct connection *, Reeve__V1__Demand *, uint64_t serial);
+enum send_result connection_demand(struct connection *, Reeve__Internal__V1__Demand *, uint64_t serial);
 
 /// All news, oldest first, linked; the caller frees each with `news_free`.
 struct news *connection_take(struct connection *);

@@ -45,7 +45,7 @@ static bool wrong(char *why, size_t size, const char *format, ...) {
 
 /// Whether a column holds `count` strings that can be C strings, or is empty as a whole where `optional`.
 static bool check_strings(
-    const Reeve__V1__PackedStrings *strings, const char *column, size_t count, bool optional, char *why, size_t size) {
+    const Reeve__Internal__V1__PackedStrings *strings, const char *column, size_t count, bool optional, char *why, size_t size) {
   size_t ends = strings == NULL ? 0 : strings->n_ends;
   if (ends == 0 && optional) return true;
   if (ends != count) return wrong(why, size, "updates: %zu %s for %zu tasks", ends, column, count);
@@ -64,7 +64,7 @@ static bool check_strings(
   return true;
 }
 
-static bool check_updates(const Reeve__V1__TaskUpdates *updates, char *why, size_t size) {
+static bool check_updates(const Reeve__Internal__V1__TaskUpdates *updates, char *why, size_t size) {
   size_t count = updates->n_ids;
   if (updates->n_states != count) {
     return wrong(why, size, "updates: %zu states for %zu tasks", updates->n_states, count);
@@ -86,28 +86,28 @@ static bool check_updates(const Reeve__V1__TaskUpdates *updates, char *why, size
          && check_strings(updates->nodes, "nodes", count, true, why, size);
 }
 
-static bool check_offers(const Reeve__V1__Offers *offers, char *why, size_t size) {
+static bool check_offers(const Reeve__Internal__V1__Offers *offers, char *why, size_t size) {
   for (size_t i = 0; i < offers->n_offers; i++) {
-    const Reeve__V1__Offer *offer = offers->offers[i];
+    const Reeve__Internal__V1__Offer *offer = offers->offers[i];
     if (offer->shape == NULL) return wrong(why, size, "offer %" PRIu64 " has no shape", offer->id);
     if (offer->count == 0) return wrong(why, size, "offer %" PRIu64 " is of nothing", offer->id);
   }
   return true;
 }
 
-static bool check(const Reeve__V1__FrameworkDown *down, char *why, size_t size) {
+static bool check(const Reeve__Internal__V1__FrameworkDown *down, char *why, size_t size) {
   switch (down->message_case) {
-    case REEVE__V1__FRAMEWORK_DOWN__MESSAGE_UPDATES: return check_updates(down->updates, why, size);
-    case REEVE__V1__FRAMEWORK_DOWN__MESSAGE_OFFERS: return check_offers(down->offers, why, size);
+    case REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_UPDATES: return check_updates(down->updates, why, size);
+    case REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_OFFERS: return check_offers(down->offers, why, size);
     // The others make sense whatever is in them, and kinds that are not known are passed over.
     default: return true;
   }
 }
 
-Reeve__V1__FrameworkDown *incoming_decode(const uint8_t *bytes, size_t length, char *why, size_t why_size) {
+Reeve__Internal__V1__FrameworkDown *incoming_decode(const uint8_t *bytes, size_t length, char *why, size_t why_size) {
   struct budget budget = {.left = MEMORY_AT_LEAST + MEMORY_A_BYTE * length};
   ProtobufCAllocator allocator = {.alloc = budget_allocate, .free = budget_free, .allocator_data = &budget};
-  Reeve__V1__FrameworkDown *down = reeve__v1__framework_down__unpack(&allocator, length, bytes);
+  Reeve__Internal__V1__FrameworkDown *down = reeve__internal__v1__framework_down__unpack(&allocator, length, bytes);
   if (down == NULL) {
     wrong(why, why_size, budget.exceeded ? "it is blown up: %zu bytes" : "it cannot be decoded: %zu bytes", length);
     return NULL;
@@ -117,12 +117,12 @@ Reeve__V1__FrameworkDown *incoming_decode(const uint8_t *bytes, size_t length, c
   return NULL;
 }
 
-void incoming_free(Reeve__V1__FrameworkDown *down) { reeve__v1__framework_down__free_unpacked(down, NULL); }
+void incoming_free(Reeve__Internal__V1__FrameworkDown *down) { reeve__internal__v1__framework_down__free_unpacked(down, NULL); }
 
 // MARK: Telling
 
 /// One `char *` a string, all in one piece of memory, for `gpr_free`; NULL where the column is empty as a whole.
-static const char **unpack_strings(const Reeve__V1__PackedStrings *strings) {
+static const char **unpack_strings(const Reeve__Internal__V1__PackedStrings *strings) {
   if (strings == NULL || strings->n_ends == 0) return NULL;
   const char **result = gpr_malloc(strings->n_ends * (sizeof *result + 1) + strings->data.len);
   char *text = (char *)(result + strings->n_ends);
@@ -138,7 +138,7 @@ static const char **unpack_strings(const Reeve__V1__PackedStrings *strings) {
   return result;
 }
 
-static void acknowledge(struct acknowledgements *acknowledgements, const Reeve__V1__TaskUpdates *updates) {
+static void acknowledge(struct acknowledgements *acknowledgements, const Reeve__Internal__V1__TaskUpdates *updates) {
   size_t wanted = acknowledgements->count + updates->n_ids;
   if (wanted > acknowledgements->capacity) {
     acknowledgements->capacity = 2 * wanted;
@@ -151,7 +151,7 @@ static void acknowledge(struct acknowledgements *acknowledgements, const Reeve__
 }
 
 static void tell_updates(
-    reeve *r, const struct reeve_callbacks *callbacks, void *context, const Reeve__V1__TaskUpdates *told,
+    reeve *r, const struct reeve_callbacks *callbacks, void *context, const Reeve__Internal__V1__TaskUpdates *told,
     struct acknowledgements *acknowledgements) {
   size_t count = told->n_ids;
   // Without a callback nobody has taken them in.
@@ -177,18 +177,18 @@ static void tell_updates(
 }
 
 static void tell_offers(
-    reeve *r, const struct reeve_callbacks *callbacks, void *context, const Reeve__V1__Offers *told) {
+    reeve *r, const struct reeve_callbacks *callbacks, void *context, const Reeve__Internal__V1__Offers *told) {
   if (told->n_offers == 0 || callbacks->offers == NULL) return;
   struct reeve_offer *offers = gpr_malloc(told->n_offers * sizeof *offers);
   for (size_t i = 0; i < told->n_offers; i++) {
-    const Reeve__V1__Offer *offer = told->offers[i];
+    const Reeve__Internal__V1__Offer *offer = told->offers[i];
     offers[i] = (struct reeve_offer){
         .id = offer->id,
         .key = offer->key,
         .shape = {offer->shape->cpu_millis, offer->shape->memory, offer->shape->disk},
         .count = offer->count,
         .rack = offer->rack,
-        .kind = offer->kind == REEVE__V1__SLICE_KIND__SLICE_KIND_PINNED ? REEVE_PINNED : REEVE_POOLED,
+        .kind = offer->kind == REEVE__INTERNAL__V1__SLICE_KIND__SLICE_KIND_PINNED ? REEVE_PINNED : REEVE_POOLED,
         .node = offer->node,
         .expires_micros = offer->expires_micros,
     };
@@ -198,7 +198,7 @@ static void tell_offers(
 }
 
 static void tell_subscribed(
-    reeve *r, const struct reeve_callbacks *callbacks, void *context, const Reeve__V1__Subscribed *told) {
+    reeve *r, const struct reeve_callbacks *callbacks, void *context, const Reeve__Internal__V1__Subscribed *told) {
   if (callbacks->subscribed == NULL) return;
   const char **capabilities = gpr_malloc((told->n_capabilities + 1) * sizeof *capabilities);
   for (size_t i = 0; i < told->n_capabilities; i++) capabilities[i] = told->capabilities[i];
@@ -215,9 +215,9 @@ static void tell_subscribed(
 }
 
 static void tell_reply(
-    reeve *r, const struct reeve_callbacks *callbacks, void *context, const Reeve__V1__FrameworkReply *told) {
+    reeve *r, const struct reeve_callbacks *callbacks, void *context, const Reeve__Internal__V1__FrameworkReply *told) {
   if (callbacks->reply == NULL) return;
-  const Reeve__V1__Problem *problem = told->problem;
+  const Reeve__Internal__V1__Problem *problem = told->problem;
   struct reeve_reply reply = {
       .serial = told->serial,
       .code = problem == NULL ? NULL : problem->code,
@@ -230,21 +230,21 @@ static void tell_reply(
 }
 
 void incoming_tell(
-    reeve *r, const struct reeve_callbacks *callbacks, void *context, const Reeve__V1__FrameworkDown *down,
+    reeve *r, const struct reeve_callbacks *callbacks, void *context, const Reeve__Internal__V1__FrameworkDown *down,
     struct acknowledgements *acknowledgements) {
   switch (down->message_case) {
-    case REEVE__V1__FRAMEWORK_DOWN__MESSAGE_SUBSCRIBED:
+    case REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_SUBSCRIBED:
       tell_subscribed(r, callbacks, context, down->subscribed);
       break;
-    case REEVE__V1__FRAMEWORK_DOWN__MESSAGE_OFFERS: tell_offers(r, callbacks, context, down->offers); break;
-    case REEVE__V1__FRAMEWORK_DOWN__MESSAGE_RESCIND:
+    case REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_OFFERS: tell_offers(r, callbacks, context, down->offers); break;
+    case REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_RESCIND:
       if (callbacks->rescinded == NULL || down->rescind->n_offers == 0) break;
       callbacks->rescinded(r, down->rescind->offers, down->rescind->n_offers, down->rescind->reason, context);
       break;
-    case REEVE__V1__FRAMEWORK_DOWN__MESSAGE_UPDATES:
+    case REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_UPDATES:
       tell_updates(r, callbacks, context, down->updates, acknowledgements);
       break;
-    case REEVE__V1__FRAMEWORK_DOWN__MESSAGE_REPLY: tell_reply(r, callbacks, context, down->reply); break;
+    case REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_REPLY: tell_reply(r, callbacks, context, down->reply); break;
     default: break;
   }
 }

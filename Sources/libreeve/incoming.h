@@ -5,11 +5,11 @@
 #include <stdint.h>
 
 #include "reeve.h"
-#include "reeve/v1/framework_session.pb-c.h"
+#include "reeve/internal/v1/framework_session.pb-c.h"
 
 /// A message that makes sense to its last byte, to be freed with `incoming_free`; NULL: `why` says in a sentence what is wrong.
-Reeve__V1__FrameworkDown *incoming_decode(const uint8_t *bytes, size_t length, char *why, size_t why_size);
-void incoming_free(Reeve__V1__FrameworkDown *);
+Reeve__Internal__V1__FrameworkDown *incoming_decode(const uint8_t *bytes, size_t length, char *why, size_t why_size);
+void incoming_free(Reeve__Internal__V1__FrameworkDown *);
 
 /// Updates that were taken in.
 struct acknowledgements {
@@ -19,4 +19,4 @@ struct acknowledgements {
 
 /// Calls back for a decoded message.
 void incoming_tell(
-    reeve *, const struct reeve_callbacks *, void *context, const Reeve__V1__FrameworkDown *, struct acknowledgements *);
+    reeve *, const struct reeve_callbacks *, void *context, const Reeve__Internal__V1__FrameworkDown *, struct acknowledgements *);

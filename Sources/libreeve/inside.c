@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "reeve.h"
-#include "reeve/v1/task.pb-c.h"
+#include "reeve/internal/v1/task.pb-c.h"
 #include "unix_socket.h"
 
 // Nothing here is of gRPC, so that a program that only talks to its node is linked without it.
@@ -73,26 +73,26 @@ static void put_length(uint8_t *place, size_t length) {
 }
 
 /// NULL: there is no answer.
-static Reeve__V1__TaskReply *exchange(int line, const Reeve__V1__TaskRequest *request) {
-  size_t length = reeve__v1__task_request__get_packed_size(request);
+static Reeve__Internal__V1__TaskReply *exchange(int line, const Reeve__Internal__V1__TaskRequest *request) {
+  size_t length = reeve__internal__v1__task_request__get_packed_size(request);
   uint8_t *bytes = malloc(4 + length);
   if (bytes == NULL) return NULL;
   put_length(bytes, length);
-  reeve__v1__task_request__pack(request, bytes + 4);
+  reeve__internal__v1__task_request__pack(request, bytes + 4);
   uint8_t head[4];
   bool is_told = send_all(line, bytes, 4 + length) && receive_all(line, head, 4);
   free(bytes);
   if (!is_told) return NULL;
   length = head[0] | (size_t)head[1] << 8 | (size_t)head[2] << 16 | (size_t)head[3] << 24;
   if (length > REPLY_BYTES_MAX || (bytes = malloc(length + 1)) == NULL) return NULL;
-  Reeve__V1__TaskReply *reply =
-      receive_all(line, bytes, length) ? reeve__v1__task_reply__unpack(NULL, length, bytes) : NULL;
+  Reeve__Internal__V1__TaskReply *reply =
+      receive_all(line, bytes, length) ? reeve__internal__v1__task_reply__unpack(NULL, length, bytes) : NULL;
   free(bytes);
   return reply;
 }
 
 /// Asks the node, if this is a task; `reply` is then to be freed.
-static int ask(Reeve__V1__TaskRequest *request, Reeve__V1__TaskReply **reply) {
+static int ask(Reeve__Internal__V1__TaskRequest *request, Reeve__Internal__V1__TaskReply **reply) {
   *reply = NULL;
   const char *path = getenv("REEVE_SOCKET");
   request->attempt = getenv("REEVE_ATTEMPT");
@@ -114,69 +114,69 @@ static int ask(Reeve__V1__TaskRequest *request, Reeve__V1__TaskReply **reply) {
   return *(*reply)->error == 0 ? REEVE_OK : REEVE_INVALID;
 }
 
-static int tell(Reeve__V1__TaskRequest *request) {
-  Reeve__V1__TaskReply *reply;
+static int tell(Reeve__Internal__V1__TaskRequest *request) {
+  Reeve__Internal__V1__TaskReply *reply;
   int status = ask(request, &reply);
-  if (reply != NULL) reeve__v1__task_reply__free_unpacked(reply, NULL);
+  if (reply != NULL) reeve__internal__v1__task_reply__free_unpacked(reply, NULL);
   return status;
 }
 
 int reeve_task_progress(double fraction, const char *message) {
-  Reeve__V1__TaskProgress progress = REEVE__V1__TASK_PROGRESS__INIT;
+  Reeve__Internal__V1__TaskProgress progress = REEVE__INTERNAL__V1__TASK_PROGRESS__INIT;
   progress.fraction = fraction;
   progress.message = message == NULL ? "" : (char *)(uintptr_t)message;
-  Reeve__V1__TaskRequest request = REEVE__V1__TASK_REQUEST__INIT;
-  request.request_case = REEVE__V1__TASK_REQUEST__REQUEST_PROGRESS;
+  Reeve__Internal__V1__TaskRequest request = REEVE__INTERNAL__V1__TASK_REQUEST__INIT;
+  request.request_case = REEVE__INTERNAL__V1__TASK_REQUEST__REQUEST_PROGRESS;
   request.progress = &progress;
   return tell(&request);
 }
 
 int reeve_task_output(const char *key, const char *value) {
-  Reeve__V1__Variable variable = REEVE__V1__VARIABLE__INIT;
+  Reeve__Internal__V1__Variable variable = REEVE__INTERNAL__V1__VARIABLE__INIT;
   variable.name = (char *)(uintptr_t)key;
   variable.value = (char *)(uintptr_t)value;
-  Reeve__V1__Variable *variables[] = {&variable};
-  Reeve__V1__TaskOutputs outputs = REEVE__V1__TASK_OUTPUTS__INIT;
+  Reeve__Internal__V1__Variable *variables[] = {&variable};
+  Reeve__Internal__V1__TaskOutputs outputs = REEVE__INTERNAL__V1__TASK_OUTPUTS__INIT;
   outputs.n_values = 1;
   outputs.values = variables;
-  Reeve__V1__TaskRequest request = REEVE__V1__TASK_REQUEST__INIT;
-  request.request_case = REEVE__V1__TASK_REQUEST__REQUEST_OUTPUTS;
+  Reeve__Internal__V1__TaskRequest request = REEVE__INTERNAL__V1__TASK_REQUEST__INIT;
+  request.request_case = REEVE__INTERNAL__V1__TASK_REQUEST__REQUEST_OUTPUTS;
   request.outputs = &outputs;
   return tell(&request);
 }
 
 int reeve_task_publish(const char *path) {
   char *paths[] = {(char *)(uintptr_t)path};
-  Reeve__V1__PublishFiles files = REEVE__V1__PUBLISH_FILES__INIT;
+  Reeve__Internal__V1__PublishFiles files = REEVE__INTERNAL__V1__PUBLISH_FILES__INIT;
   files.n_paths = 1;
   files.paths = paths;
-  Reeve__V1__TaskRequest request = REEVE__V1__TASK_REQUEST__INIT;
-  request.request_case = REEVE__V1__TASK_REQUEST__REQUEST_PUBLISH;
+  Reeve__Internal__V1__TaskRequest request = REEVE__INTERNAL__V1__TASK_REQUEST__INIT;
+  request.request_case = REEVE__INTERNAL__V1__TASK_REQUEST__REQUEST_PUBLISH;
   request.publish = &files;
   return tell(&request);
 }
 
 int reeve_task_checkpoint(void) {
-  Reeve__V1__SaveCheckpoint checkpoint = REEVE__V1__SAVE_CHECKPOINT__INIT;
-  Reeve__V1__TaskRequest request = REEVE__V1__TASK_REQUEST__INIT;
-  request.request_case = REEVE__V1__TASK_REQUEST__REQUEST_CHECKPOINT;
+  Reeve__Internal__V1__SaveCheckpoint checkpoint = REEVE__INTERNAL__V1__SAVE_CHECKPOINT__INIT;
+  Reeve__Internal__V1__TaskRequest request = REEVE__INTERNAL__V1__TASK_REQUEST__INIT;
+  request.request_case = REEVE__INTERNAL__V1__TASK_REQUEST__REQUEST_CHECKPOINT;
   request.checkpoint = &checkpoint;
   return tell(&request);
 }
 
 int reeve_task_warning(char *reason, size_t reason_bytes, int64_t *left_millis) {
-  Reeve__V1__AwaitWarning warning = REEVE__V1__AWAIT_WARNING__INIT;
-  Reeve__V1__TaskRequest request = REEVE__V1__TASK_REQUEST__INIT;
-  request.request_case = REEVE__V1__TASK_REQUEST__REQUEST_WARNING;
+  Reeve__Internal__V1__AwaitWarning warning = REEVE__INTERNAL__V1__AWAIT_WARNING__INIT;
+  Reeve__Internal__V1__TaskRequest request = REEVE__INTERNAL__V1__TASK_REQUEST__INIT;
+  request.request_case = REEVE__INTERNAL__V1__TASK_REQUEST__REQUEST_WARNING;
   request.warning = &warning;
-  Reeve__V1__TaskReply *reply;
+  Reeve__Internal__V1__TaskReply *reply;
   int status = ask(&request, &reply);
-  const Reeve__V1__TaskWarning *found = reply == NULL ? NULL : reply->warning;
+  const Reeve__Internal__V1__TaskWarning *found = reply == NULL ? NULL : reply->warning;
   if (reason_bytes > 0) {
     reason[0] = 0;
     if (found != NULL) strncat(reason, found->reason, reason_bytes - 1);
   }
   *left_millis = found == NULL ? 0 : found->left_millis;
-  if (reply != NULL) reeve__v1__task_reply__free_unpacked(reply, NULL);
+  if (reply != NULL) reeve__internal__v1__task_reply__free_unpacked(reply, NULL);
   return status;
 }

@@ -4,13 +4,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "reeve/v1/framework_session.pb-c.h"
+#include "reeve/internal/v1/framework_session.pb-c.h"
 
 struct news {
   struct news *next;
   enum { NEWS_MESSAGE, NEWS_AWAY, NEWS_FAILED } kind;
   uint64_t stream;                 // that it came on
-  Reeve__V1__FrameworkDown *down;  // of a message
+  Reeve__Internal__V1__FrameworkDown *down;  // of a message
   size_t bytes;                    // that it had on the wire
   char *reason;                    // of the others
 };

@@ -2,14 +2,14 @@
 
 #include <grpc/support/alloc.h>
 
-void offers_add(struct offer_book *book, const Reeve__V1__Offers *offers) {
+void offers_add(struct offer_book *book, const Reeve__Internal__V1__Offers *offers) {
   size_t wanted = book->count + offers->n_offers;
   if (wanted > book->capacity) {
     book->capacity = 2 * wanted;
     book->offers = gpr_realloc(book->offers, book->capacity * sizeof *book->offers);
   }
   for (size_t i = 0; i < offers->n_offers; i++) {
-    const Reeve__V1__Offer *offer = offers->offers[i];
+    const Reeve__Internal__V1__Offer *offer = offers->offers[i];
     book->offers[book->count++] = (struct offer){
         .id = offer->id,
         .key = offer->key,

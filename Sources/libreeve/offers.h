@@ -6,7 +6,7 @@
 #include <stdint.h>
 
 #include "reeve.h"
-#include "reeve/v1/framework_session.pb-c.h"
+#include "reeve/internal/v1/framework_session.pb-c.h"
 
 struct offer {
   uint64_t id;
@@ -20,7 +20,7 @@ struct offer_book {
   size_t count, capacity;
 };
 
-void offers_add(struct offer_book *, const Reeve__V1__Offers *);
+void offers_add(struct offer_book *, const Reeve__Internal__V1__Offers *);
 /// An open one; NULL: it was used, declined or rescinded, or has never been made. Lives until the book changes.
 struct offer *offers_find_open(const struct offer_book *, uint64_t id);
 /// Whatever it was.

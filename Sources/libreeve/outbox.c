@@ -2,19 +2,19 @@
 
 #include <grpc/support/alloc.h>
 
-struct message *message_pack_accept(const Reeve__V1__FrameworkUp *up, const struct taken *taken, size_t count) {
-  size_t length = reeve__v1__framework_up__get_packed_size(up);
+struct message *message_pack_accept(const Reeve__Internal__V1__FrameworkUp *up, const struct taken *taken, size_t count) {
+  size_t length = reeve__internal__v1__framework_up__get_packed_size(up);
   struct message *message = gpr_zalloc(sizeof *message + count * sizeof *taken + length);
   message->serial = up->serial;
   message->kind = up->message_case;
   message->taken_count = count;
   for (size_t i = 0; i < count; i++) message->taken[i] = taken[i];
   message->bytes = (uint8_t *)(message->taken + count);
-  message->length = reeve__v1__framework_up__pack(up, message->bytes);
+  message->length = reeve__internal__v1__framework_up__pack(up, message->bytes);
   return message;
 }
 
-struct message *message_pack(const Reeve__V1__FrameworkUp *up) { return message_pack_accept(up, NULL, 0); }
+struct message *message_pack(const Reeve__Internal__V1__FrameworkUp *up) { return message_pack_accept(up, NULL, 0); }
 
 // MARK: Queues
 
@@ -94,8 +94,8 @@ static void say(struct outbox *outbox, struct demand *demand, uint64_t serial) {
   for (size_t i = 0; i < demand->wanted->n_shapes; i++) {
     demand->wanted->shapes[i]->count = demand->left[i] < 0 ? 0 : (uint32_t)demand->left[i];
   }
-  Reeve__V1__FrameworkUp up = REEVE__V1__FRAMEWORK_UP__INIT;
-  up.message_case = REEVE__V1__FRAMEWORK_UP__MESSAGE_DEMAND;
+  Reeve__Internal__V1__FrameworkUp up = REEVE__INTERNAL__V1__FRAMEWORK_UP__INIT;
+  up.message_case = REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_DEMAND;
   up.demand = demand->wanted;
   up.serial = serial;
   append(&outbox->waiting, message_pack(&up));
@@ -120,11 +120,11 @@ void outbox_add(struct outbox *outbox, struct message *message) {
 static void drop(struct demand **demands) {
   struct demand *demand = *demands;
   *demands = demand->next;
-  reeve__v1__demand__free_unpacked(demand->wanted, NULL);
+  reeve__internal__v1__demand__free_unpacked(demand->wanted, NULL);
   gpr_free(demand);
 }
 
-void outbox_set_demand(struct outbox *outbox, Reeve__V1__Demand *wanted, uint64_t serial) {
+void outbox_set_demand(struct outbox *outbox, Reeve__Internal__V1__Demand *wanted, uint64_t serial) {
   struct demand **end = &outbox->demands;
   while (*end != NULL && (*end)->is_said) end = &(*end)->next;
   // One that was not said yet need not be.
@@ -157,21 +157,21 @@ static void settle_demand(struct outbox *outbox, uint64_t serial, bool is_refuse
 
 // MARK: Streams
 
-bool outbox_take_reply(struct outbox *outbox, const Reeve__V1__FrameworkReply *reply) {
+bool outbox_take_reply(struct outbox *outbox, const Reeve__Internal__V1__FrameworkReply *reply) {
   if (reply->serial == 0) return false;
   settle_demand(outbox, reply->serial, reply->problem != NULL);
   struct message *message = take_answered(&outbox->unanswered, reply->serial);
   if (message == NULL) return false;
   if (reply->problem != NULL) give_back(outbox, message);
-  bool is_torn_down = reply->problem == NULL && message->kind == REEVE__V1__FRAMEWORK_UP__MESSAGE_TEAR_DOWN;
+  bool is_torn_down = reply->problem == NULL && message->kind == REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_TEAR_DOWN;
   gpr_free(message);
   return is_torn_down;
 }
 
 static void add_reconcile_all(struct outbox *outbox) {
-  Reeve__V1__Reconcile reconcile = REEVE__V1__RECONCILE__INIT;
-  Reeve__V1__FrameworkUp up = REEVE__V1__FRAMEWORK_UP__INIT;
-  up.message_case = REEVE__V1__FRAMEWORK_UP__MESSAGE_RECONCILE;
+  Reeve__Internal__V1__Reconcile reconcile = REEVE__INTERNAL__V1__RECONCILE__INIT;
+  Reeve__Internal__V1__FrameworkUp up = REEVE__INTERNAL__V1__FRAMEWORK_UP__INIT;
+  up.message_case = REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_RECONCILE;
   up.reconcile = &reconcile;
   append(&outbox->waiting, message_pack(&up));
 }
@@ -185,7 +185,7 @@ void outbox_begin(struct outbox *outbox, bool is_resumed) {
   for (size_t i = 0; i < 2; i++) {
     while (old[i].first != NULL) {
       struct message *message = take_first(&old[i]);
-      if (message->serial == 0 || message->kind == REEVE__V1__FRAMEWORK_UP__MESSAGE_DEMAND) {
+      if (message->serial == 0 || message->kind == REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_DEMAND) {
         gpr_free(message);
       } else {
         append(&outbox->waiting, message);

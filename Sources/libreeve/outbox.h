@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "reeve/v1/framework_session.pb-c.h"
+#include "reeve/internal/v1/framework_session.pb-c.h"
 
 /// So many slices off the demand for a key.
 struct taken {
@@ -17,16 +17,16 @@ struct message {
   struct message *next;
   uint64_t serial;  // 0: has no reply, and goes with the stream that it was made for
   uint64_t stream;  // of those: which
-  Reeve__V1__FrameworkUp__MessageCase kind;
+  Reeve__Internal__V1__FrameworkUp__MessageCase kind;
   size_t length;
   uint8_t *bytes;  // behind `taken`
   size_t taken_count;
   struct taken taken[];  // of an accept
 };
 
-struct message *message_pack(const Reeve__V1__FrameworkUp *);
+struct message *message_pack(const Reeve__Internal__V1__FrameworkUp *);
 /// An accept that takes so much off the demand.
-struct message *message_pack_accept(const Reeve__V1__FrameworkUp *, const struct taken *, size_t count);
+struct message *message_pack_accept(const Reeve__Internal__V1__FrameworkUp *, const struct taken *, size_t count);
 
 struct queue {
   struct message *first, *last;
@@ -39,7 +39,7 @@ struct demand {
   uint64_t number;  // of its request; what an accept takes is taken off those with a lower one than its own
   uint64_t serial;  // 0: it has its reply
   bool is_said;
-  Reeve__V1__Demand *wanted;
+  Reeve__Internal__V1__Demand *wanted;
   int64_t left[];  // of each shape; below 0: more than that was accepted
 };
 
@@ -60,12 +60,12 @@ void outbox_sent(struct outbox *);
 size_t outbox_bytes(const struct outbox *);
 
 /// Replaces the demand, which it takes over; if it is refused, the one before it comes back.
-void outbox_set_demand(struct outbox *, Reeve__V1__Demand *, uint64_t serial);
+void outbox_set_demand(struct outbox *, Reeve__Internal__V1__Demand *, uint64_t serial);
 /// Says it.
 void outbox_add_demand(struct outbox *);
 
 /// Returns whether the framework is torn down by it.
-bool outbox_take_reply(struct outbox *, const Reeve__V1__FrameworkReply *);
+bool outbox_take_reply(struct outbox *, const Reeve__Internal__V1__FrameworkReply *);
 
 /// A new stream begins: with the demand, a reconciliation of all if the framework was there before, and what the last stream
 /// left without a reply.

@@ -35,15 +35,15 @@ static int refuse_length(reeve *r, size_t length) {
 
 /// Sends a request and says what its reply will bear. An accept takes what is `taken` off the demand.
 static int request_taking(
-    reeve *r, Reeve__V1__FrameworkUp *up, const struct taken *taken, size_t taken_count, uint64_t *serial) {
+    reeve *r, Reeve__Internal__V1__FrameworkUp *up, const struct taken *taken, size_t taken_count, uint64_t *serial) {
   up->serial = ++r->serial;
   if (serial != NULL) *serial = up->serial;
-  size_t length = reeve__v1__framework_up__get_packed_size(up);
+  size_t length = reeve__internal__v1__framework_up__get_packed_size(up);
   if (length > MESSAGE_BYTES_MAX) return refuse_length(r, length);
   return report(r, connection_send(&r->connection, message_pack_accept(up, taken, taken_count)));
 }
 
-static int request(reeve *r, Reeve__V1__FrameworkUp *up, uint64_t *serial) {
+static int request(reeve *r, Reeve__Internal__V1__FrameworkUp *up, uint64_t *serial) {
   return request_taking(r, up, NULL, 0, serial);
 }
 
@@ -78,14 +78,14 @@ static char **copy_strings(const char *const *strings, size_t *count) {
 }
 
 /// Points into `demand`, but for what `free_shape` frees.
-static Reeve__V1__ShapeDemand *make_shape(const struct reeve_demand *demand) {
+static Reeve__Internal__V1__ShapeDemand *make_shape(const struct reeve_demand *demand) {
   struct {
-    Reeve__V1__ShapeDemand shape;
-    Reeve__V1__Resources resources;
+    Reeve__Internal__V1__ShapeDemand shape;
+    Reeve__Internal__V1__Resources resources;
   } *made = gpr_malloc(sizeof *made);
-  Reeve__V1__ShapeDemand *shape = &made->shape;
-  reeve__v1__shape_demand__init(shape);
-  reeve__v1__resources__init(&made->resources);
+  Reeve__Internal__V1__ShapeDemand *shape = &made->shape;
+  reeve__internal__v1__shape_demand__init(shape);
+  reeve__internal__v1__resources__init(&made->resources);
   made->resources.cpu_millis = demand->shape.cpu_millis;
   made->resources.memory = demand->shape.memory;
   made->resources.disk = demand->shape.disk;
@@ -94,12 +94,12 @@ static Reeve__V1__ShapeDemand *make_shape(const struct reeve_demand *demand) {
   shape->count = demand->count;
   shape->racks = copy_strings(demand->racks, &shape->n_racks);
   shape->wait_micros = demand->wait_micros;
-  shape->kind = (Reeve__V1__SliceKind)demand->kind;
+  shape->kind = (Reeve__Internal__V1__SliceKind)demand->kind;
   shape->n_constraints = demand->constraint_count;
   shape->constraints = gpr_malloc((demand->constraint_count + 1) * sizeof *shape->constraints);
   for (size_t i = 0; i < demand->constraint_count; i++) {
-    Reeve__V1__AttributeConstraint *constraint = gpr_malloc(sizeof *constraint);
-    reeve__v1__attribute_constraint__init(constraint);
+    Reeve__Internal__V1__AttributeConstraint *constraint = gpr_malloc(sizeof *constraint);
+    reeve__internal__v1__attribute_constraint__init(constraint);
     constraint->attribute = (char *)demand->constraints[i].attribute;
     constraint->values = copy_strings(demand->constraints[i].values, &constraint->n_values);
     constraint->not_ = demand->constraints[i].negated;
@@ -108,7 +108,7 @@ static Reeve__V1__ShapeDemand *make_shape(const struct reeve_demand *demand) {
   return shape;
 }
 
-static void free_shape(Reeve__V1__ShapeDemand *shape) {
+static void free_shape(Reeve__Internal__V1__ShapeDemand *shape) {
   for (size_t i = 0; i < shape->n_constraints; i++) {
     gpr_free(shape->constraints[i]->values);
     gpr_free(shape->constraints[i]);
@@ -119,10 +119,10 @@ static void free_shape(Reeve__V1__ShapeDemand *shape) {
 }
 
 /// One that owns all that is in it, for it is said again after a reconnection.
-static Reeve__V1__Demand *copy_demand(const Reeve__V1__Demand *demand, size_t length) {
+static Reeve__Internal__V1__Demand *copy_demand(const Reeve__Internal__V1__Demand *demand, size_t length) {
   uint8_t *bytes = gpr_malloc(length + 1);
-  reeve__v1__demand__pack(demand, bytes);
-  Reeve__V1__Demand *copy = reeve__v1__demand__unpack(NULL, length, bytes);
+  reeve__internal__v1__demand__pack(demand, bytes);
+  Reeve__Internal__V1__Demand *copy = reeve__internal__v1__demand__unpack(NULL, length, bytes);
   gpr_free(bytes);
   return copy;
 }
@@ -134,14 +134,14 @@ int reeve_demand(reeve *r, const struct reeve_demand *demands, size_t count, uin
     status = check_demand(r, demand, i);
   }
   if (status != 0) return status;
-  Reeve__V1__Demand demand = REEVE__V1__DEMAND__INIT;
+  Reeve__Internal__V1__Demand demand = REEVE__INTERNAL__V1__DEMAND__INIT;
   demand.shapes = gpr_malloc((count + 1) * sizeof *demand.shapes);
   for (; demand.n_shapes < count; demand.n_shapes++) {
     demand.shapes[demand.n_shapes] = make_shape((const void *)((const char *)demands + demand.n_shapes * demands->size));
   }
   uint64_t number = ++r->serial;
   if (serial != NULL) *serial = number;
-  size_t length = reeve__v1__demand__get_packed_size(&demand);
+  size_t length = reeve__internal__v1__demand__get_packed_size(&demand);
   if (length > MESSAGE_BYTES_MAX) {
     status = refuse_length(r, length);
   } else {
@@ -187,10 +187,10 @@ static void make_addition(char text[17]) {
 
 /// The slices of each of the open offers that the tasks go into, for `gpr_free`.
 static struct taken *find_taken(
-    const struct offer_book *book, const uint64_t *offers, size_t offer_count, const Reeve__V1__JobSpec *job) {
+    const struct offer_book *book, const uint64_t *offers, size_t offer_count, const Reeve__Internal__V1__JobSpec *job) {
   struct batch *tasks = gpr_zalloc((job->n_templates + 1) * sizeof *tasks);
   for (size_t i = 0; i < job->n_templates; i++) {
-    const Reeve__V1__Resources *size = job->templates[i]->resources;
+    const Reeve__Internal__V1__Resources *size = job->templates[i]->resources;
     tasks[i].size = (struct reeve_resources){.cpu_millis = size->cpu_millis, .memory = size->memory, .disk = size->disk};
   }
   for (size_t i = 0; i < job->tasks->n_templates; i++) tasks[job->tasks->templates[i]].count++;
@@ -221,12 +221,12 @@ int reeve_accept(
   spec.job.id = r->framework;
   spec.job.user = r->user;
   spec.job.addition = addition == NULL ? random : (char *)addition;
-  Reeve__V1__Accept accept = REEVE__V1__ACCEPT__INIT;
+  Reeve__Internal__V1__Accept accept = REEVE__INTERNAL__V1__ACCEPT__INIT;
   accept.offers = (uint64_t *)offers;
   accept.n_offers = offer_count;
   accept.tasks = &spec.job;
-  Reeve__V1__FrameworkUp up = REEVE__V1__FRAMEWORK_UP__INIT;
-  up.message_case = REEVE__V1__FRAMEWORK_UP__MESSAGE_ACCEPT;
+  Reeve__Internal__V1__FrameworkUp up = REEVE__INTERNAL__V1__FRAMEWORK_UP__INIT;
+  up.message_case = REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_ACCEPT;
   up.accept = &accept;
   // An accept without offers is an earlier one, whose slices are not in this process's demand.
   struct taken *taken = find_taken(&r->offers, offers, offer_count, &spec.job);
@@ -241,15 +241,15 @@ int reeve_decline(reeve *r, const uint64_t *offers, size_t count) {
   int status = check_open(r);
   if (status != 0) return status;
   uint64_t *open = gpr_malloc((count + 1) * sizeof *open);
-  Reeve__V1__Decline decline = REEVE__V1__DECLINE__INIT;
+  Reeve__Internal__V1__Decline decline = REEVE__INTERNAL__V1__DECLINE__INIT;
   decline.offers = open;
   for (size_t i = 0; i < count; i++) {
     if (offers_find_open(&r->offers, offers[i]) == NULL) continue;
     offers_remove(&r->offers, offers[i]);
     open[decline.n_offers++] = offers[i];
   }
-  Reeve__V1__FrameworkUp up = REEVE__V1__FRAMEWORK_UP__INIT;
-  up.message_case = REEVE__V1__FRAMEWORK_UP__MESSAGE_DECLINE;
+  Reeve__Internal__V1__FrameworkUp up = REEVE__INTERNAL__V1__FRAMEWORK_UP__INIT;
+  up.message_case = REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_DECLINE;
   up.decline = &decline;
   if (decline.n_offers > 0) {
     struct message *message = message_pack(&up);
@@ -274,11 +274,11 @@ static int check_ids(reeve *r, const char *const *tasks, size_t count) {
 int reeve_kill(reeve *r, const char *const *tasks, size_t count, uint64_t *serial) {
   int status = check_ids(r, tasks, count);
   if (status != 0) return status;
-  Reeve__V1__KillTasks kill = REEVE__V1__KILL_TASKS__INIT;
+  Reeve__Internal__V1__KillTasks kill = REEVE__INTERNAL__V1__KILL_TASKS__INIT;
   kill.tasks = (char **)tasks;
   kill.n_tasks = count;
-  Reeve__V1__FrameworkUp up = REEVE__V1__FRAMEWORK_UP__INIT;
-  up.message_case = REEVE__V1__FRAMEWORK_UP__MESSAGE_KILL;
+  Reeve__Internal__V1__FrameworkUp up = REEVE__INTERNAL__V1__FRAMEWORK_UP__INIT;
+  up.message_case = REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_KILL;
   up.kill = &kill;
   return request(r, &up, serial);
 }
@@ -286,11 +286,11 @@ int reeve_kill(reeve *r, const char *const *tasks, size_t count, uint64_t *seria
 int reeve_message(reeve *r, const char *task, const void *data, size_t length, uint64_t *serial) {
   int status = check_ids(r, &task, 1);
   if (status != 0) return status;
-  Reeve__V1__TaskMessage message = REEVE__V1__TASK_MESSAGE__INIT;
+  Reeve__Internal__V1__TaskMessage message = REEVE__INTERNAL__V1__TASK_MESSAGE__INIT;
   message.task = (char *)task;
   message.data = (ProtobufCBinaryData){.len = length, .data = (uint8_t *)data};
-  Reeve__V1__FrameworkUp up = REEVE__V1__FRAMEWORK_UP__INIT;
-  up.message_case = REEVE__V1__FRAMEWORK_UP__MESSAGE_TASK_MESSAGE;
+  Reeve__Internal__V1__FrameworkUp up = REEVE__INTERNAL__V1__FRAMEWORK_UP__INIT;
+  up.message_case = REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_TASK_MESSAGE;
   up.task_message = &message;
   return request(r, &up, serial);
 }
@@ -298,11 +298,11 @@ int reeve_message(reeve *r, const char *task, const void *data, size_t length, u
 int reeve_reconcile(reeve *r, const char *const *tasks, size_t count, uint64_t *serial) {
   int status = check_ids(r, tasks, count);
   if (status != 0) return status;
-  Reeve__V1__Reconcile reconcile = REEVE__V1__RECONCILE__INIT;
+  Reeve__Internal__V1__Reconcile reconcile = REEVE__INTERNAL__V1__RECONCILE__INIT;
   reconcile.tasks = (char **)tasks;
   reconcile.n_tasks = count;
-  Reeve__V1__FrameworkUp up = REEVE__V1__FRAMEWORK_UP__INIT;
-  up.message_case = REEVE__V1__FRAMEWORK_UP__MESSAGE_RECONCILE;
+  Reeve__Internal__V1__FrameworkUp up = REEVE__INTERNAL__V1__FRAMEWORK_UP__INIT;
+  up.message_case = REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_RECONCILE;
   up.reconcile = &reconcile;
   return request(r, &up, serial);
 }
@@ -310,9 +310,9 @@ int reeve_reconcile(reeve *r, const char *const *tasks, size_t count, uint64_t *
 int reeve_tear_down(reeve *r, uint64_t *serial) {
   int status = check_open(r);
   if (status != 0) return status;
-  Reeve__V1__TearDown tear_down = REEVE__V1__TEAR_DOWN__INIT;
-  Reeve__V1__FrameworkUp up = REEVE__V1__FRAMEWORK_UP__INIT;
-  up.message_case = REEVE__V1__FRAMEWORK_UP__MESSAGE_TEAR_DOWN;
+  Reeve__Internal__V1__TearDown tear_down = REEVE__INTERNAL__V1__TEAR_DOWN__INIT;
+  Reeve__Internal__V1__FrameworkUp up = REEVE__INTERNAL__V1__FRAMEWORK_UP__INIT;
+  up.message_case = REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_TEAR_DOWN;
   up.tear_down = &tear_down;
   return request(r, &up, serial);
 }

@@ -59,7 +59,7 @@ static struct message *pack_subscribe(const reeve *r, const struct reeve_options
   char empty[] = "";
   // Those of the master that this library can make use of.
   char *capabilities[] = {(char[]){"messages"}, (char[]){"pinned"}};
-  Reeve__V1__Subscribe subscribe = REEVE__V1__SUBSCRIBE__INIT;
+  Reeve__Internal__V1__Subscribe subscribe = REEVE__INTERNAL__V1__SUBSCRIBE__INIT;
   subscribe.protocol = PROTOCOL;
   subscribe.framework = (char *)options->framework;
   subscribe.name = options->name == NULL ? empty : (char *)options->name;
@@ -68,8 +68,8 @@ static struct message *pack_subscribe(const reeve *r, const struct reeve_options
   subscribe.failover_micros = options->failover_micros;
   subscribe.capabilities = capabilities;
   subscribe.n_capabilities = sizeof capabilities / sizeof *capabilities;
-  Reeve__V1__FrameworkUp up = REEVE__V1__FRAMEWORK_UP__INIT;
-  up.message_case = REEVE__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE;
+  Reeve__Internal__V1__FrameworkUp up = REEVE__INTERNAL__V1__FRAMEWORK_UP__INIT;
+  up.message_case = REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE;
   up.subscribe = &subscribe;
   return message_pack(&up);
 }
@@ -111,13 +111,13 @@ int reeve_fd(const reeve *r) { return r->is_connected ? r->connection.wake : -1;
 
 // MARK: Dispatching
 
-static void note_offers(reeve *r, const Reeve__V1__FrameworkDown *down) {
+static void note_offers(reeve *r, const Reeve__Internal__V1__FrameworkDown *down) {
   switch (down->message_case) {
-    case REEVE__V1__FRAMEWORK_DOWN__MESSAGE_OFFERS: offers_add(&r->offers, down->offers); break;
-    case REEVE__V1__FRAMEWORK_DOWN__MESSAGE_RESCIND:
+    case REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_OFFERS: offers_add(&r->offers, down->offers); break;
+    case REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_RESCIND:
       for (size_t i = 0; i < down->rescind->n_offers; i++) offers_remove(&r->offers, down->rescind->offers[i]);
       break;
-    case REEVE__V1__FRAMEWORK_DOWN__MESSAGE_REPLY:
+    case REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_REPLY:
       if (down->reply->serial != 0) offers_settle(&r->offers, down->reply->serial, down->reply->problem != NULL);
       break;
     default: break;
@@ -147,11 +147,11 @@ static void tell(reeve *r, const struct news *news, struct acknowledgements *ack
 
 static void acknowledge(reeve *r, const struct acknowledgements *acknowledgements) {
   if (acknowledgements->count == 0) return;
-  Reeve__V1__AcknowledgeUpdates acknowledge = REEVE__V1__ACKNOWLEDGE_UPDATES__INIT;
+  Reeve__Internal__V1__AcknowledgeUpdates acknowledge = REEVE__INTERNAL__V1__ACKNOWLEDGE_UPDATES__INIT;
   acknowledge.ids = acknowledgements->ids;
   acknowledge.n_ids = acknowledgements->count;
-  Reeve__V1__FrameworkUp up = REEVE__V1__FRAMEWORK_UP__INIT;
-  up.message_case = REEVE__V1__FRAMEWORK_UP__MESSAGE_ACKNOWLEDGE;
+  Reeve__Internal__V1__FrameworkUp up = REEVE__INTERNAL__V1__FRAMEWORK_UP__INIT;
+  up.message_case = REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_ACKNOWLEDGE;
   up.acknowledge = &acknowledge;
   struct message *message = message_pack(&up);
   message->stream = r->stream;

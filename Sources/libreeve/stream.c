@@ -60,7 +60,7 @@ void stream_open(struct stream *s, const char *address, const char *authority, c
   s->channel = open_channel(address, authority);
   s->call = grpc_channel_create_call(
       s->channel, NULL, GRPC_PROPAGATE_DEFAULTS, s->queue,
-      grpc_slice_from_static_string("/reeve.v1.FrameworkSession/Open"), NULL, gpr_inf_future(GPR_CLOCK_MONOTONIC), NULL);
+      grpc_slice_from_static_string("/reeve.internal.v1.FrameworkSession/Open"), NULL, gpr_inf_future(GPR_CLOCK_MONOTONIC), NULL);
   s->has_status = false;
   grpc_metadata_array_init(&s->initial_metadata);
   grpc_metadata_array_init(&s->trailing_metadata);

@@ -87,14 +87,14 @@ static bool have_same_template(const struct reeve_task *a, const struct reeve_ta
 }
 
 static int compare_variables(const void *a, const void *b) {
-  return strcmp((*(Reeve__V1__Variable *const *)a)->name, (*(Reeve__V1__Variable *const *)b)->name);
+  return strcmp((*(Reeve__Internal__V1__Variable *const *)a)->name, (*(Reeve__Internal__V1__Variable *const *)b)->name);
 }
 
-static Reeve__V1__TaskTemplate *make_template(const struct reeve_task *task) {
-  Reeve__V1__TaskTemplate *template = gpr_malloc(sizeof *template);
-  reeve__v1__task_template__init(template);
+static Reeve__Internal__V1__TaskTemplate *make_template(const struct reeve_task *task) {
+  Reeve__Internal__V1__TaskTemplate *template = gpr_malloc(sizeof *template);
+  reeve__internal__v1__task_template__init(template);
   template->resources = gpr_malloc(sizeof *template->resources);
-  reeve__v1__resources__init(template->resources);
+  reeve__internal__v1__resources__init(template->resources);
   template->resources->cpu_millis = task->resources.cpu_millis;
   template->resources->memory = task->resources.memory;
   template->resources->disk = task->resources.disk;
@@ -105,14 +105,14 @@ static Reeve__V1__TaskTemplate *make_template(const struct reeve_task *task) {
   template->on_node_loss = task->on_node_loss;
   if (task->retries > 0) {
     template->retry = gpr_malloc(sizeof *template->retry);
-    reeve__v1__retry_rule__init(template->retry);
+    reeve__internal__v1__retry_rule__init(template->retry);
     template->retry->limit = task->retries;
   }
   template->n_environment = count_strings(task->env);
   template->environment = gpr_zalloc((template->n_environment + 1) * sizeof *template->environment);
   for (size_t i = 0; i < template->n_environment; i++) {
-    Reeve__V1__Variable *variable = gpr_malloc(sizeof *variable);
-    reeve__v1__variable__init(variable);
+    Reeve__Internal__V1__Variable *variable = gpr_malloc(sizeof *variable);
+    reeve__internal__v1__variable__init(variable);
     variable->name = gpr_strdup(task->env[i]);
     char *equals = strchr(variable->name, '=');
     *equals = 0;
@@ -124,7 +124,7 @@ static Reeve__V1__TaskTemplate *make_template(const struct reeve_task *task) {
   return template;
 }
 
-static void free_template(Reeve__V1__TaskTemplate *template) {
+static void free_template(Reeve__Internal__V1__TaskTemplate *template) {
   for (size_t i = 0; i < template->n_environment; i++) {
     gpr_free(template->environment[i]->name);
     gpr_free(template->environment[i]);
@@ -138,14 +138,14 @@ static void free_template(Reeve__V1__TaskTemplate *template) {
 // MARK: Columns
 
 /// Appends to a column that has room for it.
-static void append(Reeve__V1__PackedStrings *column, const char *text) {
+static void append(Reeve__Internal__V1__PackedStrings *column, const char *text) {
   size_t length = strlen(text);
   memcpy(column->data.data + column->data.len, text, length);
   column->data.len += length;
   column->ends[column->n_ends++] = (uint32_t)column->data.len;
 }
 
-static void allocate(Reeve__V1__PackedStrings *column, size_t bytes, size_t count) {
+static void allocate(Reeve__Internal__V1__PackedStrings *column, size_t bytes, size_t count) {
   column->data.data = gpr_malloc(bytes + 1);
   column->ends = gpr_malloc(count * sizeof *column->ends);
 }
@@ -170,11 +170,11 @@ static void allocate_columns(struct task_spec *spec, const struct reeve_task *ta
 int tasks_pack(reeve *r, struct task_spec *spec, const struct reeve_task *tasks, size_t count) {
   int status = check_tasks(r, tasks, count);
   if (status != 0) return status;
-  reeve__v1__job_spec__init(&spec->job);
-  reeve__v1__task_columns__init(&spec->columns);
-  reeve__v1__packed_strings__init(&spec->names);
-  reeve__v1__packed_strings__init(&spec->words);
-  reeve__v1__packed_lists__init(&spec->arguments);
+  reeve__internal__v1__job_spec__init(&spec->job);
+  reeve__internal__v1__task_columns__init(&spec->columns);
+  reeve__internal__v1__packed_strings__init(&spec->names);
+  reeve__internal__v1__packed_strings__init(&spec->words);
+  reeve__internal__v1__packed_lists__init(&spec->arguments);
   allocate_columns(spec, tasks, count);
   for (size_t i = 0; i < count; i++) {
     const struct reeve_task *task = task_at(tasks, i);
@@ -199,7 +199,7 @@ void tasks_free(struct task_spec *spec) {
   gpr_free(spec->columns.templates);
   gpr_free(spec->columns.dependency_ends);
   gpr_free(spec->arguments.ends);
-  Reeve__V1__PackedStrings columns[] = {spec->names, spec->words};
+  Reeve__Internal__V1__PackedStrings columns[] = {spec->names, spec->words};
   for (size_t i = 0; i < 2; i++) {
     gpr_free(columns[i].data.data);
     gpr_free(columns[i].ends);

@@ -65,7 +65,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length) {
       .reply = reply,
   };
   char why[256];
-  Reeve__V1__FrameworkDown *down = incoming_decode(bytes, length, why, sizeof why);
+  Reeve__Internal__V1__FrameworkDown *down = incoming_decode(bytes, length, why, sizeof why);
   if (down == NULL) {
     read_text(why);
     return 0;

@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 #include "certificates.h"
-#include "reeve/v1/framework_session.pb-c.h"
+#include "reeve/internal/v1/framework_session.pb-c.h"
 
 #define CHECK(condition) check((condition), #condition, __FILE__, __LINE__)
 void check(int holds, const char *what, const char *file, int line);
@@ -32,12 +32,12 @@ void master_stop(struct master *);
 /// Waits for a framework to call; the older call, if any, is over.
 void master_answer(struct master *);
 /// The next message but heartbeats, to be freed with `heard_free`; NULL: it has said its last.
-Reeve__V1__FrameworkUp *master_hear(struct master *);
+Reeve__Internal__V1__FrameworkUp *master_hear(struct master *);
 /// The next message, whatever it is.
-Reeve__V1__FrameworkUp *master_hear_any(struct master *);
-void heard_free(Reeve__V1__FrameworkUp *);
+Reeve__Internal__V1__FrameworkUp *master_hear_any(struct master *);
+void heard_free(Reeve__Internal__V1__FrameworkUp *);
 
-void master_say(struct master *, const Reeve__V1__FrameworkDown *);
+void master_say(struct master *, const Reeve__Internal__V1__FrameworkDown *);
 void master_say_bytes(struct master *, const void *bytes, size_t length);
 /// Ends the call with a status.
 void master_end(struct master *, grpc_status_code, const char *text);

@@ -166,14 +166,14 @@ void story_begin(struct story *s) {
 void story_subscribe(struct story *s) {
   CHECK(reeve_open(&s->options, &s->r) == 0);
   master_answer(&s->master);
-  hear_and_forget(s, REEVE__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
+  hear_and_forget(s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
   say_subscribed(s, 60000000, false);
   expect(s, "subscribed sweep, term 3, 1 capabilities");
 }
 
 void story_subscribe_again(struct story *s) {
   master_answer(&s->master);
-  hear_and_forget(s, REEVE__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
+  hear_and_forget(s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
   say_subscribed(s, 60000000, true);
   expect(s, "subscribed sweep again, term 3, 1 capabilities");
 }
@@ -189,73 +189,73 @@ void story_end(struct story *s) {
 
 // MARK: What is heard and said
 
-Reeve__V1__FrameworkUp *hear(struct story *s, Reeve__V1__FrameworkUp__MessageCase kind) {
-  Reeve__V1__FrameworkUp *up = master_hear(&s->master);
+Reeve__Internal__V1__FrameworkUp *hear(struct story *s, Reeve__Internal__V1__FrameworkUp__MessageCase kind) {
+  Reeve__Internal__V1__FrameworkUp *up = master_hear(&s->master);
   CHECK(up != NULL);
   if (up->message_case != kind) fprintf(stderr, "heard message %d, not %d\n", up->message_case, kind);
   CHECK(up->message_case == kind);
   return up;
 }
 
-void hear_and_forget(struct story *s, Reeve__V1__FrameworkUp__MessageCase kind) { heard_free(hear(s, kind)); }
+void hear_and_forget(struct story *s, Reeve__Internal__V1__FrameworkUp__MessageCase kind) { heard_free(hear(s, kind)); }
 
 void say_subscribed(struct story *s, int64_t heartbeat_micros, bool resumed) {
   char *capabilities[] = {(char[]){"messages"}};
-  Reeve__V1__Subscribed subscribed = REEVE__V1__SUBSCRIBED__INIT;
+  Reeve__Internal__V1__Subscribed subscribed = REEVE__INTERNAL__V1__SUBSCRIBED__INIT;
   subscribed.framework = subscribed.job = (char[]){"sweep"};
   subscribed.term = 3;
   subscribed.resumed = resumed;
   subscribed.heartbeat_micros = heartbeat_micros;
   subscribed.capabilities = capabilities;
   subscribed.n_capabilities = 1;
-  Reeve__V1__FrameworkDown down = REEVE__V1__FRAMEWORK_DOWN__INIT;
-  down.message_case = REEVE__V1__FRAMEWORK_DOWN__MESSAGE_SUBSCRIBED;
+  Reeve__Internal__V1__FrameworkDown down = REEVE__INTERNAL__V1__FRAMEWORK_DOWN__INIT;
+  down.message_case = REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_SUBSCRIBED;
   down.subscribed = &subscribed;
   master_say(&s->master, &down);
 }
 
 void say_offer(struct story *s, uint64_t id, uint32_t key, uint32_t count) {
-  Reeve__V1__Resources shape = REEVE__V1__RESOURCES__INIT;
+  Reeve__Internal__V1__Resources shape = REEVE__INTERNAL__V1__RESOURCES__INIT;
   shape.cpu_millis = 1000;
   shape.memory = 64 << 20;
-  Reeve__V1__Offer offer = REEVE__V1__OFFER__INIT, *all = &offer;
+  Reeve__Internal__V1__Offer offer = REEVE__INTERNAL__V1__OFFER__INIT, *all = &offer;
   offer.id = id;
   offer.key = key;
   offer.shape = &shape;
   offer.count = count;
   offer.rack = (char[]){"west"};
   offer.expires_micros = 30000000;
-  Reeve__V1__Offers offers = REEVE__V1__OFFERS__INIT;
+  Reeve__Internal__V1__Offers offers = REEVE__INTERNAL__V1__OFFERS__INIT;
   offers.offers = &all;
   offers.n_offers = 1;
-  Reeve__V1__FrameworkDown down = REEVE__V1__FRAMEWORK_DOWN__INIT;
-  down.message_case = REEVE__V1__FRAMEWORK_DOWN__MESSAGE_OFFERS;
+  Reeve__Internal__V1__FrameworkDown down = REEVE__INTERNAL__V1__FRAMEWORK_DOWN__INIT;
+  down.message_case = REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_OFFERS;
   down.offers = &offers;
   master_say(&s->master, &down);
 }
 
 void say_rescind(struct story *s, uint64_t offer, const char *reason) {
-  Reeve__V1__Rescind rescind = REEVE__V1__RESCIND__INIT;
+  Reeve__Internal__V1__Rescind rescind = REEVE__INTERNAL__V1__RESCIND__INIT;
   rescind.offers = &offer;
   rescind.n_offers = 1;
   rescind.reason = (char *)reason;
-  Reeve__V1__FrameworkDown down = REEVE__V1__FRAMEWORK_DOWN__INIT;
-  down.message_case = REEVE__V1__FRAMEWORK_DOWN__MESSAGE_RESCIND;
+  Reeve__Internal__V1__FrameworkDown down = REEVE__INTERNAL__V1__FRAMEWORK_DOWN__INIT;
+  down.message_case = REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_RESCIND;
   down.rescind = &rescind;
   master_say(&s->master, &down);
 }
 
 void say_reply(struct story *s, uint64_t serial, const char *code, uint64_t tasks) {
-  Reeve__V1__Problem problem = REEVE__V1__PROBLEM__INIT;
+  Reeve__Internal__V1__Problem problem = REEVE__INTERNAL__V1__PROBLEM__INIT;
   problem.code = (char *)code;
   problem.field = (char[]){"field"};
   problem.message = (char[]){"Not so."};
-  Reeve__V1__FrameworkReply reply = REEVE__V1__FRAMEWORK_REPLY__INIT;
+  Reeve__Internal__V1__FrameworkReply reply = REEVE__INTERNAL__V1__FRAMEWORK_REPLY__INIT;
   reply.serial = serial;
   reply.tasks = tasks;
   if (code != NULL) reply.problem = &problem;
-  Reeve__V1__FrameworkDown down = REEVE__V1__FRAMEWORK_DOWN__INIT;
-  down.message_case = REEVE__V1__FRAMEWORK_DOWN__MESSAGE_REPLY;
+  Reeve__Internal__V1__FrameworkDown down = REEVE__INTERNAL__V1__FRAMEWORK_DOWN__INIT;
+  down.message_case = REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_REPLY;
   down.reply = &reply;
   master_say(&s->master, &down);
 }
@@ -271,16 +271,16 @@ void say_updates(struct story *s, uint64_t first, size_t count, enum reeve_state
     bytes += (size_t)sprintf(names + bytes, "t%zu", i);
     ends[i] = (uint32_t)bytes;
   }
-  Reeve__V1__PackedStrings packed = REEVE__V1__PACKED_STRINGS__INIT;
+  Reeve__Internal__V1__PackedStrings packed = REEVE__INTERNAL__V1__PACKED_STRINGS__INIT;
   packed.data = (ProtobufCBinaryData){.len = bytes, .data = (uint8_t *)names};
   packed.ends = ends;
-  Reeve__V1__TaskUpdates updates = REEVE__V1__TASK_UPDATES__INIT;
+  Reeve__Internal__V1__TaskUpdates updates = REEVE__INTERNAL__V1__TASK_UPDATES__INIT;
   updates.ids = numbers;
   updates.states = states;
   updates.names = &packed;
   updates.n_ids = updates.n_states = packed.n_ends = count;
-  Reeve__V1__FrameworkDown down = REEVE__V1__FRAMEWORK_DOWN__INIT;
-  down.message_case = REEVE__V1__FRAMEWORK_DOWN__MESSAGE_UPDATES;
+  Reeve__Internal__V1__FrameworkDown down = REEVE__INTERNAL__V1__FRAMEWORK_DOWN__INIT;
+  down.message_case = REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_UPDATES;
   down.updates = &updates;
   master_say(&s->master, &down);
   free(numbers);
@@ -310,7 +310,7 @@ struct reeve_task task_named(const char *id) {
 }
 
 uint32_t hear_demand(struct story *s) {
-  Reeve__V1__FrameworkUp *up = hear(s, REEVE__V1__FRAMEWORK_UP__MESSAGE_DEMAND);
+  Reeve__Internal__V1__FrameworkUp *up = hear(s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_DEMAND);
   uint32_t count = up->demand->shapes[0]->count;
   heard_free(up);
   return count;

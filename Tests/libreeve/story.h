@@ -36,12 +36,12 @@ void expect_no_more(struct story *);
 /// The last call has failed with that status and that sentence.
 void expect_error(struct story *, int result, int status, const char *sentence);
 
-/// The next message is of that kind (`REEVE__V1__FRAMEWORK_UP__MESSAGE_…`), to be freed with `heard_free`.
-Reeve__V1__FrameworkUp *hear(struct story *, Reeve__V1__FrameworkUp__MessageCase);
+/// The next message is of that kind (`REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_…`), to be freed with `heard_free`.
+Reeve__Internal__V1__FrameworkUp *hear(struct story *, Reeve__Internal__V1__FrameworkUp__MessageCase);
 /// The next that is heard is a demand; how many slices of its first shape it is for.
 uint32_t hear_demand(struct story *);
 /// So it is, and nothing more is asked of it.
-void hear_and_forget(struct story *, Reeve__V1__FrameworkUp__MessageCase);
+void hear_and_forget(struct story *, Reeve__Internal__V1__FrameworkUp__MessageCase);
 
 void say_subscribed(struct story *, int64_t heartbeat_micros, bool resumed);
 /// `count` slices of a core and 64 MiB on rack `west`.

@@ -11,7 +11,7 @@
 
 #include "master.h"
 #include "reeve.h"
-#include "reeve/v1/task.pb-c.h"
+#include "reeve/internal/v1/task.pb-c.h"
 #include "tests.h"
 
 static struct {
@@ -22,7 +22,7 @@ static struct {
   const uint8_t *reply;  // with its length before it
   size_t reply_bytes;
   bool restarts;  // while it is asked, once
-  Reeve__V1__TaskRequest *heard;
+  Reeve__Internal__V1__TaskRequest *heard;
 } node;
 
 static void *serve(void *unused) {
@@ -33,13 +33,13 @@ static void *serve(void *unused) {
   size_t length = bytes[0] | (size_t)bytes[1] << 8;
   CHECK(length <= sizeof bytes && bytes[2] == 0 && bytes[3] == 0);
   CHECK(recv(line, bytes, length, MSG_WAITALL) == (ssize_t)length);
-  node.heard = reeve__v1__task_request__unpack(NULL, length, bytes);
+  node.heard = reeve__internal__v1__task_request__unpack(NULL, length, bytes);
   CHECK(node.heard != NULL);
   if (node.restarts) {
     node.restarts = false;
     nanosleep(&(struct timespec){.tv_nsec = 300000000}, NULL);
     close(line);
-    reeve__v1__task_request__free_unpacked(node.heard, NULL);
+    reeve__internal__v1__task_request__free_unpacked(node.heard, NULL);
     return serve(unused);
   }
   CHECK(write(line, node.reply, node.reply_bytes) == (ssize_t)node.reply_bytes);
@@ -64,7 +64,7 @@ static void begin(const char *reply, size_t reply_bytes) {
 
 static void end(void) {
   CHECK(pthread_join(node.thread, NULL) == 0);
-  reeve__v1__task_request__free_unpacked(node.heard, NULL);
+  reeve__internal__v1__task_request__free_unpacked(node.heard, NULL);
   close(node.listener);
   unlink(node.address.sun_path);
   rmdir(node.directory);

@@ -150,7 +150,7 @@ static void the_address_variable_replaces_the_addresses_of_a_login_and_the_user_
   setenv("REEVE_ADDRESS", s.master.address, 1);
   CHECK(reeve_open(&s.options, &s.r) == 0);
   master_answer(&s.master);
-  Reeve__V1__FrameworkUp *up = hear(&s, REEVE__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
+  Reeve__Internal__V1__FrameworkUp *up = hear(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
   CHECK(*up->subscribe->user == 0);
   heard_free(up);
   end(&s);

@@ -16,7 +16,7 @@
 static void expect_left(struct story *s, const char *reason) {
   expect(s, reason);
   story_subscribe_again(s);
-  hear_and_forget(s, REEVE__V1__FRAMEWORK_UP__MESSAGE_RECONCILE);
+  hear_and_forget(s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_RECONCILE);
 }
 
 static void bytes_that_are_no_message_end_the_stream(void) {
@@ -42,40 +42,40 @@ static void bytes_that_are_no_message_end_the_stream(void) {
 }
 
 /// Updates with columns that are good but for what `spoil` does to them.
-static void say_spoilt(struct story *s, void (*spoil)(Reeve__V1__TaskUpdates *)) {
+static void say_spoilt(struct story *s, void (*spoil)(Reeve__Internal__V1__TaskUpdates *)) {
   uint64_t numbers[] = {1, 2};
   uint32_t states[] = {3, 3}, ends[] = {1, 2, 2};
-  Reeve__V1__PackedStrings names = REEVE__V1__PACKED_STRINGS__INIT;
+  Reeve__Internal__V1__PackedStrings names = REEVE__INTERNAL__V1__PACKED_STRINGS__INIT;
   names.data = (ProtobufCBinaryData){.len = 2, .data = (uint8_t[]){'a', 'b'}};
   names.ends = ends;
-  Reeve__V1__TaskUpdates updates = REEVE__V1__TASK_UPDATES__INIT;
+  Reeve__Internal__V1__TaskUpdates updates = REEVE__INTERNAL__V1__TASK_UPDATES__INIT;
   updates.ids = numbers;
   updates.states = states;
   updates.names = &names;
   updates.n_ids = updates.n_states = names.n_ends = 2;
   spoil(&updates);
-  Reeve__V1__FrameworkDown down = REEVE__V1__FRAMEWORK_DOWN__INIT;
-  down.message_case = REEVE__V1__FRAMEWORK_DOWN__MESSAGE_UPDATES;
+  Reeve__Internal__V1__FrameworkDown down = REEVE__INTERNAL__V1__FRAMEWORK_DOWN__INIT;
+  down.message_case = REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_UPDATES;
   down.updates = &updates;
   master_say(&s->master, &down);
 }
 
-static void lose_a_state(Reeve__V1__TaskUpdates *updates) { updates->n_states = 1; }
-static void lose_the_names(Reeve__V1__TaskUpdates *updates) { updates->names = NULL; }
-static void add_a_name(Reeve__V1__TaskUpdates *updates) { updates->names->n_ends = 3; }
-static void go_back(Reeve__V1__TaskUpdates *updates) { updates->names->ends[0] = 9; }
-static void end_early(Reeve__V1__TaskUpdates *updates) { updates->names->ends[1] = 1; }
-static void end_late(Reeve__V1__TaskUpdates *updates) { updates->names->ends[1] = 0xffffffff; }
-static void put_a_nul(Reeve__V1__TaskUpdates *updates) { updates->names->data.data[0] = 0; }
-static void take_an_unknown_state(Reeve__V1__TaskUpdates *updates) { updates->states[1] = 7; }
-static void add_reasons(Reeve__V1__TaskUpdates *updates) {
+static void lose_a_state(Reeve__Internal__V1__TaskUpdates *updates) { updates->n_states = 1; }
+static void lose_the_names(Reeve__Internal__V1__TaskUpdates *updates) { updates->names = NULL; }
+static void add_a_name(Reeve__Internal__V1__TaskUpdates *updates) { updates->names->n_ends = 3; }
+static void go_back(Reeve__Internal__V1__TaskUpdates *updates) { updates->names->ends[0] = 9; }
+static void end_early(Reeve__Internal__V1__TaskUpdates *updates) { updates->names->ends[1] = 1; }
+static void end_late(Reeve__Internal__V1__TaskUpdates *updates) { updates->names->ends[1] = 0xffffffff; }
+static void put_a_nul(Reeve__Internal__V1__TaskUpdates *updates) { updates->names->data.data[0] = 0; }
+static void take_an_unknown_state(Reeve__Internal__V1__TaskUpdates *updates) { updates->states[1] = 7; }
+static void add_reasons(Reeve__Internal__V1__TaskUpdates *updates) {
   static uint32_t ends[3];
-  static Reeve__V1__PackedStrings reasons = REEVE__V1__PACKED_STRINGS__INIT;
+  static Reeve__Internal__V1__PackedStrings reasons = REEVE__INTERNAL__V1__PACKED_STRINGS__INIT;
   reasons.ends = ends;
   reasons.n_ends = 3;
   updates->reasons = &reasons;
 }
-static void lose_a_status(Reeve__V1__TaskUpdates *updates) {
+static void lose_a_status(Reeve__Internal__V1__TaskUpdates *updates) {
   static int32_t status;
   updates->statuses = &status;
   updates->n_statuses = 1;
@@ -83,7 +83,7 @@ static void lose_a_status(Reeve__V1__TaskUpdates *updates) {
 
 static void columns_that_do_not_fit_together_end_the_stream(void) {
   static const struct {
-    void (*spoil)(Reeve__V1__TaskUpdates *);
+    void (*spoil)(Reeve__Internal__V1__TaskUpdates *);
     const char *reason;
   } cases[] = {
       {lose_a_state, "updates: 1 states for 2 tasks"},
@@ -143,7 +143,7 @@ static void replies_to_what_was_not_asked_change_nothing(void) {
   expect(&s, "reply 99: gone field Not so.");
   expect(&s, "reply 0: invalid field Not so.");
   CHECK(demand(&s, 2) == 1);
-  hear_and_forget(&s, REEVE__V1__FRAMEWORK_UP__MESSAGE_DEMAND);
+  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_DEMAND);
   story_end(&s);
 }
 
@@ -221,7 +221,7 @@ static void answer_and_expect_away(const void *answer, size_t answer_length) {
   half_answer(listener, answer, answer_length);
   close(listener);
   master_answer(&s.master);
-  hear_and_forget(&s, REEVE__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
+  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
   say_subscribed(&s, 60000000, false);
   expect_away(&s);
   expect(&s, "subscribed sweep, term 3, 1 capabilities");

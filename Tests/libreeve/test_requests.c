@@ -16,7 +16,7 @@ static void a_framework_subscribes_with_what_it_was_opened_with(void) {
   CHECK(reeve_open(&s.options, &s.r) == 0);
   master_answer(&s.master);
   CHECK(strcmp(s.master.authorization, "Bearer 0123456789abcdef") == 0);
-  Reeve__V1__FrameworkUp *up = hear(&s, REEVE__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
+  Reeve__Internal__V1__FrameworkUp *up = hear(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
   CHECK(up->subscribe->protocol == 1);
   CHECK(strcmp(up->subscribe->framework, "sweep") == 0);
   CHECK(strcmp(up->subscribe->role, "science") == 0);
@@ -49,16 +49,16 @@ static void a_demand_said_before_there_is_a_connection_is_sent_on_it(void) {
   uint64_t serial;
   CHECK(reeve_demand(s.r, &demand, 1, &serial) == 0);
   master_answer(&s.master);
-  hear_and_forget(&s, REEVE__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
+  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
   say_subscribed(&s, 60000000, false);
-  Reeve__V1__FrameworkUp *up = hear(&s, REEVE__V1__FRAMEWORK_UP__MESSAGE_DEMAND);
+  Reeve__Internal__V1__FrameworkUp *up = hear(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_DEMAND);
   CHECK(up->serial == serial);
   CHECK(up->demand->n_shapes == 1);
-  Reeve__V1__ShapeDemand *shape = up->demand->shapes[0];
+  Reeve__Internal__V1__ShapeDemand *shape = up->demand->shapes[0];
   CHECK(shape->key == 9 && shape->count == 4 && shape->wait_micros == 77);
   CHECK(shape->shape->cpu_millis == 500 && shape->shape->memory == 1 << 20 && shape->shape->disk == 5);
   CHECK(shape->n_racks == 1 && strcmp(shape->racks[0], "west") == 0);
-  CHECK(shape->kind == REEVE__V1__SLICE_KIND__SLICE_KIND_PINNED);
+  CHECK(shape->kind == REEVE__INTERNAL__V1__SLICE_KIND__SLICE_KIND_PINNED);
   CHECK(shape->n_constraints == 1 && shape->constraints[0]->not_ && shape->constraints[0]->n_values == 2);
   CHECK(strcmp(shape->constraints[0]->values[1], "nvme") == 0);
   heard_free(up);
@@ -87,12 +87,12 @@ static void tasks_are_accepted_in_columns_and_like_ones_share_a_template(void) {
   uint64_t offer = 17, serial;
   CHECK(reeve_accept(s.r, &offer, 1, "part-1", tasks, 3, &serial) == 0);
 
-  Reeve__V1__FrameworkUp *up = hear(&s, REEVE__V1__FRAMEWORK_UP__MESSAGE_ACCEPT);
+  Reeve__Internal__V1__FrameworkUp *up = hear(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_ACCEPT);
   CHECK(up->serial == serial && up->accept->n_offers == 1 && up->accept->offers[0] == 17);
-  Reeve__V1__JobSpec *job = up->accept->tasks;
+  Reeve__Internal__V1__JobSpec *job = up->accept->tasks;
   CHECK(strcmp(job->id, "sweep") == 0 && strcmp(job->addition, "part-1") == 0 && strcmp(job->user, "ann") == 0);
   CHECK(job->n_templates == 2);
-  Reeve__V1__TaskTemplate *like = job->templates[0], *other = job->templates[1];
+  Reeve__Internal__V1__TaskTemplate *like = job->templates[0], *other = job->templates[1];
   CHECK(like->grace_micros == 5000000 && like->retry == NULL && like->resources->memory == 64 << 20);
   CHECK(other->retry->limit == 2 && other->time_limit_micros == 9 && other->grace_micros == 0 && other->priority == -4);
   CHECK(strcmp(other->directory, "/tmp") == 0 && other->on_node_loss == 1);
@@ -100,11 +100,11 @@ static void tasks_are_accepted_in_columns_and_like_ones_share_a_template(void) {
   CHECK(other->n_environment == 2);
   CHECK(strcmp(other->environment[0]->name, "A") == 0 && strcmp(other->environment[0]->value, "b=c") == 0);
   CHECK(strcmp(other->environment[1]->name, "MODE") == 0 && strcmp(other->environment[1]->value, "fast") == 0);
-  Reeve__V1__TaskColumns *columns = job->tasks;
+  Reeve__Internal__V1__TaskColumns *columns = job->tasks;
   CHECK(columns->n_templates == 3 && columns->templates[1] == 0 && columns->templates[2] == 1);
   CHECK(columns->names->data.len == 3 && memcmp(columns->names->data.data, "abc", 3) == 0);
   CHECK(columns->n_dependency_ends == 3 && columns->dependency_ends[2] == 0);
-  Reeve__V1__PackedLists *arguments = columns->arguments;
+  Reeve__Internal__V1__PackedLists *arguments = columns->arguments;
   CHECK(arguments->n_ends == 3 && arguments->ends[0] == 2 && arguments->ends[1] == 3 && arguments->ends[2] == 5);
   CHECK(memcmp(arguments->strings->data.data, "echohellotrueechohello", 22) == 0);
   CHECK(arguments->strings->ends[1] == 9);
@@ -128,7 +128,7 @@ static void an_accept_without_a_name_gets_one_of_its_own(void) {
     expect(&s, offer == 1 ? "offer 1 for 7: 1 x 1000 on west" : "offer 2 for 7: 1 x 1000 on west");
     struct reeve_task task = task_named("a");
     CHECK(reeve_accept(s.r, &offer, 1, NULL, &task, 1, NULL) == 0);
-    Reeve__V1__FrameworkUp *up = hear(&s, REEVE__V1__FRAMEWORK_UP__MESSAGE_ACCEPT);
+    Reeve__Internal__V1__FrameworkUp *up = hear(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_ACCEPT);
     CHECK(strlen(up->accept->tasks->addition) == 16);
     CHECK(strcmp(up->accept->tasks->addition, first) != 0);
     strcpy(first, up->accept->tasks->addition);
@@ -153,13 +153,13 @@ static void offers_can_be_declined_once_and_not_after_they_are_void(void) {
       &s, reeve_accept(s.r, offers, 1, NULL, &task, 1, NULL), REEVE_INVALID,
       "offers[0]: 1 cannot be accepted; it was used, declined or rescinded, or never made");
   CHECK(reeve_decline(s.r, offers, 2) == 0);
-  Reeve__V1__FrameworkUp *up = hear(&s, REEVE__V1__FRAMEWORK_UP__MESSAGE_DECLINE);
+  Reeve__Internal__V1__FrameworkUp *up = hear(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_DECLINE);
   CHECK(up->serial == 0 && up->decline->n_offers == 1 && up->decline->offers[0] == 2);
   heard_free(up);
   CHECK(reeve_decline(s.r, offers, 2) == 0);
   // Nothing was left to be declined: the next that is heard is this.
   CHECK(reeve_reconcile(s.r, NULL, 0, NULL) == 0);
-  hear_and_forget(&s, REEVE__V1__FRAMEWORK_UP__MESSAGE_RECONCILE);
+  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_RECONCILE);
   story_end(&s);
 }
 
@@ -174,12 +174,12 @@ static void the_offers_of_a_refused_accept_are_open_again(void) {
   expect_error(
       &s, reeve_accept(s.r, offers, 2, NULL, &task, 1, NULL), REEVE_INVALID, "offers[1]: 17 is named twice; name each once");
   CHECK(reeve_accept(s.r, offers, 1, "first", &task, 1, &serial) == 0);
-  hear_and_forget(&s, REEVE__V1__FRAMEWORK_UP__MESSAGE_ACCEPT);
+  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_ACCEPT);
   CHECK(reeve_accept(s.r, offers, 1, "second", &task, 1, NULL) == REEVE_INVALID);
   say_reply(&s, serial, "duplicate", 0);
   expect(&s, "reply 1: duplicate field Not so.");
   CHECK(reeve_accept(s.r, offers, 1, "second", &task, 1, &serial) == 0);
-  hear_and_forget(&s, REEVE__V1__FRAMEWORK_UP__MESSAGE_ACCEPT);
+  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_ACCEPT);
   story_end(&s);
 }
 
@@ -194,14 +194,14 @@ static void updates_are_acknowledged_after_they_were_taken_in(void) {
   say_updates(&s, 20, 2, REEVE_SUCCEEDED);
   expect(&s, "t0 is 4  0 on , attempt 0");
   expect(&s, "t1 is 4  0 on , attempt 0");
-  Reeve__V1__FrameworkUp *up = hear(&s, REEVE__V1__FRAMEWORK_UP__MESSAGE_ACKNOWLEDGE);
+  Reeve__Internal__V1__FrameworkUp *up = hear(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_ACKNOWLEDGE);
   CHECK(up->serial == 0 && up->acknowledge->n_ids == 2);
   CHECK(up->acknowledge->ids[0] == 20 && up->acknowledge->ids[1] == 21);
   heard_free(up);
   say_updates(&s, 0, 1, REEVE_UNKNOWN);
   expect(&s, "t0 is 0  0 on , attempt 0");
   CHECK(reeve_reconcile(s.r, NULL, 0, NULL) == 0);
-  hear_and_forget(&s, REEVE__V1__FRAMEWORK_UP__MESSAGE_RECONCILE);
+  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_RECONCILE);
   story_end(&s);
 }
 
@@ -212,15 +212,15 @@ static void tasks_are_killed_written_to_and_asked_about(void) {
   const char *tasks[] = {"a", "b"};
   uint64_t serial;
   CHECK(reeve_kill(s.r, tasks, 2, &serial) == 0);
-  Reeve__V1__FrameworkUp *up = hear(&s, REEVE__V1__FRAMEWORK_UP__MESSAGE_KILL);
+  Reeve__Internal__V1__FrameworkUp *up = hear(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_KILL);
   CHECK(up->serial == serial && up->kill->n_tasks == 2 && strcmp(up->kill->tasks[1], "b") == 0);
   heard_free(up);
   CHECK(reeve_message(s.r, "a", "x\0y", 3, &serial) == 0);
-  up = hear(&s, REEVE__V1__FRAMEWORK_UP__MESSAGE_TASK_MESSAGE);
+  up = hear(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_TASK_MESSAGE);
   CHECK(up->serial == serial && up->task_message->data.len == 3 && up->task_message->data.data[2] == 'y');
   heard_free(up);
   CHECK(reeve_reconcile(s.r, tasks, 2, &serial) == 0);
-  up = hear(&s, REEVE__V1__FRAMEWORK_UP__MESSAGE_RECONCILE);
+  up = hear(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_RECONCILE);
   CHECK(up->serial == serial && up->reconcile->n_tasks == 2);
   heard_free(up);
   say_reply(&s, serial, "invalid", 0);
@@ -234,7 +234,7 @@ static void a_framework_that_was_torn_down_is_done(void) {
   story_subscribe(&s);
   uint64_t serial;
   CHECK(reeve_tear_down(s.r, &serial) == 0);
-  hear_and_forget(&s, REEVE__V1__FRAMEWORK_UP__MESSAGE_TEAR_DOWN);
+  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_TEAR_DOWN);
   say_reply(&s, serial, NULL, 0);
   master_end(&s.master, GRPC_STATUS_ABORTED, "gone");
   expect(&s, "reply 1: 0 tasks");
@@ -292,7 +292,7 @@ static void too_much_that_waits_for_the_master_is_refused(void) {
   expect_error(
       &s, reeve_message(s.r, "a", big, 1, NULL), REEVE_FULL,
       "67108864 bytes or more wait for the master; dispatch, and try again when replies have come");
-  hear_and_forget(&s, REEVE__V1__FRAMEWORK_UP__MESSAGE_TASK_MESSAGE);
+  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_TASK_MESSAGE);
   say_reply(&s, 1, NULL, 0);
   expect(&s, "reply 1: 0 tasks");
   CHECK(reeve_message(s.r, "a", big, 1, NULL) == 0);

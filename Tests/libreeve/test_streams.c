@@ -27,8 +27,8 @@ static void a_request_made_while_there_is_no_stream_is_sent_on_the_next(void) {
   const char *task = "a";
   CHECK(reeve_kill(s.r, &task, 1, NULL) == 0);
   story_subscribe_again(&s);
-  hear_and_forget(&s, REEVE__V1__FRAMEWORK_UP__MESSAGE_RECONCILE);
-  hear_and_forget(&s, REEVE__V1__FRAMEWORK_UP__MESSAGE_KILL);
+  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_RECONCILE);
+  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_KILL);
   story_end(&s);
 }
 
@@ -39,15 +39,15 @@ static void updates_of_an_earlier_stream_are_not_acknowledged_on_a_later_one(voi
   say_updates(&s, 10, 1, REEVE_SUCCEEDED);
   master_end(&s.master, GRPC_STATUS_UNAVAILABLE, "moving");
   master_answer(&s.master);
-  hear_and_forget(&s, REEVE__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
+  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
   say_subscribed(&s, 60000000, true);
-  hear_and_forget(&s, REEVE__V1__FRAMEWORK_UP__MESSAGE_RECONCILE);
+  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_RECONCILE);
   say_updates(&s, 30, 1, REEVE_SUCCEEDED);
   expect(&s, "t0 is 4  0 on , attempt 0");
   expect(&s, "away: moving");
   expect(&s, "subscribed sweep again, term 3, 1 capabilities");
   expect(&s, "t0 is 4  0 on , attempt 0");
-  Reeve__V1__FrameworkUp *up = hear(&s, REEVE__V1__FRAMEWORK_UP__MESSAGE_ACKNOWLEDGE);
+  Reeve__Internal__V1__FrameworkUp *up = hear(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_ACKNOWLEDGE);
   CHECK(up->acknowledge->n_ids == 1 && up->acknowledge->ids[0] == 30);
   heard_free(up);
   story_end(&s);
@@ -77,7 +77,7 @@ static void several_masters_are_tried_in_turn(void) {
   s.options.addresses = addresses;
   CHECK(reeve_open(&s.options, &s.r) == 0);
   master_answer(&s.master);
-  hear_and_forget(&s, REEVE__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
+  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
   say_subscribed(&s, 60000000, false);
   expect_away(&s);
   expect(&s, "subscribed sweep, term 3, 1 capabilities");
@@ -89,7 +89,7 @@ static void a_refused_subscription_is_the_end(void) {
   story_begin(&s);
   CHECK(reeve_open(&s.options, &s.r) == 0);
   master_answer(&s.master);
-  hear_and_forget(&s, REEVE__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
+  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
   master_end(&s.master, GRPC_STATUS_ABORTED, "Framework sweep was torn down. Choose another id.");
   expect(&s, "failed: Framework sweep was torn down. Choose another id.");
   const char *sentence = "the session is over: Framework sweep was torn down. Choose another id.";
@@ -115,13 +115,13 @@ static void both_ends_beat_and_silence_breaks_the_stream(void) {
   story_begin(&s);
   CHECK(reeve_open(&s.options, &s.r) == 0);
   master_answer(&s.master);
-  hear_and_forget(&s, REEVE__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
+  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
   say_subscribed(&s, 500000, false);
   double before = seconds();
   // Nobody dispatches meanwhile.
   for (int i = 0; i < 3; i++) {
-    Reeve__V1__FrameworkUp *up = master_hear_any(&s.master);
-    CHECK(up != NULL && up->message_case == REEVE__V1__FRAMEWORK_UP__MESSAGE_HEARTBEAT);
+    Reeve__Internal__V1__FrameworkUp *up = master_hear_any(&s.master);
+    CHECK(up != NULL && up->message_case == REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_HEARTBEAT);
     heard_free(up);
   }
   CHECK(seconds() - before < 1.49);
@@ -139,7 +139,7 @@ static void what_was_said_before_closing_arrives(void) {
   const char *task = "a";
   for (int i = 0; i < 100; i++) CHECK(reeve_kill(s.r, &task, 1, NULL) == 0);
   reeve_close(s.r);
-  for (int i = 0; i < 100; i++) hear_and_forget(&s, REEVE__V1__FRAMEWORK_UP__MESSAGE_KILL);
+  for (int i = 0; i < 100; i++) hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_KILL);
   CHECK(master_hear(&s.master) == NULL);
   // For the end of the story.
   CHECK(reeve_open(&s.options, &s.r) == 0);
@@ -214,7 +214,7 @@ static void callbacks_ask_but_do_not_dispatch(void) {
   CHECK(poll(&wait, 1, 30000) == 1);
   CHECK(reeve_dispatch(s.r) == 0);
   CHECK(hear_demand(&s) == 1);
-  hear_and_forget(&s, REEVE__V1__FRAMEWORK_UP__MESSAGE_ACKNOWLEDGE);
+  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_ACKNOWLEDGE);
   story_end(&s);
 }
 

@@ -10,7 +10,7 @@ final class StreamMeter: ChannelInboundHandler {
   /// Smaller messages aren't counted. The limit on calls bounds them.
   private static let smallBytes = 64 << 10
   /// The only method that reads a message without a login. Its messages must be small.
-  private static let anonymousPath = "reeve.v1.Access/Join"
+  private static let anonymousPath = "reeve.internal.v1.Access/Join"
   /// Each gRPC message begins with a flag and four bytes for its length.
   private static let prefixBytes = 5
 

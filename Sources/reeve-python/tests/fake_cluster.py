@@ -13,10 +13,10 @@ import grpc
 from certificates import server_credentials
 from fake_master import add_session_service, cluster_at, updates
 
-from reeve import Cluster, State
-from reeve.v1 import framework_session_pb2 as pb
-from reeve.v1 import job_pb2
-from reeve.wire import unpack
+from reeve_scheduler import Cluster, State
+from reeve_scheduler._internal import framework_session_pb2 as pb
+from reeve_scheduler._internal import job_pb2
+from reeve_scheduler.wire import unpack
 
 
 class FakeCluster:

@@ -8,10 +8,10 @@ from typing import Any
 import grpc
 from certificates import authority, server_credentials
 
-from reeve import Cluster, State
-from reeve.v1 import framework_session_pb2 as pb
-from reeve.v1 import job_pb2, scheduler_pb2
-from reeve.wire import pack
+from reeve_scheduler import Cluster, State
+from reeve_scheduler._internal import framework_session_pb2 as pb
+from reeve_scheduler._internal import job_pb2, scheduler_pb2
+from reeve_scheduler.wire import pack
 
 TOKEN = "0123456789abcdef0123456789abcdef"
 WAIT = 5.0
@@ -164,5 +164,5 @@ def add_session_service(server: Any, handler: Any) -> None:
         response_serializer=pb.FrameworkDown.SerializeToString,
     )
     server.add_generic_rpc_handlers(
-        (grpc.method_handlers_generic_handler("reeve.v1.FrameworkSession", {"Open": method}),)
+        (grpc.method_handlers_generic_handler("reeve.internal.v1.FrameworkSession", {"Open": method}),)
     )

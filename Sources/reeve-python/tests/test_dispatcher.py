@@ -5,10 +5,10 @@ from typing import Any
 
 import pytest
 
-from reeve import WorkerLost
-from reeve.pool import frames
-from reeve.pool.calls import Call, Function
-from reeve.pool.dispatcher import Dispatcher, Worker
+from reeve_scheduler import WorkerLost
+from reeve_scheduler.pool import frames
+from reeve_scheduler.pool.calls import Call, Function
+from reeve_scheduler.pool.dispatcher import Dispatcher, Worker
 
 F = Function(b"f", b"pickled f")
 SLOW = 10.0

@@ -14,9 +14,9 @@ import pytest
 from fake_cluster import FakeCluster, fake_cluster
 from fake_login import login_text, write_private
 
-from reeve import Cluster, FrameworkGone, ReeveError, ReeveExecutor, WorkerLost
-from reeve.pool import frames
-from reeve.pool.record import Record
+from reeve_scheduler import Cluster, FrameworkGone, ReeveError, ReeveExecutor, WorkerLost
+from reeve_scheduler.pool import frames
+from reeve_scheduler.pool.record import Record
 
 
 @pytest.fixture
@@ -185,7 +185,7 @@ def test_workers_that_do_not_start_are_told_with_their_reason(cluster: tuple[Fak
 
 PROGRAM = """
 import os, sys, time
-from reeve import ReeveExecutor
+from reeve_scheduler import ReeveExecutor
 
 def work(n):
     with open(sys.argv[2], "a") as runs:

@@ -9,7 +9,7 @@ import grpc
 import pytest
 from fake_master import FakeMaster, MasterStream, cluster_at, fake_master
 
-from reeve import (
+from reeve_scheduler import (
     Demand,
     Framework,
     FrameworkGone,
@@ -22,7 +22,7 @@ from reeve import (
     Update,
     wire,
 )
-from reeve.v1 import framework_session_pb2 as pb
+from reeve_scheduler._internal import framework_session_pb2 as pb
 
 
 def story(test: Callable[[], Awaitable[None]]) -> Callable[[], None]:

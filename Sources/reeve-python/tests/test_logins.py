@@ -9,13 +9,13 @@ from certificates import authority, server_credentials
 from fake_login import login_socket, login_text, write_private
 from fake_master import TOKEN, FakeMaster, MasterStream, fake_master
 
-from reeve import Cluster, Framework, ReeveError, SessionEnded
+from reeve_scheduler import Cluster, Framework, ReeveError, SessionEnded
 
 
 def test_each_source_of_credentials_takes_precedence_over_the_later_ones(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("reeve.cluster.SERVICE_SOCKET", tmp_path / "service.sock")
+    monkeypatch.setattr("reeve_scheduler.cluster.SERVICE_SOCKET", tmp_path / "service.sock")
     data = tmp_path / ".local/state/reeve"
     environment = {"HOME": str(tmp_path)}
     write_private(data / "token", "0123456789abcdef.file")

@@ -4,8 +4,8 @@ from collections import Counter
 
 import pytest
 
-from reeve import Offer, Resources
-from reeve.slices import slices_taken
+from reeve_scheduler import Offer, Resources
+from reeve_scheduler.slices import slices_taken
 
 # Of so many cores and GiB, and so many of each.
 Kind = tuple[int, int, int]

@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from reeve import task
-from reeve.v1 import task_pb2
+from reeve_scheduler import task
+from reeve_scheduler._internal import task_pb2
 
 
 class Node:

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 from certificates import authority
 
-from reeve import Cluster, Constraint, Demand, ReeveError, Resources, quantity, wire
+from reeve_scheduler import Cluster, Constraint, Demand, ReeveError, Resources, quantity, wire
 
 
 @pytest.mark.parametrize(
@@ -107,7 +107,7 @@ def test_a_cluster_is_found_in_the_data_directory(tmp_path: Path) -> None:
 def test_a_cluster_that_is_not_there_is_told(
     environment: dict[str, str], code: str, message: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("reeve.cluster.SERVICE_SOCKET", Path("/nowhere"))
+    monkeypatch.setattr("reeve_scheduler.cluster.SERVICE_SOCKET", Path("/nowhere"))
     with pytest.raises(ReeveError, match=message.replace("[", r"\[")) as error:
         Cluster.find({"HOME": "/nowhere", **environment})
     assert error.value.code == code

@@ -151,7 +151,7 @@ extension BadRequest {
     call("a watch of a job that is none", .invalidArgument, .invalid, "jobs[1]", "\"a/b\"") {
       try await $0.watch("good", "a/b")
     },
-    call("garbage for a job", .invalidArgument, .syntax, "", "Submit", "cannot be read", "proto/reeve/v1") {
+    call("garbage for a job", .invalidArgument, .syntax, "", "Submit", "cannot be read", "proto/reeve/internal/v1") {
       try await $0.send([[0xff, 0xff, 0xff]], to: "Submit")
     },
     call("a job cut in the middle", .invalidArgument, .syntax, "", "end in the middle") {

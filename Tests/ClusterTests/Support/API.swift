@@ -72,7 +72,7 @@ struct API: Sendable {
 
   /// Calls a method with raw bytes as messages. Ignores the answers.
   func send(_ messages: [[UInt8]], to method: String) async throws {
-    let method = MethodDescriptor(fullyQualifiedService: "reeve.v1.Scheduler", method: method)
+    let method = MethodDescriptor(fullyQualifiedService: "reeve.internal.v1.Scheduler", method: method)
     try await Self.send(messages, to: method, on: master)
   }
 

@@ -1,0 +1,130 @@
+"""What a running task tells its node, and hears from it.
+
+    from reeve_scheduler import task
+
+    for step in range(steps):
+        compute(step)
+        task.progress(step / steps, f"step {step}")
+
+Outside a task of Reeve nothing happens, so that a program need not know where it runs. A node's agent that restarts is waited
+for, for ten seconds or as long as REEVE_CONNECT_TIMEOUT says.
+"""
+
+import os
+import socket
+import struct
+import time
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from datetime import timedelta
+
+from . import quantity, unix_socket
+from ._internal import job_pb2, task_pb2
+
+
+class TaskError(Exception):
+    """What the node says against a request, or that it does not answer."""
+
+
+@dataclass(frozen=True)
+class Warning:
+    """Why the task is about to be ended, such as `preempted` or `timed-out`, and how long it has for it."""
+
+    reason: str
+    left: timedelta
+
+
+def progress(fraction: float, message: str = "") -> None:
+    """Say how far the task is, from 0 to 1, and a line of text: `reeve show` has both while it runs."""
+    _ask(task_pb2.TaskRequest(progress=task_pb2.TaskProgress(fraction=fraction, message=message)))
+
+
+def output(values: Mapping[str, object] | None = None, /, **more: object) -> None:
+    """Set values that other tasks get when this one has ended well: `output(rows=1042)`, or `output({"best-score": 0.93})`."""
+    pairs = {**(values or {}), **more}
+    variables = [job_pb2.Variable(name=key, value=str(value)) for key, value in pairs.items()]
+    _ask(task_pb2.TaskRequest(outputs=task_pb2.TaskOutputs(values=variables)))
+
+
+def publish(*paths: str | os.PathLike[str]) -> None:
+    """Make files of the task's sandbox data of its job now, before the task has ended."""
+    _ask(task_pb2.TaskRequest(publish=task_pb2.PublishFiles(paths=[os.fspath(path) for path in paths])))
+
+
+def checkpoint() -> None:
+    """Save the directory that REEVE_CHECKPOINT names now; return when that is done."""
+    _ask(task_pb2.TaskRequest(checkpoint=task_pb2.SaveCheckpoint()))
+
+
+def resize(*, cpus: float | str | None = None, memory: int | str | None = None, disk: int | str | None = None) -> None:
+    """Have so much of the node from now on, such as `memory="4GiB"`, or with a sign more or less: `memory="+2GiB"`.
+
+    Raises TaskError where the node does not have it free.
+    """
+    change = job_pb2.ResourceChange(
+        cpu_millis=_amount(cpus, quantity.cpu_millis, "cpus"),
+        memory=_amount(memory, quantity.size, "memory"),
+        disk=_amount(disk, quantity.size, "disk"),
+    )
+    _ask(task_pb2.TaskRequest(resize=change))
+
+
+def _amount(value: float | str | None, read: Callable[..., int], field: str) -> job_pb2.AmountChange | None:
+    if value is None:
+        return None
+    if isinstance(value, str) and value[:1] in ("+", "-"):
+        amount = read(value[1:], field)
+        return job_pb2.AmountChange(amount=-amount if value[0] == "-" else amount, relative=True)
+    return job_pb2.AmountChange(amount=read(value, field))
+
+
+def warning() -> Warning | None:
+    """Wait until the task is told to end; `None` outside of one. For a thread of its own."""
+    reply = _ask(task_pb2.TaskRequest(warning=task_pb2.AwaitWarning()))
+    if reply is None:
+        return None
+    return Warning(reply.warning.reason, timedelta(milliseconds=reply.warning.left_millis))
+
+
+# How long an agent that restarts is waited for.
+_PATIENCE = "10s"
+_PAUSE = 0.05
+
+
+def _ask(request: task_pb2.TaskRequest) -> task_pb2.TaskReply | None:
+    path = os.environ.get("REEVE_SOCKET")
+    if path is None:
+        return None
+    request.attempt = os.environ["REEVE_ATTEMPT"]
+    patience = os.environ.get("REEVE_CONNECT_TIMEOUT") or _PATIENCE
+    end = time.monotonic() + quantity.micros(patience, "REEVE_CONNECT_TIMEOUT") / 1e6
+    change = request.resize
+    is_relative = any(amount.relative for amount in (change.cpu_millis, change.memory, change.disk))
+    while True:
+        may_have_arrived = False
+        asked = time.monotonic()
+        try:
+            with socket.socket(socket.AF_UNIX) as line:
+                unix_socket.connect(line, path)
+                may_have_arrived = True
+                reply = _exchange(line, request)
+            break
+        except (OSError, struct.error) as error:
+            if may_have_arrived:
+                # The agent was there meanwhile. A warning may take days.
+                end += time.monotonic() - asked
+            # Carried out twice, it would change more than once.
+            if time.monotonic() >= end or (is_relative and may_have_arrived):
+                raise TaskError(f"the node does not answer: {error}") from error
+            time.sleep(_PAUSE)
+    if reply.error:
+        raise TaskError(reply.error)
+    return reply
+
+
+def _exchange(line: socket.socket, request: task_pb2.TaskRequest) -> task_pb2.TaskReply:
+    message = request.SerializeToString()
+    line.sendall(struct.pack("<I", len(message)) + message)
+    with line.makefile("rb") as answers:
+        (length,) = struct.unpack("<I", answers.read(4))
+        return task_pb2.TaskReply.FromString(answers.read(length))
