@@ -208,4 +208,4 @@ def test_a_result_that_cannot_be_read_is_the_calls_error() -> None:
     (call,) = world.submit(b"1")
     nonsense: Any = frames.Result(b"1", True, b"nonsense", 0)
     world.dispatcher.results(world.dispatcher.workers["w0"], [nonsense], 0)
-    assert "cannot be read" in str(call.future.exception().__notes__)  # type: ignore[union-attr]
+    assert "can't be unpickled" in str(call.future.exception().__notes__)  # type: ignore[union-attr]

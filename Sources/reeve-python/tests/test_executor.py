@@ -268,7 +268,7 @@ def test_other_users_cannot_read_or_write_the_state(tmp_path: Path) -> None:
     assert {file.stat().st_mode & 0o777 for file in tmp_path.iterdir()} == {0o600}
     record.close()
     tmp_path.chmod(0o1777)
-    with pytest.raises(ReeveError, match="Other users can write"):
+    with pytest.raises(ReeveError, match="other users can write"):
         Record(tmp_path)
 
 

@@ -55,7 +55,7 @@ def test_each_source_of_credentials_takes_precedence_over_the_later_ones(
 def test_the_certificate_is_next_to_the_token_after_resolving_links(tmp_path: Path) -> None:
     (tmp_path / "link").symlink_to(write_private(tmp_path / "data/token", TOKEN))
     environment = {"REEVE_ADDRESS": "a:1", "REEVE_TOKEN_FILE": str(tmp_path / "link")}
-    with pytest.raises(ReeveError, match=r'data/ca.pem" cannot be read \(No such file or directory\). Copy `ca.pem`'):
+    with pytest.raises(ReeveError, match=r'data/ca.pem" \(No such file or directory\)\nhint: copy `ca.pem`'):
         Cluster.find(environment)
     write_private(tmp_path / "data/ca.pem", "")
     with pytest.raises(ReeveError, match="holds no complete certificate"):
@@ -91,7 +91,7 @@ def test_failures_of_a_login_socket_are_explained(tmp_path: Path) -> None:
         Cluster.find(environment)
     with login_socket(path, answer="addresses="), pytest.raises(ReeveError, match="the answer is truncated"):
         Cluster.find(environment)
-    with pytest.raises(ReeveError, match=r"\(Connection refused\). Check that the cluster is running"):
+    with pytest.raises(ReeveError, match=r"\(Connection refused\)\nhint: check that the cluster is running"):
         Cluster.find(environment)
 
 

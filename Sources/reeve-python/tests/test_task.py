@@ -96,7 +96,7 @@ def test_a_node_that_is_gone(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) ->
     monkeypatch.setenv("REEVE_SOCKET", str(tmp_path / "nowhere"))
     monkeypatch.setenv("REEVE_ATTEMPT", "3.17")
     monkeypatch.setenv("REEVE_CONNECT_TIMEOUT", "100ms")
-    with pytest.raises(task.TaskError, match="does not answer"):
+    with pytest.raises(task.TaskError, match="doesn't answer"):
         task.progress(1)
 
 

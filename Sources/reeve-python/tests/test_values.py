@@ -52,21 +52,21 @@ def test_times(text: float | str, micros: int) -> None:
 @pytest.mark.parametrize(
     ("read", "text", "message"),
     [
-        (quantity.size, "512", "is no size"),
-        (quantity.size, "2XB", "is no size"),
-        (quantity.size, "-1GiB", "is no size"),
+        (quantity.size, "512", "invalid size"),
+        (quantity.size, "2XB", "invalid size"),
+        (quantity.size, "-1GiB", "invalid size"),
         (quantity.size, -1, "is negative"),
         (quantity.size, "2EiB", "more than 1EiB"),
-        (quantity.size, "", "is no size"),
-        (quantity.cpu_millis, "two", "no number of cores"),
+        (quantity.size, "", "invalid size"),
+        (quantity.cpu_millis, "two", "invalid number of CPUs"),
         (quantity.cpu_millis, -1, "is negative"),
-        (quantity.cpu_millis, float("nan"), "no amount"),
-        (quantity.cpu_millis, float("inf"), "no amount"),
-        (quantity.cpu_millis, "1e400", "no number of cores"),
-        (quantity.cpu_millis, 2e6, "more than a million cores"),
-        (quantity.micros, "10", "no length of time"),
-        (quantity.micros, "", "no length of time"),
-        (quantity.micros, "1m1h", "no length of time"),
+        (quantity.cpu_millis, float("nan"), "invalid amount"),
+        (quantity.cpu_millis, float("inf"), "invalid amount"),
+        (quantity.cpu_millis, "1e400", "invalid number of CPUs"),
+        (quantity.cpu_millis, 2e6, "more than a million CPUs"),
+        (quantity.micros, "10", "invalid duration"),
+        (quantity.micros, "", "invalid duration"),
+        (quantity.micros, "1m1h", "invalid duration"),
         (quantity.micros, "9999999h", "more than ten years"),
     ],
 )
@@ -77,7 +77,7 @@ def test_nonsense_is_refused_with_field_value_and_what_would_be_right(read: obje
     assert error.value.code == "invalid"
     assert error.value.field == "field"
     assert str(text) in str(error.value)
-    assert "Write" in str(error.value)
+    assert error.value.hint.startswith("use ")
 
 
 def test_a_cluster_is_found_in_the_data_directory(tmp_path: Path) -> None:
@@ -97,10 +97,10 @@ def test_a_cluster_is_found_in_the_data_directory(tmp_path: Path) -> None:
     ("environment", "code", "message"),
     [
         ({}, "unavailable", "/nowhere/.local/state/reeve/address"),
-        ({"REEVE_ADDRESS": "here"}, "invalid", '"here" is not HOST:PORT'),
-        ({"REEVE_ADDRESS": "a:70000"}, "invalid", '"a:70000" is not HOST:PORT'),
-        ({"REEVE_ADDRESS": ","}, "invalid", "No address"),
-        ({"REEVE_ADDRESS": "a:1", "REEVE_TOKEN_FILE": "/nowhere"}, "denied", "cannot be read"),
+        ({"REEVE_ADDRESS": "here"}, "invalid", 'invalid address "here"'),
+        ({"REEVE_ADDRESS": "a:70000"}, "invalid", 'invalid address "a:70000"'),
+        ({"REEVE_ADDRESS": ","}, "invalid", "no address"),
+        ({"REEVE_ADDRESS": "a:1", "REEVE_TOKEN_FILE": "/nowhere"}, "denied", "cannot read"),
         ({"REEVE_ADDRESS": "a:1", "REEVE_TOKEN_FILE": "/dev/null"}, "denied", "holds no token"),
     ],
 )

@@ -1,23 +1,23 @@
-"""What the master is told of updates that have been acted on."""
+"""Acknowledgements of task updates."""
 
 from collections import OrderedDict
 from collections.abc import Iterable
 
 from .model import State, Update
 
-# So many tasks whose end was acknowledged are known when it comes again.
+# The number of acknowledged final updates that are recognised if they arrive again.
 _ENDS_KEPT = 65_536
 
 
 class Acknowledgements:
-    """Those to be sent, and the ends that were acknowledged lately: one whose acknowledgement was lost comes again."""
+    """Unsent acknowledgements, and recent final updates. The master repeats an update if its acknowledgement is lost."""
 
     def __init__(self) -> None:
         self._ids: list[int] = []
         self._ends: OrderedDict[str, tuple[int, State]] = OrderedDict()
 
     def add(self, update: Update) -> bool:
-        """Returns whether it is the first to be sent."""
+        """Acknowledges an update. Returns whether it is the first unsent acknowledgement."""
         if update.state.ended:
             self._ends[update.task] = (update.attempt, update.state)
             self._ends.move_to_end(update.task)
@@ -28,15 +28,15 @@ class Acknowledgements:
         return update.id != 0 and len(self._ids) == 1
 
     def has(self, update: Update) -> bool:
-        """Whether it is an end that was acknowledged."""
+        """Whether the update is final and was acknowledged."""
         return self._ends.get(update.task) == (update.attempt, update.state)
 
     def forget(self, tasks: Iterable[str]) -> None:
-        """What is told of these is an answer, and no repetition."""
+        """Treats the next updates of these tasks as new, because the framework asked for them."""
         for task in tasks:
             self._ends.pop(task, None)
 
     def take(self) -> list[int]:
-        """Ids of updates, to be sent now or not at all: without their acknowledgement the updates come again."""
+        """Removes and returns the unsent IDs. If they are dropped, the master repeats the updates."""
         ids, self._ids = self._ids, []
         return ids

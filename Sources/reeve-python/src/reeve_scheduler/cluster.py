@@ -28,7 +28,7 @@ class Cluster:
     def __post_init__(self) -> None:
         # Otherwise gRPC might trust the authorities of the system.
         if not certificate(self.authority):
-            raise ReeveError("invalid", "It holds no certificate. Pass the text of the cluster's ca.pem.", "authority")
+            raise ReeveError("invalid", "no certificate found", "authority", "pass the text of the cluster's ca.pem")
 
     @classmethod
     def find(cls, environment: Mapping[str, str] = os.environ) -> "Cluster":
@@ -73,15 +73,15 @@ def _from_file(path: Path, environment: Mapping[str, str]) -> Cluster:
     except OSError as error:
         raise ReeveError(
             "denied",
-            f'The token file "{path}" cannot be read ({error.strerror}). Set REEVE_TOKEN_FILE to a login from '
-            "`reeve token create`, or to the file `token` in the data directory of the cluster.",
+            f'cannot read the token file "{path}" ({error.strerror})',
             "token",
+            "set REEVE_TOKEN_FILE to a login from `reeve token create`, or to `token` in the cluster's data directory",
         ) from None
     # First, so that no error advises to change the mode of /dev/null.
     if not is_login(text) and not is_token(text):
-        raise ReeveError("denied", f'The token file "{path}" holds no token.', "token")
+        raise ReeveError("denied", f'the token file "{path}" holds no token', "token")
     if mode & 0o077:
-        raise ReeveError("denied", f'The token file "{path}" can be read by others. Run: chmod 600 {path}', "token")
+        raise ReeveError("denied", f'other users can read the token file "{path}"', "token", f"run `chmod 600 {path}`")
     if not is_login(text):
         return Cluster(_addresses(environment), text, _read_authority(path.resolve().with_name("ca.pem")))
     login = Login.parse(text, path)
@@ -112,11 +112,11 @@ def _data_directory(environment: Mapping[str, str]) -> Path:
 def _parse(text: str, source: str) -> list[str]:
     addresses = [part.strip() for part in text.split(",") if part.strip()]
     if not addresses:
-        raise ReeveError("invalid", "No address in it: write HOST:PORT, or several with commas.", source)
+        raise ReeveError("invalid", "no address found", source, "use HOST:PORT, or a comma-separated list")
     for address in addresses:
         host, _, port = address.rpartition(":")
         if not host or not port.isdecimal() or int(port) > 65_535:
-            raise ReeveError("invalid", f'"{address}" is not HOST:PORT, such as 127.0.0.1:7070.', source)
+            raise ReeveError("invalid", f'invalid address "{address}"', source, "use HOST:PORT, such as 127.0.0.1:7070")
     return addresses
 
 
@@ -126,8 +126,8 @@ def _read_address(path: Path) -> str:
     except OSError:
         raise ReeveError(
             "unavailable",
-            f'No cluster was found: REEVE_ADDRESS is not set, and there is no "{path}". '
-            "Start one with `reeve up`, or set REEVE_ADDRESS and REEVE_TOKEN_FILE.",
+            f'no cluster found: REEVE_ADDRESS isn\'t set, and "{path}" doesn\'t exist',
+            hint="start a cluster with `reeve up`, or connect to one with `reeve login`",
         ) from None
 
 
@@ -140,6 +140,6 @@ def _read_authority(path: Path) -> str:
         problem = error.strerror or str(error)
     raise ReeveError(
         "denied",
-        f'The cluster\'s certificate "{path}" cannot be read ({problem}). '
-        "Copy `ca.pem` from the data directory of a master, or use a login from `reeve token create`.",
+        f'cannot read the cluster\'s certificate "{path}" ({problem})',
+        hint="copy `ca.pem` from the data directory of a master, or use a login from `reeve token create`",
     )

@@ -1,4 +1,4 @@
-"""What a cluster refuses, and what a session ends with."""
+"""The exceptions of this package."""
 
 import re
 from concurrent.futures import BrokenExecutor
@@ -7,7 +7,7 @@ import grpc
 from google.rpc import error_details_pb2
 from grpc_status import rpc_status
 
-# Of a status that bears no code of Reeve's own; the same as the manual's table.
+# The codes for a status that carries none of Reeve's. The manual has the same table.
 _CODES = {
     grpc.StatusCode.UNAUTHENTICATED: "denied",
     grpc.StatusCode.PERMISSION_DENIED: "denied",
@@ -27,64 +27,71 @@ _FAILED_HANDSHAKE = re.compile(
 
 
 class ReeveError(Exception):
-    """A refusal that people can act on, or a cluster that cannot be reached.
+    """A rejected request, or a cluster that can't be reached.
 
-    `code` is one of the manual's refusals, such as `invalid`, `not-found`, `conflict`, `denied` and `unavailable`;
-    `field` is a path such as `tasks[4].memory`, empty where it is about the whole; `message` is a sentence with
-    the value and what would be right.
+    Attributes:
+        code: The kind of error, such as `invalid`, `not-found`, `conflict`, `denied` or `unavailable`.
+        message: The problem, with the value that caused it.
+        field: The path of that value, such as `tasks[4].memory`. Empty: the whole request.
+        hint: The next step. Empty: none.
     """
 
-    def __init__(self, code: str, message: str, field: str = "") -> None:
-        super().__init__(code, message, field)
+    def __init__(self, code: str, message: str, field: str = "", hint: str = "") -> None:
+        super().__init__(code, message, field, hint)
         self.code = code
         self.message = message
         self.field = field
+        self.hint = hint
 
     def __str__(self) -> str:
-        return f"{self.field}: {self.message}" if self.field else self.message
+        problem = f"{self.field}: {self.message}" if self.field else self.message
+        return f"{problem}\nhint: {self.hint}" if self.hint else problem
 
 
 class SessionEnded(ReeveError):
-    """The master will have no more of this session, and there is nothing to be gained by another try."""
+    """The master has ended a framework's session. Reconnecting wouldn't help."""
 
 
 class FrameworkGone(SessionEnded):
-    """A newer session has the framework's id, or it was removed, and its id is not taken again."""
+    """The framework was removed, or a newer session has taken its ID."""
 
 
 class WorkerLost(BrokenExecutor):
-    """The workers that ran a call died, as often as one may."""
+    """A call has lost its worker `losses_max` times."""
 
 
 def from_status(error: grpc.RpcError) -> ReeveError:
-    """What a call failed with: a `SessionEnded` where another try would fail likewise."""
-    assert isinstance(error, grpc.Call), "what a call fails with is the call"
-    code, field = _CODES.get(error.code(), "unavailable"), ""
+    """Converts the failure of a framework's stream. Returns a `SessionEnded` if a retry would fail, too."""
+    return _kind(error.code())(*parse_status(error).args)
+
+
+def parse_status(error: grpc.RpcError) -> ReeveError:
+    """Converts the failure of a call."""
+    assert isinstance(error, grpc.Call), "gRPC raises the failed call"
+    code, field, hint = _CODES.get(error.code(), "unavailable"), "", ""
     info = error_details_pb2.ErrorInfo()
     try:
         status = rpc_status.from_call(error)
     except ValueError:
-        # A channel that is closed while the master's last word is on its way has that word and a code of its own.
+        # If the channel closes while the status arrives, the code and the details don't match.
         status = None
     for detail in status.details if status else ():
         if detail.Unpack(info) and info.domain == "reeve":
-            code, field = info.reason, info.metadata.get("field", "")
+            code, field, hint = info.reason, info.metadata.get("field", ""), info.metadata.get("hint", "")
     message = error.details() or error.code().name
     if error.code() is grpc.StatusCode.UNAVAILABLE and not status:
         if _FAILED_HANDSHAKE.search(message):
             # This isn't final, because another program may have the port only while the master restarts.
-            message = (
-                "The server has no valid certificate of a master of this cluster. Check that the address and the login "
-                f"or token belong to the same cluster, and that the clocks are right. ({message})"
-            )
+            message = f"the server has no valid certificate of a master of this cluster ({message})"
+            hint = "check that the address and the login belong to the same cluster, and that the clocks are right"
         else:
-            message = f"The master cannot be reached: {message}"
-    return _kind(error.code())(code, message, field)
+            message = f"cannot reach the master: {message}"
+    return ReeveError(code, message, field, hint)
 
 
 def _kind(status: grpc.StatusCode) -> type[ReeveError]:
     if status is grpc.StatusCode.ABORTED:
         return FrameworkGone
-    # A master that is out of something has it again in a while.
+    # A master at one of its limits may have room later.
     is_final = status in _CODES and status is not grpc.StatusCode.RESOURCE_EXHAUSTED
     return SessionEnded if is_final else ReeveError

@@ -28,52 +28,53 @@ T = TypeVar("T")
 
 
 class ReeveFuture(Future[T]):
-    """A future that can also be cancelled while its call runs, which ends the worker that runs it."""
+    """A future that you can also cancel while its call runs. This kills the worker."""
 
-    # Not the call: the two in a circle would keep a large result until the collector comes round.
+    # A reference to the call would form a cycle, and keep a large result until the next garbage collection.
     _key: bytes
     _executor: "ReeveExecutor"
 
     def cancel(self) -> bool:
-        """`False` only where the call has ended."""
-        # The base class has it pending until its result is there.
+        """Cancels the call. Returns `False` only if it has already ended."""
+        # For the base class, the future is pending until it has a result.
         if not super().cancel():
             return False
         self._executor._revoke(self._key)
         return True
 
     def running(self) -> bool:
-        """Whether a worker has it: it runs, or is next there."""
+        """Whether the call was sent to a worker."""
         return not self.done() and self._executor._pool.has_begun(self._key)
 
 
 class ReeveExecutor(Executor):
-    """Runs calls in worker processes on a Reeve cluster.
+    """Runs Python functions in worker processes on a Reeve cluster.
 
         with ReeveExecutor(cpus=1, memory="512MiB", max_workers=64) as pool:
             for result in pool.map(simulate, seeds):
                 ...
 
-    Workers are tasks of one framework: while calls wait there are up to `max_workers`, each with `cpus`, `memory` and
-    `disk`; one that has been idle for `idle_timeout` seconds goes. A call whose worker dies is run again, and fails with
-    `WorkerLost` once `losses_max` workers have died with it.
+    Calls and results are pickled. Lambdas, closures and functions of the main program work, too.
 
-    Calls and results are pickled (functions of the program itself, lambdas and closures by value) and travel on a socket from
-    each worker to `listen`, whose port 0 is any. Workers run `python`, by default this one, and import from where this
-    program does; they begin in an empty directory of their own, or in `directory`. On several machines `listen` must be an
-    address that they reach, in a network that is trusted, for the calls are authenticated and not encrypted; and `python` and
-    the modules must be at the same place everywhere.
-
-    With a directory `state` the executor outlives its process: started again there, within `failover`, it finds its workers,
-    and what is submitted again, with the same function and arguments, is not run again: the result is there, or is waited
-    for. Of equal calls the first submitted is the first of before, and so on. Once its calls have ended, or it was away for
-    longer, the results are still there, and those calls that failed are run anew. `id` names the framework for people and for
-    logs; it is used up when the executor is shut down.
+    Args:
+        max_workers: The limit on workers. Each is a task with `cpus`, `memory` and `disk`.
+        name, role, id: Those of the framework in `reeve frameworks`. You can't reuse an ID after `shutdown`.
+        state: A directory for results. If your program restarts with it, calls with the same function and
+            arguments aren't run again. After `shutdown` or `failover`, failed calls are.
+        failover: With `state`, the time for which workers wait for your program to restart.
+        idle_timeout: The seconds after which an idle worker exits.
+        losses_max: If a worker dies, its call is retried. After this many deaths it fails with `WorkerLost`.
+        python: The interpreter of the workers. It and your modules need the same paths on all nodes.
+        directory: The working directory of the workers (default: an empty sandbox).
+        environment: Additional variables for the workers.
+        listen: The address that workers connect to. With several machines, name one that they can reach.
+            Use a trusted network, because calls are authenticated but not encrypted.
+        cluster: A `Cluster`, or the name of one (default: the one that the command line uses).
 
     Workers run as the user of the login, and get no token of the cluster. Their environment holds a secret for the socket.
     Operators can read it, and so can other tasks if all tasks run as one user. With it, they can run code in this process.
 
-    Raises `ReeveError` where there is no cluster, or where it refuses.
+    Raises `ReeveError` if the cluster isn't found or rejects the executor.
     """
 
     def __init__(
@@ -94,10 +95,10 @@ class ReeveExecutor(Executor):
         directory: str = "",
         environment: Mapping[str, str] | None = None,
         listen: str = "127.0.0.1:0",
-        cluster: Cluster | None = None,
+        cluster: Cluster | str | None = None,
     ) -> None:
         if max_workers < 1:
-            raise ValueError(f"max_workers: {max_workers} workers run nothing. Ask for at least 1.")
+            raise ValueError(f"max_workers must be at least 1, not {max_workers}")
         record = Record(Path(state)) if state else None
         settings = Settings(
             shape=Resources(cpus, memory, disk),
@@ -113,7 +114,7 @@ class ReeveExecutor(Executor):
         self._lock = threading.Lock()
         self._submitted: list[calls.Call] = []
         self._is_shut = False
-        # Calls that are to be recognised are named by what they are, others are counted.
+        # With a state directory, a call's key is a hash of its content. Otherwise it is a serial number.
         self._is_durable = record is not None
         self._count = itertools.count()
         self._occurrences: Counter[bytes] = Counter()
@@ -134,7 +135,7 @@ class ReeveExecutor(Executor):
             except FrameworkGone:
                 if not record or id:
                     raise
-                # It was away for longer than its fail-over time: its workers have ended, the results are here.
+                # The fail-over time has passed. The workers are gone, but the results remain.
                 record.forget()
                 self._pool = start()
         except BaseException:
@@ -143,11 +144,11 @@ class ReeveExecutor(Executor):
             if record:
                 record.close()
             raise
-        # As the executors of the library do, a program that ends waits for what it has submitted.
+        # Like the executors of the standard library, wait for all calls when the program exits.
         atexit.register(self.shutdown)
 
     def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> ReeveFuture[T]:
-        """Raises `BrokenExecutor` where no call can be run any more, with the reason."""
+        """Schedules a call. Raises `BrokenExecutor` with the reason if the executor can't run calls any more."""
         function = fn if isinstance(fn, calls.Function) else calls.Function.pack(fn)
         arguments = calls.pack_arguments(args, kwargs)
         future: ReeveFuture[T] = ReeveFuture()
@@ -171,9 +172,9 @@ class ReeveExecutor(Executor):
         timeout: float | None = None,
         chunksize: int = 1,
     ) -> Iterator[T]:
-        """Results in order. `chunksize` calls travel as one, which pays where a call takes less than some 100 µs."""
+        """Returns the results in order. Raise `chunksize` if a call takes less than about 100 µs."""
         if chunksize < 1:
-            raise ValueError(f"chunksize: {chunksize} calls are no chunk. Give at least 1.")
+            raise ValueError(f"chunksize must be at least 1, not {chunksize}")
         if chunksize == 1:
             return super().map(_as_callable(calls.Function.pack(fn)), *iterables, timeout=timeout)
         run: Callable[..., list[T]] = _as_callable(calls.Function.pack(partial(chunk.run, fn)))
@@ -181,7 +182,7 @@ class ReeveExecutor(Executor):
         return itertools.chain.from_iterable(lists)
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
-        """Lets what was submitted end, or with `cancel_futures` what has begun, and then ends workers and framework."""
+        """Waits for all calls, then stops the workers. `cancel_futures` cancels the calls that haven't started."""
         with self._lock:
             is_first, self._is_shut = not self._is_shut, True
         if is_first:
@@ -223,5 +224,5 @@ class ReeveExecutor(Executor):
 
 
 def _as_callable(function: calls.Function) -> Callable[..., Any]:
-    """What `submit` takes in place of a callable, so that `map` packs it once."""
+    """Lets `map` pass a pickled function to `submit`, so that it is pickled only once."""
     return function  # type: ignore[return-value]

@@ -27,27 +27,31 @@ log = logging.getLogger("reeve")
 
 _PROTOCOL = 1
 _CAPABILITIES = ("messages", "pinned")
-# Acknowledgements wait so long for others, seconds.
+# Acknowledgements are collected for this many seconds.
 _ACKNOWLEDGE_DELAY = 0.02
-# A stream that lasted for the longest starts the back-off anew, seconds.
+# Seconds between connections. A stream that outlasts the longest pause resets the back-off.
 _BACKOFF_FIRST, _BACKOFF_LONGEST = 0.1, 5.0
-# For the last acknowledgements to arrive; without them the updates come again.
+# The time for the last acknowledgements to arrive. Without them the updates are repeated.
 _LEAVE_SECONDS_MAX = 1.0
 
 
 class Framework:
-    """Says what it wants, is offered slices that fit it, and answers with tasks.
+    """A scheduler of your own. It demands resources, receives offers and accepts them with tasks.
 
         async with Framework(name="render", failover="1m") as framework:
             await framework.demand([Demand(Resources(cpus=1, memory="512MiB"), count=10)])
             async for offers in framework.offers():
                 await framework.accept(offers, [Task("frame-1", ["render", "1"])])
 
-    `id` names it for good: the same one brings back what it had, from another process as well; random if left out.
-    Its tasks belong to the user of the login. Leave `user` empty, because the master rejects any other name.
-    For `failover` (seconds, or a text such as "1m") after its connection ends its tasks go on; 0: they end at once.
-    A stream that breaks is opened again until the master refuses it; requests that are unanswered are then sent again,
-    and so is the demand. All methods raise `ReeveError`, and `SessionEnded` once the master will have no more of it.
+    Args:
+        id: A process that subscribes with the same ID takes over the tasks (default: random).
+        user: Leave it empty. Tasks belong to the user of the login, and the master rejects any other name.
+        failover: The time for which tasks continue without a connection: seconds, or a text such as "1m".
+        cluster: A `Cluster`, or the name of one (default: the one that the command line uses).
+        connect_timeout: The seconds to wait for the first connection.
+
+    If the connection breaks, the framework reconnects and repeats its demand and all unanswered requests.
+    All methods raise `ReeveError`. They raise `SessionEnded` if the master has ended the session permanently.
     """
 
     def __init__(
@@ -58,18 +62,18 @@ class Framework:
         role: str = "",
         user: str = "",
         failover: float | str = 0,
-        cluster: Cluster | None = None,
+        cluster: Cluster | str | None = None,
         connect_timeout: float = 30,
     ) -> None:
         self.id = id or f"framework-{secrets.token_hex(5)}"
         self.job = ""
-        """Whose tasks the framework's are."""
+        """The ID of the job that holds the framework's tasks."""
         self.term = 0
-        """Of the master that leads; 0 while there is no connection."""
+        """The term of the leader. 0: not connected."""
         self.resumed = False
-        """Whether the id had subscribed before."""
+        """Whether this ID has subscribed before."""
         self.capabilities: frozenset[str] = frozenset()
-        self._cluster = cluster or Cluster.find()
+        self._cluster = cluster if isinstance(cluster, Cluster) else Cluster.find(name=cluster)
         self._connect_timeout = connect_timeout
         self._subscribe = pb.Subscribe(
             protocol=_PROTOCOL,
@@ -88,9 +92,9 @@ class Framework:
         self._last_error: ReeveError | None = None
         self._serials = itertools.count(1)
         self._demands: dict[int, list[Demand]] = {}
-        """By serial, less what was accepted for since: the last that was not refused, and those said since."""
+        """The last accepted demand and all later ones, by serial, minus the slices accepted since."""
         self._said_again = 0
-        """The serial when they were last said again."""
+        """The serial at which the demands were last repeated."""
         self._unanswered: dict[int, tuple[pb.FrameworkUp, asyncio.Future[pb.FrameworkReply]]] = {}
         self._offers: Mailbox[int, Offer] = Mailbox()
         self._updates: Mailbox[str, tuple[Update, Stream]] = Mailbox()
@@ -103,7 +107,7 @@ class Framework:
                 await self._subscribed.wait()
         except TimeoutError:
             await self._stop()
-            raise self._last_error or ReeveError("unavailable", "The master did not answer.") from None
+            raise self._last_error or ReeveError("unavailable", "the master didn't answer") from None
         except BaseException:
             await self._stop()
             raise
@@ -114,7 +118,7 @@ class Framework:
     async def __aexit__(
         self, kind: type[BaseException] | None, error: BaseException | None, traceback: TracebackType | None
     ) -> None:
-        """Disconnects: what it had is kept for its fail-over time."""
+        """Disconnects. The tasks continue for the fail-over time."""
         self._leaving = True
         self._flush_acknowledgements()
         self._stream.finish()
@@ -122,10 +126,9 @@ class Framework:
         await self._stop()
 
     async def demand(self, demands: Iterable[Demand]) -> None:
-        """Says what is wanted beyond what has been accepted for, in place of what was demanded before unless it is refused.
+        """Replaces the demand for further slices. If the master rejects it, the old demand stays.
 
-        What is accepted for is taken off, so that it need be said again only where it changes; an empty one ends the
-        offers.
+        Accepted slices are subtracted automatically. An empty list stops the offers.
         """
         demands = list(demands)
         message = wire.demand(demands)
@@ -134,9 +137,9 @@ class Framework:
         await self._request(pb.FrameworkUp(demand=message), serial)
 
     async def offers(self) -> AsyncIterator[list[Offer]]:
-        """What has been offered since the step before, less what has expired or was rescinded.
+        """Yields the offers that have arrived since the last step and are still valid.
 
-        An offer lapses with its time, with its rescission and with the stream; accepting it then raises `ReeveError`.
+        An offer becomes invalid if it expires, is rescinded or the connection breaks. `accept` then raises `ReeveError`.
         """
         while await self._offers.wait():
             now = time.monotonic()
@@ -144,13 +147,12 @@ class Framework:
                 yield offers
 
     async def accept(self, offers: Iterable[Offer], tasks: Sequence[Task], *, addition: str | None = None) -> int:
-        """Puts tasks into the slices of offers of one rack, all of which are used up by it.
+        """Starts tasks in the slices of offers of one rack, and returns their number. This uses up the offers.
 
-        `addition` names this accept, random if left out: the same again, with whatever offers, is answered as the first
-        time. A framework that must not lose tasks writes name and tasks down before it accepts.
+        `addition` identifies the request (default: random). A repeat with the same name gets the first answer, also with
+        other offers. If you must not lose tasks, store the name and the tasks before you accept.
 
-        Returns how many tasks it made. Raises `ReeveError` where nothing was made of it; offers that had not lapsed are then
-        still open.
+        If this raises `ReeveError`, no task was created and valid offers stay open.
         """
         offers = list(offers)
         message = wire.accept(self.id, offers, tasks, addition or secrets.token_hex(8))
@@ -165,20 +167,20 @@ class Framework:
         return reply.tasks
 
     async def decline(self, offers: Iterable[Offer]) -> None:
-        """Gives offers back. Their shapes come again after a while that grows with each decline; new demand ends it."""
+        """Returns offers. Each decline delays the next offers of these shapes more, until you change the demand."""
         await self._request(pb.FrameworkUp(decline=pb.Decline(offers=[offer.id for offer in offers])))
 
     async def kill(self, tasks: Iterable[str]) -> int:
-        """Ends tasks. Returns for how many it changes something; of the others an update says what they are."""
+        """Kills tasks, and returns how many it affected. For each of the others you get an update."""
         tasks = list(tasks)
         self._acknowledgements.forget(tasks)
         reply = await self._request(pb.FrameworkUp(kill=pb.KillTasks(tasks=tasks)))
         return reply.tasks
 
     async def updates(self) -> AsyncIterator[Update]:
-        """States of tasks as they change, at least once each; of several changes of a task the latest may be all that is told.
+        """Yields the changes of tasks, at least once each. If a task changes quickly, you may get only its latest state.
 
-        An update is acknowledged when the loop asks for the next: one whose step was left by an exception comes again.
+        An update is acknowledged when your loop asks for the next one. If the loop raises an exception, the update is repeated.
         """
         while await self._updates.wait():
             task, (update, stream) = self._updates.first()
@@ -188,24 +190,24 @@ class Framework:
             self._acknowledge(update, stream)
 
     async def reconcile(self, tasks: Iterable[str] = ()) -> None:
-        """Asks for updates of these tasks, or of all that have not ended or whose end is not acknowledged.
+        """Requests updates of these tasks (default: all whose end you haven't acknowledged).
 
-        The session does the latter by itself whenever it resumes.
+        The framework does this for all tasks after each reconnection.
         """
         tasks = list(tasks)
         self._acknowledgements.forget(tasks)
         await self._request(pb.FrameworkUp(reconcile=pb.Reconcile(tasks=tasks)))
 
     async def send(self, task: str, data: bytes) -> None:
-        """Sends to what runs as a task, which reads it as a line of the file that `REEVE_MESSAGES` names.
+        """Sends a message to a task, which reads it as a line of the file `REEVE_MESSAGES`.
 
-        At most 64 KiB, and no newline in it. It is handed on when this returns, and lost where the task has ended or its node is
-        away by then; it may arrive twice if the stream breaks meanwhile.
+        A message has at most 64 KiB and no newline. It is lost if the task has ended or its node is unreachable.
+        If the connection breaks, it may arrive twice.
         """
         await self._request(pb.FrameworkUp(task_message=pb.TaskMessage(task=task, data=data)))
 
     async def tear_down(self) -> None:
-        """Ends the framework for good, and its tasks: its id is not taken again."""
+        """Removes the framework and kills its tasks. You can't use its ID again."""
         self._tearing_down = True
         # The master may end the stream in place of a reply.
         with contextlib.suppress(SessionEnded):
@@ -226,9 +228,10 @@ class Framework:
                     return
                 if isinstance(error, SessionEnded):
                     return self._end(None if self._tearing_down else error)
-                # Once an outage: the tries that follow fail for the same reason.
-                log.log(logging.WARNING if self.term else logging.INFO, "%s: %s", address, error)
-                self._last_error = ReeveError(error.code, f"{address}: {error.message}", error.field)
+                # Warn once per outage, because the next tries fail for the same reason.
+                level = logging.WARNING if self.term else logging.INFO
+                log.log(level, "connection failed address=%s error=%r", address, error.message)
+                self._last_error = ReeveError(error.code, f"{address}: {error.message}", error.field, error.hint)
             except Exception as error:
                 self._end(error)
                 raise
@@ -244,8 +247,8 @@ class Framework:
         try:
             await self._stream.run(self._cluster, address, self._receive)
         except ValueError as error:
-            # Columns of different lengths, bytes that are no text, a state that this version does not know.
-            raise ReeveError("invalid", f"The master sent what makes no sense: {error}") from error
+            # For example columns of different lengths, invalid UTF-8 or an unknown state.
+            raise ReeveError("invalid", f"invalid message from the master: {error}") from error
 
     def _receive(self, message: pb.FrameworkDown) -> None:
         match message.WhichOneof("message"):
@@ -279,13 +282,13 @@ class Framework:
         self._subscribed.set()
 
     def _lapse(self) -> None:
-        """What was offered on a stream ends with it, and so do its acknowledgements: the updates come again."""
+        """Drops the offers and acknowledgements of a broken stream. The master repeats the updates."""
         self.term = 0
         self._offers.take()
         self._acknowledgements.take()
 
     def _end(self, error: Exception | None) -> None:
-        self._ended = error or FrameworkGone("conflict", f'The session of framework "{self.id}" is closed.')
+        self._ended = error or FrameworkGone("conflict", f'the session of framework "{self.id}" is closed')
         self._offers.close(error)
         self._updates.close(error)
         for _, answer in self._unanswered.values():
@@ -314,8 +317,7 @@ class Framework:
         finally:
             del self._unanswered[request.serial]
         if reply.HasField("problem"):
-            message = "; ".join(filter(None, (reply.problem.message, reply.problem.hint)))
-            raise ReeveError(reply.problem.code, message, reply.problem.field)
+            raise ReeveError(reply.problem.code, reply.problem.message, reply.problem.field, reply.problem.hint)
         return reply
 
     def _answer(self, reply: pb.FrameworkReply) -> None:
@@ -325,13 +327,12 @@ class Framework:
             if not answer.done():
                 answer.set_result(reply)
         elif reply.HasField("problem"):
-            message = "; ".join(filter(None, (reply.problem.message, reply.problem.hint)))
-            log.warning("%s: %s", reply.problem.field or reply.problem.code, message)
+            log.warning("request rejected field=%s error=%r", reply.problem.field, reply.problem.message)
 
     # Demand.
 
     def _say_demands(self) -> None:
-        """Again: the master of a new stream has none, and what it was told there may lack what an accept did not take."""
+        """Repeats the demands, because a new stream has none, or lacks the slices of a rejected accept."""
         for serial, demands in self._demands.items():
             left = [demand for demand in demands if demand.count > 0]
             serial = serial if serial in self._unanswered else 0
@@ -339,7 +340,7 @@ class Framework:
         self._said_again = next(self._serials)
 
     def _settle_demand(self, serial: int, is_refused: bool) -> None:
-        """One that is refused is as if it had not been said; any other is in the place of those before it."""
+        """Drops a rejected demand. An accepted demand replaces the earlier ones."""
         if serial not in self._demands:
             return
         if is_refused:
@@ -348,10 +349,7 @@ class Framework:
             self._demands = {each: demands for each, demands in self._demands.items() if each >= serial}
 
     def _take_off(self, taken: Counter[int], accept: int) -> bool:
-        """Takes off what an accept is for, which was demanded before it. Returns whether that changes a demand.
-
-        Of several the master has one, and takes it off that.
-        """
+        """Subtracts accepted slices from all earlier demands, as the master does. Returns whether a demand changed."""
         is_changed = False
         for serial, demands in self._demands.items():
             if serial < accept:
@@ -360,9 +358,9 @@ class Framework:
         return is_changed
 
     def _give_back(self, taken: Counter[int], accept: int) -> None:
-        """A refused accept has taken nothing."""
+        """Restores the demand after a rejected accept."""
         is_more = self._take_off(Counter({key: -count for key, count in taken.items()}), accept)
-        # Else the master has never taken it off.
+        # Otherwise the master has never subtracted the slices.
         if is_more and accept < self._said_again and self.term:
             self._say_demands()
 
@@ -371,12 +369,12 @@ class Framework:
     def _take_in(self, update: Update) -> None:
         if self._acknowledgements.has(update):
             return self._acknowledge(update, self._stream)
-        # To acknowledge an older update says nothing of what came after.
+        # Acknowledging the older update doesn't acknowledge the newer one.
         if superseded := self._updates.put(update.task, (update, self._stream)):
             self._acknowledge(*superseded)
 
     def _acknowledge(self, update: Update, stream: Stream) -> None:
-        # On another stream, of a master that may have begun to count anew, its id is that of another update.
+        # IDs are valid only on their stream, because a new master may count from the start.
         id = update.id if stream is self._stream else 0
         if self._acknowledgements.add(replace(update, id=id)):
             asyncio.get_running_loop().call_later(_ACKNOWLEDGE_DELAY, self._flush_acknowledgements)

@@ -36,8 +36,8 @@ class Login:
             if not part:
                 raise ReeveError(
                     "denied",
-                    f'The login "{path}" is truncated: it has no {name}. '
-                    "Copy the whole file again, or get a new one from `reeve token create`.",
+                    f'the login "{path}" is truncated: it has no {name}',
+                    hint="copy the whole file again, or get a new one from `reeve token create`",
                 )
         return login
 
@@ -49,7 +49,7 @@ class Login:
         except OSError as error:
             raise _no_answer(path, error.strerror or str(error)) from None
         if rejection := _value(text, "error"):
-            raise ReeveError("denied", f'The login at "{path}" failed: {rejection}')
+            raise ReeveError("denied", f'the login at "{path}" failed: {rejection}')
         try:
             return cls.parse(text, path)
         except ReeveError:
@@ -93,5 +93,5 @@ def _value(text: str, key: str) -> str:
 
 def _no_answer(path: Path, problem: str) -> ReeveError:
     return ReeveError(
-        "unavailable", f'The login socket "{path}" doesn\'t answer ({problem}). Check that the cluster is running.'
+        "unavailable", f'the login socket "{path}" doesn\'t answer ({problem})', hint="check that the cluster is running"
     )

@@ -1,4 +1,4 @@
-"""What has arrived and waits to be taken."""
+"""A queue of received values."""
 
 import asyncio
 from collections.abc import Hashable
@@ -9,7 +9,7 @@ V = TypeVar("V")
 
 
 class Mailbox(Generic[K, V]):
-    """At most one value a key, the newest, in the order in which the keys arrived. For one reader."""
+    """Keeps the newest value of each key, in the order in which the keys arrived. It has one reader."""
 
     def __init__(self) -> None:
         self._values: dict[K, V] = {}
@@ -18,24 +18,24 @@ class Mailbox(Generic[K, V]):
         self._error: Exception | None = None
 
     def put(self, key: K, value: V) -> V | None:
-        """Returns the value that it takes the place of."""
+        """Stores a value, and returns the one that it replaces."""
         old = self._values.get(key)
         self._values[key] = value
         self._stirred.set()
         return old
 
     def remove(self, key: K) -> None:
-        """What is not there is no error."""
+        """Removes a key if it is present."""
         self._values.pop(key, None)
 
     def close(self, error: Exception | None) -> None:
-        """Lets the reader take what there is; then it hears of the error, or of the end."""
+        """Closes the mailbox. The reader gets the remaining values, then the error or the end."""
         self._closed = True
         self._error = error
         self._stirred.set()
 
     async def wait(self) -> bool:
-        """Waits for a value; `False` once there will be none. Raises what it was closed with."""
+        """Waits for a value. Returns `False` at the end, or raises the error of `close`."""
         while not self._values:
             if self._error:
                 raise self._error
@@ -46,15 +46,15 @@ class Mailbox(Generic[K, V]):
         return True
 
     def first(self) -> tuple[K, V]:
-        """The oldest, left where it is."""
+        """Returns the oldest entry without removing it."""
         return next(iter(self._values.items()))
 
     def get(self, key: K) -> V | None:
-        """What waits under a key."""
+        """Returns the value of a key."""
         return self._values.get(key)
 
     def take(self) -> list[V]:
-        """All that there is."""
+        """Removes and returns all values."""
         values, self._values = list(self._values.values()), {}
         return values
 

@@ -1,4 +1,4 @@
-"""The words of frameworks, as values."""
+"""The values that frameworks send and receive."""
 
 import enum
 from collections.abc import Mapping, Sequence
@@ -10,9 +10,9 @@ from . import quantity
 
 @dataclass(frozen=True, slots=True, init=False)
 class Resources:
-    """An amount of cpu (thousandths of a core), memory and disk (bytes).
+    """An amount of CPU (thousandths of a CPU), memory and disk (bytes).
 
-    Made of what a job file takes: `Resources(cpus=0.5, memory="512MiB", disk="1GB")`.
+    It accepts the values of a job file: `Resources(cpus=0.5, memory="512MiB", disk="1GB")`.
     """
 
     cpu_millis: int
@@ -27,10 +27,9 @@ class Resources:
 
 @dataclass(frozen=True, slots=True)
 class Constraint:
-    """An attribute that a node must have with one of `values`; with `excluded`, with none of them, or not at all.
+    """Requires that a node's attribute has one of `values`. With `excluded`, it must have none of them or be missing.
 
-    Every node has its name and that of its rack as `node` and `rack`, and what its agent was started with. Tasks that are
-    accepted for a demand run only on nodes that meet all of its constraints.
+    Every node has the attributes `node` and `rack`, and those that its agent was started with.
     """
 
     attribute: str
@@ -40,11 +39,10 @@ class Constraint:
 
 @dataclass(frozen=True, slots=True)
 class Demand:
-    """So many slices of a shape that are wanted.
+    """A request for `count` slices of one shape.
 
-    `key` is the framework's name for it, from 0, which offers bear. Of the `racks`, where some are named, others are
-    offered only after `wait` (seconds, or a text such as "5s"). A `pinned` slice is one node's, which its rack has set
-    aside; of another the rack picks the node.
+    Offers carry the `key` of their demand. If you name `racks`, other racks are offered only after `wait`
+    (seconds, or a text such as "5s"). A `pinned` slice is on one node. Otherwise the rack chooses the node.
     """
 
     shape: Resources
@@ -58,27 +56,27 @@ class Demand:
 
 @dataclass(frozen=True, slots=True)
 class Offer:
-    """`count` slices of one shape on one rack. Tasks go into them, one or several into each."""
+    """`count` slices of one shape on one rack. Each slice takes one task or several."""
 
     id: int
     key: int
-    """Of the demand that it is for."""
+    """The key of the demand that this offer answers."""
     shape: Resources
     count: int
     rack: str
     pinned: bool
     node: str
-    """Whose the slices are; empty where they are not pinned."""
+    """The node of pinned slices. Empty: they aren't pinned."""
     expires: float
-    """On the clock of `time.monotonic`."""
+    """The end of the offer, on the clock of `time.monotonic`."""
 
 
 @dataclass(frozen=True, slots=True)
 class Task:
-    """What to run in a slice.
+    """A command that a framework runs in a slice. `Client` uses `TaskSpec` instead.
 
-    `id` is unique within the framework for its life. What tasks have in common travels once: give alike tasks the same
-    `command` and put what differs into `arguments`, which follow it. Times are seconds or texts such as "10m".
+    A framework can use each `id` only once. Shared settings are sent once, so give similar tasks the same `command`
+    and different `arguments`. Times are seconds or texts such as "10m".
     """
 
     id: str
@@ -87,23 +85,23 @@ class Task:
     resources: Resources = field(default_factory=Resources)
     environment: Mapping[str, str] = field(default_factory=dict)
     directory: str = ""
-    """Where it runs; empty: a directory of its own."""
+    """The working directory. Empty: the task's sandbox."""
     time_limit: float | str = 0
-    """The longest that one attempt may run; 0: no limit."""
+    """The time limit of one attempt. 0: no limit."""
     grace: float | str = 5
-    """From SIGTERM to SIGKILL."""
+    """The time between SIGTERM and SIGKILL."""
     priority: int = 0
     on_node_loss: Literal["requeue", "wait", "fail"] = "requeue"
     labels: Mapping[str, str] = field(default_factory=dict)
 
 
 class State(enum.Enum):
-    """Where a task is in its life."""
+    """The state of a framework's task."""
 
     UNKNOWN = 0
     """The framework has no such task."""
     QUEUED = 1
-    """Accepted; or it has come back, and the master places it again by itself."""
+    """The task was accepted or requeued, and waits for a node."""
     ASSIGNED = 2
     RUNNING = 3
     SUCCEEDED = 4
@@ -112,7 +110,7 @@ class State(enum.Enum):
 
     @property
     def ended(self) -> bool:
-        """Whether nothing follows."""
+        """Whether the state is final."""
         return self.value >= State.SUCCEEDED.value
 
 
@@ -123,11 +121,11 @@ class Update:
     task: str
     state: State
     reason: str
-    """A code such as `out-of-memory`; empty where all is well."""
+    """A code such as `out-of-memory`. Empty: there is no problem."""
     status: int
-    """Exit code, or minus the signal."""
+    """The exit code, or the negative number of the signal."""
     node: str
-    """Where it runs or ran; empty where it does not."""
+    """The node of the latest attempt. Empty: none."""
     attempt: int
     id: int
-    """What is acknowledged; 0 where nothing is."""
+    """The number that acknowledges this update. 0: it needs no acknowledgement."""

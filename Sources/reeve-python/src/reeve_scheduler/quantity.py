@@ -1,17 +1,18 @@
-"""Amounts as people write them, by the rules of a job file.
+"""Parses sizes, numbers of CPUs and durations by the rules of a job file.
 
-In quotes an amount carries its unit; a bare number counts bytes, cores or seconds. All are read exactly and rounded
-up to whole bytes, thousandths of a core and microseconds.
+A text carries its unit. A number counts bytes, CPUs or seconds. Values are rounded up to whole bytes,
+thousandths of a CPU and microseconds.
 """
 
 import re
+from datetime import timedelta
 from decimal import ROUND_CEILING, Decimal
 
 from .errors import ReeveError
 
-_SIZE_EXAMPLES = 'Write a size such as "512MiB", "1.5GiB" or "100MB", or a number of bytes.'
-_CPU_EXAMPLES = 'Write a number of cores such as 2 or 0.5, or thousandths such as "500m".'
-_TIME_EXAMPLES = 'Write a time such as "90s", "10m" or "1h30m", or a number of seconds.'
+_SIZE_EXAMPLES = 'use a size such as "512MiB", "1.5GiB" or "100MB", or a number of bytes'
+_CPU_EXAMPLES = 'use a number such as 2 or 0.5, or thousandths such as "500m"'
+_TIME_EXAMPLES = 'use a duration such as "90s", "10m" or "1h30m", or a number of seconds'
 
 _AMOUNT = r"([0-9]+(?:\.[0-9]*)?|\.[0-9]+)"
 _SIZE = re.compile(_AMOUNT + r" *(?:([kmgtpe])(i|ib|b)?|b)", re.IGNORECASE)
@@ -25,15 +26,15 @@ _MICROS_MAX = 3_650 * 86_400 * 10**6
 
 
 def size(amount: int | str, field: str) -> int:
-    """Bytes: `512MiB`, `1.5 GiB`, `2G`, `100MB`, `7B`, or a number of them.
+    """Returns the bytes of `512MiB`, `1.5 GiB`, `2G`, `100MB`, `7B` or a number.
 
-    `K M G T P E` alone and with `i` or `iB` go in steps of 1024, with `B` alone in steps of 1000.
+    `K`, `Ki` and `KiB` mean 1024 and `KB` means 1000. The same holds for `M`, `G`, `T`, `P` and `E`.
     """
-    if isinstance(amount, int):
+    if not isinstance(amount, str):
         return _whole(Decimal(amount), _BYTES_MAX, amount, "1EiB", _SIZE_EXAMPLES, field)
     match = _SIZE.fullmatch(amount)
     if not match:
-        raise ReeveError("invalid", f'"{amount}" is no size. {_SIZE_EXAMPLES}', field)
+        raise ReeveError("invalid", f'invalid size "{amount}"', field, _SIZE_EXAMPLES)
     number, letter, suffix = match.groups()
     step = 1_000 if (suffix or "").lower() == "b" else 1_024
     scale = step ** ("kmgtpe".index(letter.lower()) + 1) if letter else 1
@@ -41,17 +42,19 @@ def size(amount: int | str, field: str) -> int:
 
 
 def cpu_millis(amount: float | str, field: str) -> int:
-    """Thousandths of a core: `2`, `0.5`, `500m`."""
+    """Returns the thousandths of a CPU of `2`, `0.5` or `500m`."""
     match = _CPUS.fullmatch(amount) if isinstance(amount, str) else None
     if isinstance(amount, str) and not match:
-        raise ReeveError("invalid", f'"{amount}" is no number of cores. {_CPU_EXAMPLES}', field)
-    # By way of its shortest text: 0.1 is a tenth, not the fraction of a power of two nearest to it.
+        raise ReeveError("invalid", f'invalid number of CPUs "{amount}"', field, _CPU_EXAMPLES)
+    # The shortest text of a float is used, so that 0.1 is exactly one tenth.
     millis = Decimal(match[1]) * (1 if match[2] else 1_000) if match else Decimal(str(amount)) * 1_000
-    return _whole(millis, _CPU_MILLIS_MAX, amount, "a million cores", _CPU_EXAMPLES, field)
+    return _whole(millis, _CPU_MILLIS_MAX, amount, "a million CPUs", _CPU_EXAMPLES, field)
 
 
-def micros(amount: float | str, field: str) -> int:
-    """Microseconds: `90s`, `1h30m`, `250ms`, `0`, or a number of seconds."""
+def micros(amount: timedelta | float | str, field: str) -> int:
+    """Returns the microseconds of `90s`, `1h30m`, `250ms`, a `timedelta` or a number of seconds."""
+    if isinstance(amount, timedelta):
+        amount = amount.total_seconds()
     # 0 is the same in every unit.
     if not isinstance(amount, str) or amount == "0":
         return _whole(Decimal(str(amount)) * 10**6, _MICROS_MAX, amount, "ten years", _TIME_EXAMPLES, field)
@@ -59,21 +62,21 @@ def micros(amount: float | str, field: str) -> int:
     while match := _TIME.match(amount, place):
         unit = match[2].lower()
         scale = _TIME_MICROS[{"sec": "s", "min": "m"}.get(unit, unit)]
-        # From large to small, each once: in `1m1h` something was mistyped.
+        # Units must get smaller, because `1m1h` is probably a typing error.
         if scale >= last:
             break
         total, place, last = total + Decimal(match[1]) * scale, match.end(), scale
     if place != len(amount) or not amount:
-        raise ReeveError("invalid", f'"{amount}" is no length of time. {_TIME_EXAMPLES}', field)
+        raise ReeveError("invalid", f'invalid duration "{amount}"', field, _TIME_EXAMPLES)
     return _whole(total, _MICROS_MAX, amount, "ten years", _TIME_EXAMPLES, field)
 
 
 def _whole(amount: Decimal, most: int, shown: float | str, most_shown: str, examples: str, field: str) -> int:
     quoted = f'"{shown}"' if isinstance(shown, str) else str(shown)
     if not amount.is_finite():
-        raise ReeveError("invalid", f"{quoted} is no amount. {examples}", field)
+        raise ReeveError("invalid", f"invalid amount {quoted}", field, examples)
     if amount < 0:
-        raise ReeveError("invalid", f"{quoted} is negative. {examples}", field)
+        raise ReeveError("invalid", f"{quoted} is negative", field, examples)
     if amount > most:
-        raise ReeveError("invalid", f"{quoted} is more than {most_shown}. {examples}", field)
+        raise ReeveError("invalid", f"{quoted} is more than {most_shown}", field, examples)
     return int(amount.to_integral_value(ROUND_CEILING))

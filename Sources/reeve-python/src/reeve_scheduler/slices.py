@@ -1,4 +1,4 @@
-"""Which slices tasks go into: those that the master, who does not say it, puts them into (`SlicePacking.swift`)."""
+"""Computes which slices tasks use. The master doesn't report it, so this mirrors `SlicePacking.swift`."""
 
 import itertools
 from collections import Counter
@@ -31,13 +31,13 @@ def _size(resources: Resources) -> _Size:
 
 @dataclass(slots=True)
 class _Rooms:
-    """So many of one size."""
+    """`count` free spaces of one size."""
 
     size: _Size
     count: int
 
     def put(self, size: _Size, rest: int) -> tuple[int, "list[_Rooms]"]:
-        """Puts as many tasks into each as go, until `rest` are in. Returns the rest, and what is left of the rooms used."""
+        """Places up to `rest` tasks. Returns the number of unplaced tasks, and the remainders of the used spaces."""
         each = min([rest, *(room // need for room, need in zip(self.size, size, strict=True) if need)])
         if each == 0:
             return rest, []
@@ -56,7 +56,7 @@ class _Rooms:
 
 
 def _used(slices: Counter[_Size], tasks: Counter[_Size]) -> Counter[_Size]:
-    """Into how many slices of each size something is put: first what fills one, then the largest into the smallest."""
+    """Counts the used slices of each size. Exact fits go first, then the largest tasks go into the smallest slices."""
     filled = slices & tasks
     whole = [_Rooms(size, slices[size] - filled[size]) for size in sorted(slices, key=_amount(slices))]
     begun: list[_Rooms] = []
@@ -73,18 +73,14 @@ def _used(slices: Counter[_Size], tasks: Counter[_Size]) -> Counter[_Size]:
 
 
 def _amount(slices: Counter[_Size]) -> Callable[[_Size], tuple[float, float, _Size]]:
-    """How much of everything a size is, to be sorted by.
-
-    By its share of what there is least of, where that is the same by all shares together, and where that is too by one
-    amount after the other.
-    """
+    """Returns the sort key for sizes: the dominant share, then the sum of the shares, then the amounts."""
     cpus, memory, disk = (float(sum(size[i] * count for size, count in slices.items())) for i in range(3))
 
     def amount(size: _Size) -> tuple[float, float, _Size]:
         of_cpus, of_memory, of_disk = (
             have / total if total else 0.0 for have, total in zip(size, (cpus, memory, disk), strict=True)
         )
-        # Not by `sum`, which rounds in another way than the master's additions.
+        # `sum` would round differently than the master.
         return max(of_cpus, of_memory, of_disk), of_cpus + of_memory + of_disk, size
 
     return amount

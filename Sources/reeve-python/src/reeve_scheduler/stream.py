@@ -1,4 +1,4 @@
-"""One stream to one master."""
+"""The stream of a framework to one master."""
 
 import asyncio
 import queue
@@ -22,11 +22,11 @@ _OPTIONS = [
     ("grpc.ssl_target_name_override", "reeve"),
     ("grpc.max_receive_message_length", _MESSAGE_BYTES_MAX),
     ("grpc.max_send_message_length", _MESSAGE_BYTES_MAX),
-    # Another try is this module's to make: a connection shared with the try before would wait for its back-off.
+    # This package retries by itself. A shared connection would wait for gRPC's back-off.
     ("grpc.use_local_subchannel_pool", 1),
     ("grpc.enable_http_proxy", 0),
 ]
-# Until the master has named its own, for which it has 15 s. Short, for its first own beat may come so late.
+# These apply for at most 15 s, until the master names its interval, which may be as short.
 _FIRST_HEARTBEAT = 0.2
 _FIRST_SILENT_BEATS_MAX = 75
 _SILENT_BEATS_MAX = 3
@@ -35,30 +35,30 @@ _RENEWAL_SECONDS_MAX = 3
 
 
 class Stream:
-    """What is sent goes out in order; heartbeats are this class's affair.
+    """Sends messages in order, and handles heartbeats.
 
-    gRPC's threads, not its asyncio: that one forgets the status which a stream has ended with if something is being sent at
-    that moment, and whether to open another one hangs on it.
+    It uses gRPC's threads. gRPC's asyncio API loses the final status of a stream if a message is being sent at that
+    moment, and the status decides whether to reconnect.
     """
 
     def __init__(self) -> None:
         self.heartbeat = _FIRST_HEARTBEAT
-        """Seconds within which both ends say something."""
+        """Each side sends a message at least this often, in seconds."""
         self._outbox: queue.SimpleQueue[pb.FrameworkUp | None] = queue.SimpleQueue()
         self._said = False
         self._silent_beats: float = _SILENT_BEATS_MAX - _FIRST_SILENT_BEATS_MAX
 
     def send(self, message: pb.FrameworkUp) -> None:
-        """Queues a message; it is lost with the stream."""
+        """Queues a message. It is lost if the stream breaks."""
         self._outbox.put(message)
         self._said = True
 
     def finish(self) -> None:
-        """Ends the stream behind all that was queued; the master then ends its side."""
+        """Closes the stream after all queued messages. The master then closes its side."""
         self._outbox.put(None)
 
     async def run(self, cluster: Cluster, address: str, receive: Callable[[pb.FrameworkDown], None]) -> NoReturn:
-        """Ends by cancellation, with a `ReeveError` that says what ended the stream, or with what `receive` raised."""
+        """Runs until it is cancelled. Raises `ReeveError` if the stream ends, or the exception of `receive`."""
         loop = asyncio.get_running_loop()
         ended: asyncio.Future[NoReturn] = loop.create_future()
 
@@ -90,7 +90,7 @@ class Stream:
         try:
             await asyncio.wait([ended, beating], return_when=asyncio.FIRST_COMPLETED)
             await (ended if ended.done() else beating)
-            raise AssertionError("a stream that ends says why")
+            raise AssertionError("a stream ends with an error")
         finally:
             ended.cancel()
             beating.cancel()
@@ -98,7 +98,7 @@ class Stream:
             channel.close()
 
     async def _beat(self) -> NoReturn:
-        # Its own beats are counted, not the clock: time in which this process did not run is not the master's silence.
+        # Beats are counted instead of time, so that a pause of this process isn't blamed on the master.
         while self._silent_beats < _SILENT_BEATS_MAX:
             await asyncio.sleep(self.heartbeat / 2)
             self._silent_beats += 0.5
@@ -106,7 +106,7 @@ class Stream:
                 self.send(pb.FrameworkUp(heartbeat=rack_session_pb2.Heartbeat()))
             self._said = False
         raise ReeveError(
-            "unavailable", f"The master was silent for {_SILENT_BEATS_MAX} heartbeats of {self.heartbeat} s."
+            "unavailable", f"the master was silent for {_SILENT_BEATS_MAX} heartbeats of {self.heartbeat}s"
         )
 
 
@@ -130,13 +130,13 @@ def _converse(
         is_token_old = cluster.login_socket is not None and (login_failure is not None or was_accepted)
         if is_token_old and error.code() is grpc.StatusCode.UNAUTHENTICATED:
             # The session continues, because the next stream can get a new token.
-            return login_failure or ReeveError(end.code, end.message, end.field)
+            return login_failure or ReeveError(*end.args)
         return end
-    return ReeveError("unavailable", "The master ended the stream.")
+    return ReeveError("unavailable", "the master closed the stream")
 
 
 def _open(channel: grpc.Channel, token: str, messages: Iterator[Any]) -> Iterator[pb.FrameworkDown]:
-    # Of the service's stub all that is needed is this one method, so that no plugin of protoc is.
+    # The method is called directly, so that the package needs no gRPC plugin for protoc.
     method: grpc.StreamStreamMultiCallable[Any, pb.FrameworkDown] = channel.stream_stream(
         _METHOD,
         request_serializer=pb.FrameworkUp.SerializeToString,

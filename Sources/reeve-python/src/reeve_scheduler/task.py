@@ -1,4 +1,4 @@
-"""What a running task tells its node, and hears from it.
+"""Lets a running task report progress, set outputs and receive warnings.
 
     from reeve_scheduler import task
 
@@ -6,8 +6,8 @@
         compute(step)
         task.progress(step / steps, f"step {step}")
 
-Outside a task of Reeve nothing happens, so that a program need not know where it runs. A node's agent that restarts is waited
-for, for ten seconds or as long as REEVE_CONNECT_TIMEOUT says.
+Outside a task these functions do nothing, so your program also runs without Reeve. If the node's agent restarts,
+they wait for it as long as `REEVE_CONNECT_TIMEOUT` says (default: 10s).
 """
 
 import os
@@ -23,43 +23,43 @@ from ._internal import job_pb2, task_pb2
 
 
 class TaskError(Exception):
-    """What the node says against a request, or that it does not answer."""
+    """The node rejected the request or didn't answer."""
 
 
 @dataclass(frozen=True)
 class Warning:
-    """Why the task is about to be ended, such as `preempted` or `timed-out`, and how long it has for it."""
+    """The reason why the task will be stopped, such as `preempted` or `timed-out`, and the time that is left."""
 
     reason: str
     left: timedelta
 
 
 def progress(fraction: float, message: str = "") -> None:
-    """Say how far the task is, from 0 to 1, and a line of text: `reeve show` has both while it runs."""
+    """Reports the progress, from 0 to 1, and a line of text. `reeve show` prints both."""
     _ask(task_pb2.TaskRequest(progress=task_pb2.TaskProgress(fraction=fraction, message=message)))
 
 
 def output(values: Mapping[str, object] | None = None, /, **more: object) -> None:
-    """Set values that other tasks get when this one has ended well: `output(rows=1042)`, or `output({"best-score": 0.93})`."""
+    """Sets values that other tasks get when this one succeeds: `output(rows=1042)` or `output({"best-score": 0.93})`."""
     pairs = {**(values or {}), **more}
     variables = [job_pb2.Variable(name=key, value=str(value)) for key, value in pairs.items()]
     _ask(task_pb2.TaskRequest(outputs=task_pb2.TaskOutputs(values=variables)))
 
 
 def publish(*paths: str | os.PathLike[str]) -> None:
-    """Make files of the task's sandbox data of its job now, before the task has ended."""
+    """Publishes files of the sandbox as data of the job, before the task ends."""
     _ask(task_pb2.TaskRequest(publish=task_pb2.PublishFiles(paths=[os.fspath(path) for path in paths])))
 
 
 def checkpoint() -> None:
-    """Save the directory that REEVE_CHECKPOINT names now; return when that is done."""
+    """Saves the directory `REEVE_CHECKPOINT`, and returns when it is saved."""
     _ask(task_pb2.TaskRequest(checkpoint=task_pb2.SaveCheckpoint()))
 
 
 def resize(*, cpus: float | str | None = None, memory: int | str | None = None, disk: int | str | None = None) -> None:
-    """Have so much of the node from now on, such as `memory="4GiB"`, or with a sign more or less: `memory="+2GiB"`.
+    """Changes the task's resources, such as `memory="4GiB"`. With a sign the change is relative: `memory="+2GiB"`.
 
-    Raises TaskError where the node does not have it free.
+    Raises `TaskError` if the node doesn't have enough free resources.
     """
     change = job_pb2.ResourceChange(
         cpu_millis=_amount(cpus, quantity.cpu_millis, "cpus"),
@@ -79,14 +79,14 @@ def _amount(value: float | str | None, read: Callable[..., int], field: str) -> 
 
 
 def warning() -> Warning | None:
-    """Wait until the task is told to end; `None` outside of one. For a thread of its own."""
+    """Blocks until the task is about to be stopped, so call it in a thread. Returns `None` outside a task."""
     reply = _ask(task_pb2.TaskRequest(warning=task_pb2.AwaitWarning()))
     if reply is None:
         return None
     return Warning(reply.warning.reason, timedelta(milliseconds=reply.warning.left_millis))
 
 
-# How long an agent that restarts is waited for.
+# The default time to wait for an agent that restarts.
 _PATIENCE = "10s"
 _PAUSE = 0.05
 
@@ -113,9 +113,9 @@ def _ask(request: task_pb2.TaskRequest) -> task_pb2.TaskReply | None:
             if may_have_arrived:
                 # The agent was there meanwhile. A warning may take days.
                 end += time.monotonic() - asked
-            # Carried out twice, it would change more than once.
+            # A relative change must not be applied twice.
             if time.monotonic() >= end or (is_relative and may_have_arrived):
-                raise TaskError(f"the node does not answer: {error}") from error
+                raise TaskError(f"the node doesn't answer: {error}") from error
             time.sleep(_PAUSE)
     if reply.error:
         raise TaskError(reply.error)

@@ -1,4 +1,4 @@
-"""From the words of `model` to messages, and back."""
+"""Converts between the values of `model` and the messages of the internal protocol."""
 
 import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -16,7 +16,7 @@ _ON_NODE_LOSS = ("requeue", "wait", "fail")
 
 
 def demand(demands: Iterable[Demand]) -> pb.Demand:
-    """What is wanted, as a message. Raises `ReeveError` for amounts that make no sense."""
+    """Encodes demands. Raises `ReeveError` for an invalid amount."""
     return pb.Demand(
         shapes=[
             pb.ShapeDemand(
@@ -41,7 +41,7 @@ def demand(demands: Iterable[Demand]) -> pb.Demand:
 
 
 def offers(message: pb.Offers) -> list[Offer]:
-    """Offers as values; their time to expire begins now."""
+    """Decodes offers. Their lifetime starts now."""
     now = time.monotonic()
     return [
         Offer(
@@ -59,7 +59,7 @@ def offers(message: pb.Offers) -> list[Offer]:
 
 
 def updates(message: pb.TaskUpdates) -> Iterator[Update]:
-    """The rows of its columns, of which any may be empty as a whole where all of it is zero."""
+    """Decodes updates. A column is empty if all its values are zero."""
     tasks = unpack(message.names)
 
     def column(values: Sequence[T], zero: T) -> Sequence[T]:
@@ -80,7 +80,7 @@ def updates(message: pb.TaskUpdates) -> Iterator[Update]:
 
 
 def accept(framework: str, offers: Iterable[Offer], tasks: Sequence[Task], addition: str) -> pb.Accept:
-    """The tasks in columns, what they have in common once. Raises `ReeveError` for amounts that make no sense."""
+    """Encodes tasks as columns, with each template once. Raises `ReeveError` for an invalid amount."""
     places: dict[bytes, int] = {}
     templates: list[job_pb2.TaskTemplate] = []
     columns: list[int] = []
@@ -108,7 +108,7 @@ def accept(framework: str, offers: Iterable[Offer], tasks: Sequence[Task], addit
 
 
 def pack(strings: Iterable[str]) -> job_pb2.PackedStrings:
-    """Many strings in two columns: their bytes, and where each ends."""
+    """Encodes strings as two columns: their bytes and their end offsets."""
     data = bytearray()
     ends = []
     for string in strings:
@@ -118,7 +118,7 @@ def pack(strings: Iterable[str]) -> job_pb2.PackedStrings:
 
 
 def unpack(packed: job_pb2.PackedStrings) -> list[str]:
-    """The strings of two columns."""
+    """Decodes the result of `pack`."""
     return [packed.data[start:end].decode() for start, end in pairwise([0, *packed.ends])]
 
 

@@ -1,12 +1,12 @@
-"""Workers that take calls: what is behind `reeve_scheduler.ReeveExecutor`.
+"""The implementation of `ReeveExecutor`.
 
-A worker is a task of the framework, a Python process that connects back and takes calls until it is sent away.
+A worker is a task of the framework. It connects to the executor and runs calls until it is told to exit.
 
-    executor (any thread)  submit, map, cancel                         reeve/executor.py
-       pool                workers as tasks: demand, offers, updates   pool.py
-         reception         workers as connections                      reception.py
-         dispatcher        calls: which worker runs which              dispatcher.py
-       record              what outlives the process                   record.py
-    -- one socket a worker, frames both ways ------------------------- frames.py
-    worker                 runs calls, one after the other             worker.py
+    executor.py      submit, map and cancel, from any thread
+    pool.py          workers as tasks: demand, offers, updates
+    reception.py     workers as connections
+    dispatcher.py    assigns calls to workers
+    record.py        state that outlives the process
+    frames.py        the protocol between executor and worker
+    worker.py        runs calls, one after the other
 """

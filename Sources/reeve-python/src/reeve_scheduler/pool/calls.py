@@ -1,4 +1,4 @@
-"""Calls on the executor's side: how they are packed, and how what comes back becomes a future's."""
+"""Pickles calls, and completes their futures."""
 
 import hashlib
 import pickle
@@ -14,21 +14,21 @@ from . import frames
 
 
 class Function(NamedTuple):
-    """A callable as it travels: its pickle, and what names that."""
+    """A pickled callable and its hash."""
 
     digest: bytes
     pickled: bytes
 
     @classmethod
     def pack(cls, callable: Callable[..., Any]) -> "Function":
-        """Functions of modules by name; those of the program itself, lambdas and closures by value."""
+        """Pickles functions of modules by name, and all others by value."""
         pickled = cloudpickle.dumps(callable)
         return cls(hashlib.blake2b(pickled, digest_size=16).digest(), pickled)
 
 
 @dataclass(slots=True, eq=False)
 class Call:
-    """One that has not ended."""
+    """A call that hasn't ended."""
 
     key: bytes
     function: Function
@@ -37,25 +37,25 @@ class Call:
     losses: int = 0
     """How many workers have died with it."""
     worker: str = ""
-    """The task whose worker has it; empty while it waits."""
+    """The task of the worker that has the call. Empty: the call is queued."""
     cost: float = 0
-    """Seconds that it is expected to take, as of when it was sent."""
+    """The expected duration in seconds, estimated when the call was sent."""
 
 
 def pack_arguments(args: Sequence[Any], kwargs: dict[str, Any]) -> bytes:
-    """By value where it must be, as functions are."""
+    """Pickles arguments by the same rules as functions."""
     data: bytes = cloudpickle.dumps((args, kwargs), pickle.HIGHEST_PROTOCOL)
     return data
 
 
 def settle(call: Call, result: frames.Result) -> None:
-    """Gives a call's future what came back; nothing where it was cancelled meanwhile."""
+    """Completes the call's future, unless it was cancelled."""
     if not call.future.set_running_or_notify_cancel():
         return
     try:
         outcome = pickle.loads(result.outcome)
     except Exception as error:
-        error.add_note("What the worker sent back cannot be read here.")
+        error.add_note("The worker's result can't be unpickled in this process.")
         return call.future.set_exception(error)
     if result.succeeded:
         call.future.set_result(outcome)
@@ -64,7 +64,7 @@ def settle(call: Call, result: frames.Result) -> None:
 
 
 def chunks(iterables: Sequence[Iterable[Any]], size: int) -> Iterator[list[tuple[Any, ...]]]:
-    """The arguments of `map`, so many calls together."""
+    """Groups the arguments of `map` into lists of `size` calls."""
     rows = zip(*iterables, strict=False)
     while chunk := list(islice(rows, size)):
         yield chunk

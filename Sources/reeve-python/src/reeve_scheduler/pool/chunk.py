@@ -1,9 +1,9 @@
-"""What a worker runs for a chunk of `map`. By itself, so that no worker imports what only executors need."""
+"""Runs a chunk of `map`. It is a separate module, so that workers don't import the executor's dependencies."""
 
 from collections.abc import Callable
 from typing import Any
 
 
 def run(function: Callable[..., Any], rows: list[tuple[Any, ...]]) -> list[Any]:
-    """The results in order; the first exception is the chunk's."""
+    """Returns the results in order, or raises the first exception."""
     return [function(*row) for row in rows]

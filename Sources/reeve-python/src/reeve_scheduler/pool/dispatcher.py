@@ -1,4 +1,4 @@
-"""Which worker runs which call. No I/O, no clock: times are given, frames are handed to the worker's `send`."""
+"""Assigns calls to workers. It has no I/O and no clock: callers pass the time, and workers have a `send` function."""
 
 import math
 from collections import deque
@@ -9,39 +9,39 @@ from ..errors import WorkerLost
 from . import frames
 from .calls import Call, settle
 
-# So much work, in seconds, is sent to a worker ahead: enough to hide the way there and back, little enough to wait behind.
+# The seconds of work that a worker gets in advance, to hide the round trip.
 _AHEAD_SECONDS = 0.02
-# What a call costs beyond what the worker counts as its own, seconds.
+# The seconds that a call costs in addition to the time that the worker measures.
 _OVERHEAD_SECONDS = 10e-6
-# How much the newest results count in what a function is expected to take.
+# The weight of the newest result in a function's expected duration.
 _NEWEST_WEIGHT = 0.3
-# Digests whose cost is known. Functions made in a loop have a digest each.
+# The limit on remembered durations. Functions created in a loop have a digest each.
 _COSTS_MAX = 1_000
-# So many functions a worker keeps, beside those of one batch more.
+# The limit on functions that a worker keeps, not counting the current batch.
 _FUNCTIONS_MAX = 256
-# When calls wait behind one that takes longer than expected, and other workers are idle, they are asked back after so long.
+# If calls wait this long behind a slow one while workers are idle, they are reassigned.
 _STUCK_SECONDS = 0.1
-# A worker that does not answer that for so long holds the interpreter: a call there is cancelled by ending the worker.
+# A worker that is silent this long is holding the interpreter lock. It is killed to cancel a call.
 _DEAF_SECONDS = 1.0
 
 
 @dataclass(eq=False)
 class Worker:
-    """The executor's end of one. `task` is its id in the cluster."""
+    """The executor's view of a worker. `task` is its ID in the cluster."""
 
     task: str
     attempt: int
     send: Callable[[frames.Frame], None]
     calls: dict[bytes, Call] = field(default_factory=dict)
-    """Sent and without a result, in order: the first is the one that runs."""
+    """The calls that were sent and have no result, in order. The first one is running."""
     functions: set[bytes] = field(default_factory=set)
-    """Digests of those that it has been sent."""
+    """The digests of the functions that the worker has."""
     load: float = 0
     """Seconds that `calls` are expected to take."""
     heard: float = 0
     """When it last ended a call, or was given one while idle."""
     asked_back: float | None = None
-    """Since when it is to give back what has not begun."""
+    """When the worker was asked to return its queued calls."""
     to_stop: set[bytes] = field(default_factory=set)
     """Keys of cancelled calls, of which one may run."""
     leaving: bool = False
@@ -53,17 +53,17 @@ class Worker:
 
 
 class Dispatcher:
-    """Calls that have not ended, and the workers that there are.
+    """Tracks the unfinished calls and the workers.
 
-    A call that was lost with its worker goes first again, and alone, so that it takes no other with it; after `losses_max`
-    losses its future fails. `stop` ends a worker whose call was cancelled.
+    If a worker dies, its calls are retried first and alone, so that they can't take others down. After `losses_max`
+    losses, a call fails. `stop` kills a worker whose call was cancelled.
     """
 
     def __init__(self, losses_max: int, stop: Callable[[Worker], None]) -> None:
         self.calls: dict[bytes, Call] = {}
         self.workers: dict[str, Worker] = {}
         self.held = False
-        """Nothing is sent while it is not known what workers have already."""
+        """Stops dispatching until all workers have reported their calls."""
         self._queue: deque[Call] = deque()
         self._elsewhere: dict[bytes, Worker] = {}
         self._losses_max = losses_max
@@ -71,7 +71,7 @@ class Dispatcher:
         self._costs: dict[bytes, float] = {}
 
     def add(self, calls: Iterable[Call], now: float) -> None:
-        """Takes calls in. One that a worker has already, from before this process, is not sent again."""
+        """Queues calls. A call that a worker has from an earlier process isn't sent again."""
         for call in calls:
             self.calls[call.key] = call
             if worker := self._elsewhere.pop(call.key, None):
@@ -93,7 +93,7 @@ class Dispatcher:
     # Workers come and go.
 
     def join(self, worker: Worker, hello: frames.Hello, now: float) -> None:
-        """A worker is there. What it held before, if its connection broke, it has or has not, as it says."""
+        """Adds a worker. After a reconnection, `hello` lists the calls that it still has."""
         before = self.workers.pop(worker.task, None)
         self.workers[worker.task] = worker
         worker.heard = now
@@ -108,7 +108,7 @@ class Dispatcher:
         self.dispatch(now)
 
     def lose(self, task: str, now: float) -> None:
-        """A worker has died, or will not be heard of again."""
+        """Removes a dead or unreachable worker, and requeues its calls."""
         worker = self.workers.pop(task, None)
         if not worker:
             return
@@ -130,13 +130,13 @@ class Dispatcher:
                 continue
             del self.calls[call.key]
             if call.future.set_running_or_notify_cancel():
-                call.future.set_exception(WorkerLost(f"{call.losses} workers died while they ran it."))
+                call.future.set_exception(WorkerLost(f"{call.losses} workers died while they ran this call"))
         self._queue.extendleft(reversed(again))
 
-    # What workers say.
+    # Messages of workers.
 
     def results(self, worker: Worker, results: Sequence[frames.Result], now: float) -> None:
-        """Calls have ended: their futures are told."""
+        """Completes the futures of finished calls."""
         for result in results:
             worker.to_stop.discard(result.key)
             self._elsewhere.pop(result.key, None)
@@ -151,7 +151,7 @@ class Dispatcher:
         self.dispatch(now)
 
     def given_back(self, worker: Worker, keys: Sequence[bytes], now: float) -> None:
-        """Calls that have not begun. What was to be stopped and is not among them runs, or has just ended."""
+        """Requeues the calls that a worker returned. If a cancelled call isn't among them, the worker is killed."""
         worker.asked_back = None
         back = [worker.calls.pop(key) for key in keys if key in worker.calls]
         for call in back:
@@ -163,7 +163,7 @@ class Dispatcher:
         self.dispatch(now)
 
     def tick(self, now: float) -> None:
-        """To be called a few times a second."""
+        """Handles slow and silent workers. Call it a few times a second."""
         idle = any(worker.is_idle for worker in self.workers.values()) and not self._queue
         for worker in list(self.workers.values()):
             if worker.to_stop and worker.asked_back is not None and now - worker.asked_back > _DEAF_SECONDS:
@@ -184,7 +184,7 @@ class Dispatcher:
     # Dispatch.
 
     def dispatch(self, now: float) -> None:
-        """Sends what waits to workers that have room, the least laden first."""
+        """Sends queued calls to workers with room, the least loaded first."""
         if self.held or not self._queue:
             return
         ready = [worker for worker in self.workers.values() if self._has_room(worker)]
@@ -203,7 +203,7 @@ class Dispatcher:
         room = _AHEAD_SECONDS - worker.load
         while len(batch) < share and room > 0 and (call := self._next()):
             cost = self._costs.get(call.function.digest)
-            # What has killed a worker, and what may take for ever, keeps no other waiting.
+            # A call runs alone if it has killed a worker or its duration is unknown.
             is_alone = call.losses > 0 or cost is None
             if is_alone and (batch or worker.calls):
                 break
@@ -216,7 +216,7 @@ class Dispatcher:
         return batch
 
     def _next(self) -> Call | None:
-        """The first that waits. Those that were cancelled, or that a worker turned out to have, leave the queue here."""
+        """Returns the first queued call. Drops calls that were cancelled or that a worker already has."""
         while self._queue:
             call = self._queue[0]
             if self.calls.get(call.key) is call and not call.worker:

@@ -1,7 +1,6 @@
-"""What an executor and its workers say to each other: pickles behind their length, once both have shown that they know the
-pool's secret.
+"""The protocol between an executor and its workers: a handshake with the pool's secret, then length-prefixed pickles.
 
-Written for both ends: asyncio in the executor, plain sockets in the worker, whose start it would otherwise double.
+The executor uses asyncio. Workers use plain sockets, because importing asyncio would double their start time.
 """
 
 from __future__ import annotations
@@ -21,15 +20,15 @@ _NONCE_BYTES = 32
 
 
 class Hello(NamedTuple):
-    """A worker's first frame: all that it has. What it was sent and does not name has not arrived and never will."""
+    """A worker's first frame, with all its calls. Calls that it doesn't list were lost."""
 
     task: str
     attempt: int
-    """As updates have it: it grows."""
+    """The attempt's number, as in task updates."""
     held: list[bytes]
     """Keys of calls that wait or run."""
     results: list[Result]
-    """Those that were not yet said to be kept."""
+    """The results that the executor hasn't confirmed with `Kept`."""
 
 
 class Call(NamedTuple):
@@ -37,7 +36,7 @@ class Call(NamedTuple):
 
     key: bytes
     function: bytes
-    """Digest of the function's pickle, which travels once a connection."""
+    """The digest of the function, whose pickle is sent once per connection."""
     arguments: bytes
     """Pickled: a tuple and a dictionary."""
 
@@ -48,23 +47,23 @@ class Result(NamedTuple):
     key: bytes
     succeeded: bool
     outcome: bytes
-    """Pickled: what was returned, or the exception."""
+    """The pickled return value or exception."""
     seconds: float
 
 
 class Welcome(NamedTuple):
-    """The executor's first frame: where its modules are."""
+    """The executor's first frame, with its module search path."""
 
     path: list[str]
 
 
 class Calls(NamedTuple):
-    """To be run in this order."""
+    """Calls to run in this order."""
 
     calls: list[Call]
     functions: dict[bytes, bytes]
     forget: bool
-    """Functions of earlier frames are not referred to any more."""
+    """Whether the worker can drop the functions of earlier frames."""
 
 
 class GiveBack(NamedTuple):
@@ -78,17 +77,17 @@ class Kept(NamedTuple):
 
 
 class Leave(NamedTuple):
-    """There is nothing more to do."""
+    """Tells the worker to exit."""
 
 
 class Results(NamedTuple):
-    """In the order in which the calls ended."""
+    """Results in the order in which the calls ended."""
 
     results: list[Result]
 
 
 class GivenBack(NamedTuple):
-    """Calls that have not begun, and will not."""
+    """Calls that the worker returns without running them."""
 
     keys: list[bytes]
 
@@ -103,23 +102,23 @@ def encode(frame: Frame) -> bytes:
 
 
 async def read(reader: asyncio.StreamReader) -> Frame:
-    """Raises `IncompleteReadError` at the end. Only for peers that have been admitted: a pickle can do anything."""
+    """Reads a frame, or raises `IncompleteReadError` at the end. Call `admit` first, because a pickle can run code."""
     (length,) = _LENGTH.unpack(await reader.readexactly(_LENGTH.size))
     frame: Frame = pickle.loads(await reader.readexactly(length))
     return frame
 
 
 def receive(connection: socket.socket) -> Frame:
-    """The same on a socket; raises `EOFError` at the end."""
+    """Reads a frame from a socket, or raises `EOFError` at the end."""
     (length,) = _LENGTH.unpack(_receive_exactly(connection, _LENGTH.size))
     frame: Frame = pickle.loads(_receive_exactly(connection, length))
     return frame
 
 
 async def admit(reader: asyncio.StreamReader, writer: asyncio.StreamWriter, secret: bytes) -> None:
-    """Lets a worker show that it knows the secret, and shows it in turn. Raises `PermissionError`.
+    """Performs the executor's side of the handshake. Raises `PermissionError`.
 
-    What `multiprocessing.connection` does; its functions block, and have no form for asyncio.
+    `multiprocessing.connection` does the same, but it has no form for asyncio.
     """
     secret = _bind(secret, worker=writer.get_extra_info("peername"), executor=writer.get_extra_info("sockname"))
     nonce = secrets.token_bytes(_NONCE_BYTES)
@@ -155,7 +154,7 @@ def _bind(secret: bytes, *, worker: tuple[str, int] | None, executor: tuple[str,
 
 
 def _proof(secret: bytes, side: bytes, nonce: bytes) -> bytes:
-    # The side is in it, so that neither can be answered with its own words.
+    # The proof includes the side, so that it can't be reflected.
     return hmac.digest(secret, side + nonce, "sha256")
 
 

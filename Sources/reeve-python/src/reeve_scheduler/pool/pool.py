@@ -1,4 +1,4 @@
-"""Workers as tasks of a framework: as many as there are calls for, and none that is idle for long."""
+"""Runs workers as tasks of a framework, and adapts their number to the calls."""
 
 import asyncio
 import itertools
@@ -24,18 +24,18 @@ from .record import Record
 log = logging.getLogger("reeve")
 
 _TICK_SECONDS = 0.1
-# For workers of the process before to find this one, seconds.
+# The time for workers of an earlier process to reconnect.
 _REJOIN_SECONDS_MAX = 15
-# So many workers that end before they have said a word, one after the other, are a fault of what they are made of.
+# If this many workers in a row fail before they connect, their settings are wrong.
 _FAILED_STARTS_MAX = 3
-# For workers to go, and for the master to hear that all is over, seconds.
+# The times for workers to exit, and for the master to remove the framework.
 _LEAVE_SECONDS_MAX = 1.0
 _TEAR_DOWN_SECONDS_MAX = 5.0
 
 
 @dataclass(frozen=True)
 class Settings:
-    """What workers are made of, and how many; see `ReeveExecutor`."""
+    """The settings of the workers. `ReeveExecutor` describes them."""
 
     shape: Resources
     max_workers: int
@@ -46,7 +46,7 @@ class Settings:
     listen: str
     environment: Mapping[str, str]
     patience: float
-    """For so long workers look for an executor that has gone, seconds."""
+    """The seconds for which workers try to reconnect to the executor."""
 
 
 class Pool:
@@ -67,13 +67,13 @@ class Pool:
             parted=self._note_parted,
         )
         self._names = map(f"worker-{secrets.token_hex(3)}-{{}}".format, itertools.count())
-        # What is accepted and has not ended, and of that what was never heard of.
+        # The tasks that haven't ended, and those of them that have never connected.
         self._tasks: set[str] = set()
         self._silent: set[str] = set()
-        # Of the process before, and not heard of by this one.
+        # The tasks of an earlier process that haven't reconnected yet.
         self._missing: set[str] = set()
         self._missing_until = 0.0
-        # Of each task the least attempt that is not over: on a node that was cut off an older one may go on.
+        # The oldest valid attempt of each task. An older one may still run on a disconnected node.
         self._attempts: dict[str, int] = {}
         # Slices that the master has been asked for and has not given yet.
         self._asked = 0
@@ -83,7 +83,7 @@ class Pool:
         self._stack = AsyncExitStack()
 
     async def start(self) -> None:
-        """Connects to the cluster. Raises `ReeveError` where there is none, or where it refuses."""
+        """Connects to the cluster. Raises `ReeveError` if that fails."""
         await self._reception.open(self._settings.listen)
         self._stack.push_async_callback(self._reception.close)
         try:
@@ -123,7 +123,7 @@ class Pool:
                 await self._framework.tear_down()
         except (ReeveError, TimeoutError) as error:
             log.warning(
-                "%s was not torn down, and ends after its fail-over time: %s",
+                "tear-down failed, framework stays for its fail-over time id=%s error=%r",
                 self._framework.id,
                 str(error) or "no answer",
             )
@@ -132,7 +132,7 @@ class Pool:
                 self._record.forget()
 
     def enqueue(self, calls: Sequence[Call]) -> None:
-        """Calls to be run; what is on record has been."""
+        """Queues calls. Calls with a recorded result complete at once."""
         now = time.monotonic()
         fresh = []
         for call in calls:
@@ -146,11 +146,11 @@ class Pool:
         self._stirred.set()
 
     def revoke(self, key: bytes) -> None:
-        """A call whose future was cancelled."""
+        """Drops a call whose future was cancelled."""
         self._dispatcher.revoke(key, time.monotonic())
 
     def has_begun(self, key: bytes) -> bool:
-        """Whether a worker has it. From any thread."""
+        """Whether a worker has the call. Any thread may ask."""
         call = self._dispatcher.calls.get(key)
         return call is not None and call.worker != ""
 
@@ -164,7 +164,7 @@ class Pool:
             await self._stirred.wait()
             self._stirred.clear()
             wanted = self._wanted()
-            # Less is not said with each call that ends: what is too much is declined.
+            # The demand isn't lowered after each call. Surplus offers are declined instead.
             if wanted > self._asked or (self._asked and not wanted):
                 self._asked = wanted
                 await self._demand(wanted)
@@ -175,7 +175,7 @@ class Pool:
         except ReeveError as error:
             if error.code != "unavailable" or isinstance(error, SessionEnded):
                 raise
-            # A master that takes nothing new at the moment is asked again with the next tick.
+            # The master is rejecting new work. Retry at the next tick.
             self._asked = 0
 
     async def _follow_offers(self) -> None:
@@ -198,7 +198,7 @@ class Pool:
         except SessionEnded:
             raise
         except ReeveError as error:
-            log.info("an offer was not to be had: %s", error)
+            log.info("accept rejected error=%r", error.message)
             self._forget(names)
             await self._decline(offer)
 
@@ -209,7 +209,7 @@ class Pool:
             raise
         except ReeveError as error:
             # It has lapsed meanwhile.
-            log.debug("an offer was not to be declined: %s", error)
+            log.debug("decline rejected error=%r", error.message)
 
     def _task(self, name: str) -> Task:
         package_parent = Path(__file__).parents[2]
@@ -220,7 +220,7 @@ class Pool:
             directory=self._settings.directory,
             environment={
                 "PYTHONPATH": str(package_parent),
-                "PYTHONUNBUFFERED": "1",  # what calls print is in the task's log when they print it
+                "PYTHONUNBUFFERED": "1",  # so that output reaches the task's log at once
                 **self._settings.environment,
                 "REEVE_POOL_ADDRESS": self._reception.address,
                 # Only the owner of the task and operators see it. It opens this pool, and is no token of the cluster.
@@ -245,7 +245,7 @@ class Pool:
         try:
             await self._framework.kill(tasks)
         except ReeveError as error:
-            log.warning("%s cannot be ended: %s", ", ".join(tasks), error)
+            log.warning("kill failed tasks=%s error=%r", ",".join(tasks), error.message)
 
     # Updates.
 
@@ -263,17 +263,17 @@ class Pool:
             self._failed_starts += is_failed_start
             if is_failed_start and self._failed_starts >= _FAILED_STARTS_MAX:
                 self._break(
-                    f"Workers do not start: {_describe(update)}. See `reeve logs {self._framework.job}/{task}`."
+                    f"workers don't start: {_describe(update)}\nhint: run `reeve logs {self._framework.job}/{task}`"
                 )
         elif self._is_over(update):
-            # Also where its connection has not noticed. The next attempt will say hello.
+            # The connection may still look open. The next attempt opens a new one.
             self._reception.dismiss(task)
             self._missing.discard(task)
             self._dispatcher.lose(task, time.monotonic())
         self._resume_when_complete()
 
     def _is_over(self, update: Update) -> bool:
-        """Whether the attempt that was here, or is to be waited for, is not the task's any more."""
+        """Whether the connected or expected attempt has been replaced."""
         is_queued = update.state is State.QUEUED
         least = max(update.attempt + is_queued, self._attempts.get(update.task, 0))
         self._attempts[update.task] = least
@@ -289,10 +289,10 @@ class Pool:
                     call.future.set_exception(self.broken)
             self._dispatcher.calls.clear()
 
-    # Workers of the process before.
+    # Workers of an earlier process.
 
     async def _reunite(self, record: Record) -> None:
-        """Holds all calls until it is known of each worker whether it has some of them."""
+        """Holds all calls until each recorded worker has reported its own."""
         self._missing = record.workers()
         self._tasks.update(self._missing)
         self._missing_until = time.monotonic() + _REJOIN_SECONDS_MAX
@@ -307,7 +307,7 @@ class Pool:
 
     def _give_up_missing(self) -> None:
         if self._missing and time.monotonic() > self._missing_until:
-            log.warning("workers of the process before have not come back: %s", ", ".join(sorted(self._missing)))
+            log.warning("earlier workers did not reconnect tasks=%s", ",".join(sorted(self._missing)))
             self._spawn(self._kill_tasks(list(self._missing)))
             self._missing.clear()
             self._resume_when_complete()
@@ -324,11 +324,11 @@ class Pool:
         self._resume_when_complete()
 
     def _note_parted(self, task: str) -> None:
-        # One that is patient is looking for this process: it comes back, or an update says that it has ended.
+        # A patient worker reconnects, or an update reports its end.
         if not self._settings.patience:
             self._dispatcher.lose(task, time.monotonic())
 
-    # What goes on beside.
+    # Background work.
 
     async def _tick(self) -> None:
         while True:
@@ -353,8 +353,8 @@ class Pool:
         except ReeveError as error:
             self._break(str(error))
         except Exception as error:
-            log.exception("the pool has failed")
-            self._break(f"The pool has failed: {error!r}")
+            log.exception("pool failed")
+            self._break(f"the pool failed: {error!r}")
 
 
 def _describe(update: Update) -> str:

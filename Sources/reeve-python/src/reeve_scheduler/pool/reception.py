@@ -1,4 +1,4 @@
-"""Where workers connect, and what they say from then on."""
+"""Accepts the connections of workers and reads their frames."""
 
 import asyncio
 import logging
@@ -19,7 +19,7 @@ _ADMISSION_SECONDS_MAX = 10
 
 
 class Reception:
-    """Takes in workers that know the secret and are `expected`; `joined` and `parted` tell of their connections."""
+    """Admits workers that know the secret and are `expected`. Calls `joined` and `parted` for each connection."""
 
     def __init__(
         self,
@@ -31,7 +31,7 @@ class Reception:
         parted: Callable[[str], None],
     ) -> None:
         self.address = ""
-        """Where workers reach it, once it is open."""
+        """The address for workers, set by `open`."""
         self.secret = record.secret() if record else secrets.token_bytes(32)
         self._dispatcher = dispatcher
         self._record = record
@@ -42,7 +42,7 @@ class Reception:
         self._visits: set[asyncio.Task[None]] = set()
 
     async def open(self, address: str) -> None:
-        """Listens at `HOST:PORT`; on the port of before where there is a record. Raises `ReeveError`."""
+        """Listens at `HOST:PORT`, or at the recorded port. Raises `ReeveError`."""
         host, _, port = address.rpartition(":")
         self._server = await self._listen(host.strip("[]"), int(port))
         bound = str(self._server.sockets[0].getsockname()[1])
@@ -56,8 +56,8 @@ class Reception:
             return await asyncio.start_server(self._serve, host, wanted)
         except OSError as error:
             if wanted == port:
-                raise ReeveError("conflict", f'"{host}:{port}" cannot be listened on: {error}', "listen") from error
-            # Somebody else has it by now: workers of before do not find this process, and are ended in a while.
+                raise ReeveError("conflict", f"cannot listen on {host}:{port}: {error}", "listen") from error
+            # The recorded port is taken. The earlier workers can't reconnect, and are killed later.
             return await asyncio.start_server(self._serve, host, port)
 
     async def close(self) -> None:
@@ -78,7 +78,7 @@ class Reception:
         return task in self._writers
 
     def dismiss(self, task: str) -> None:
-        """Ends a worker's connection, if there is one; that is not told again."""
+        """Closes a worker's connection without calling `parted`."""
         if writer := self._writers.pop(task, None):
             writer.close()
 
@@ -95,7 +95,7 @@ class Reception:
             if isinstance(hello, frames.Hello) and self._expected(hello):
                 await self._converse(hello, reader, writer)
         except PermissionError as error:
-            log.warning("refused: %s", error)
+            log.warning("connection rejected error=%s", error)
         except (TimeoutError, EOFError, OSError):
             # `IncompleteReadError` is an `EOFError`.
             pass

@@ -1,4 +1,4 @@
-"""What of a pool outlives its process, in a directory that it is given."""
+"""The state of a pool that outlives its process."""
 
 import os
 import secrets
@@ -17,7 +17,7 @@ create table if not exists results (key blob primary key, succeeded integer not 
 
 
 def new_identity() -> str:
-    """An id that no framework has had."""
+    """Returns a new framework ID."""
     return f"executor-{secrets.token_hex(5)}"
 
 
@@ -26,7 +26,7 @@ def _make_private(directory: Path) -> Path:
     directory.mkdir(mode=0o700, parents=True, exist_ok=True)
     status = directory.stat()
     if status.st_uid not in (0, os.geteuid()) or status.st_mode & 0o002:
-        raise ReeveError("denied", f'Other users can write to "{directory}". Use a directory of your own.', "state")
+        raise ReeveError("denied", f'other users can write to "{directory}"', "state", "use a directory of your own")
     path = directory / "pool.db"
     if not path.exists():
         path.touch(mode=0o600)
@@ -37,9 +37,9 @@ def _make_private(directory: Path) -> Path:
 
 
 class Record:
-    """The pool's names, its workers' tasks and the results of its calls.
+    """Stores the pool's settings, its workers' tasks and the results of its calls.
 
-    Written, not synced: it outlives the process, and after the machine's death some calls are run again.
+    Writes aren't synced. If the machine crashes, some calls are run again.
     """
 
     def __init__(self, directory: Path) -> None:
@@ -51,11 +51,11 @@ class Record:
             self._database.executescript(_SCHEMA)
         except sqlite3.OperationalError as error:
             raise ReeveError(
-                "conflict", f'"{directory}" cannot be used: {error}. Is it another executor\'s?', "state"
+                "conflict", f'cannot use "{directory}": {error}', "state", "check whether another executor uses it"
             ) from error
 
     def name(self, name: str, default: str) -> str:
-        """What has been written down under a name; at first the default, which then is."""
+        """Returns the value of a name. If it has none, stores and returns `default`."""
         row = self._database.execute("select value from pool where name = ?", [name]).fetchone()
         if row:
             return str(row[0])
@@ -63,12 +63,12 @@ class Record:
         return default
 
     def set_name(self, name: str, value: str) -> None:
-        """Writes another value down."""
+        """Stores the value of a name."""
         with self._database:
             self._database.execute("insert or replace into pool values (?, ?)", [name, value])
 
     def identity(self, id: str | None) -> str:
-        """The framework's id: the one given, else the one of before, else a new one. Another than before has other workers."""
+        """Returns `id`, else the recorded ID, else a new one. A different ID discards the recorded workers."""
         known = self.name("id", id or new_identity())
         if id and id != known:
             self.forget()
@@ -76,20 +76,20 @@ class Record:
         return id or known
 
     def secret(self) -> bytes:
-        """Made at first."""
+        """Returns the pool's secret, and creates it on first use."""
         return bytes.fromhex(self.name("secret", secrets.token_hex(32)))
 
     def workers(self) -> set[str]:
-        """Tasks that may be there."""
+        """Returns the tasks that may still run."""
         return {task for (task,) in self._database.execute("select task from workers")}
 
     def add_workers(self, tasks: Iterable[str]) -> None:
-        """Before they are asked for, so that none is forgotten."""
+        """Records tasks. Call it before they are started, so that none is forgotten."""
         with self._database:
             self._database.executemany("insert into workers values (?)", [[task] for task in tasks])
 
     def remove_workers(self, tasks: Iterable[str]) -> None:
-        """They have ended."""
+        """Removes tasks that have ended."""
         with self._database:
             self._database.executemany("delete from workers where task = ?", [[task] for task in tasks])
 
@@ -99,7 +99,7 @@ class Record:
         return frames.Result(key, bool(row[0]), row[1], 0) if row else None
 
     def add_results(self, results: Iterable[frames.Result]) -> None:
-        """The same result twice is no error."""
+        """Stores results, and ignores duplicates."""
         with self._database:
             self._database.executemany(
                 "insert or ignore into results values (?, ?, ?)",
@@ -107,7 +107,7 @@ class Record:
             )
 
     def forget(self) -> None:
-        """The framework is torn down. The next one in this directory finds what was returned, and tries again what failed."""
+        """Forgets the framework and the failed calls. Successful results stay for the next executor."""
         with self._database:
             self._database.execute("delete from pool")
             self._database.execute("delete from workers")

@@ -1,8 +1,7 @@
-"""A worker: `python -m reeve_scheduler.pool.worker` as a task of the cluster.
+"""A worker, which runs as the task `python -m reeve_scheduler.pool.worker`.
 
-The main thread runs calls, so that signals reach them, and sends results when no other call waits; one thread listens, and one
-sends what must not wait for a call that takes long. Where the executor outlives its process the worker outlives the connection,
-for `REEVE_POOL_PATIENCE` seconds.
+The main thread runs calls, so that signals reach them. A second thread receives frames. A third sends results while
+a long call runs. If the connection breaks, the worker tries to reconnect for `REEVE_POOL_PATIENCE` seconds.
 """
 
 import os
@@ -20,9 +19,9 @@ from . import frames
 
 _CONNECT_SECONDS_MAX = 10
 _RETRY_SECONDS = 0.1
-# So many functions are kept ready to be called.
+# The limit on unpickled functions.
 _FUNCTIONS_MAX = 256
-# While calls follow each other their results gather, so many and so long (seconds): a frame costs as much as some calls.
+# Results are sent in batches, because a frame costs as much as several calls.
 _GATHERED_MAX = 256
 _GATHERING_SECONDS = 0.005
 
@@ -40,7 +39,7 @@ class Worker:
         self._has_gathered = threading.Event()
         self._pickled: dict[bytes, bytes] = {}
         self._functions: dict[bytes, Callable[..., Any]] = {}
-        # Guards what follows: what is stated when a connection begins, and whoever sends on it.
+        # Guards the connection and the fields below.
         self._lock = threading.Lock()
         self._connection: socket.socket | None = None
         self._held: dict[bytes, None] = {}
@@ -48,7 +47,7 @@ class Worker:
         self._unkept: dict[bytes, frames.Result] = {}
 
     def run(self) -> None:
-        """Returns when the executor has sent it away; its results are sent before."""
+        """Runs calls until the executor says to exit. All results are sent first."""
         threading.Thread(target=self._listen, daemon=True).start()
         threading.Thread(target=self._send_gathered, daemon=True).start()
         while work := self._calls.get():
@@ -69,7 +68,7 @@ class Worker:
             args, kwargs = pickle.loads(call.arguments)
             outcome = _dumps(self._function(call.function, pickled)(*args, **kwargs))
             succeeded = True
-        # Also what ends a program: here it ends the call.
+        # `SystemExit` ends only the call.
         except BaseException as error:
             outcome, succeeded = _dumps_error(error), False
         return frames.Result(call.key, succeeded, outcome, time.perf_counter() - began)
@@ -94,14 +93,14 @@ class Worker:
                 self._send(frames.Results(results))
 
     def _send(self, frame: frames.Frame) -> None:
-        """With the lock. A connection that breaks is noticed by the thread that listens."""
+        """Sends a frame. The caller holds the lock. The receiving thread notices a broken connection."""
         if self._connection:
             try:
                 self._connection.sendall(frames.encode(frame))
             except OSError:
                 self._connection = None
 
-    # The thread that sends what has gathered.
+    # The thread that sends batches of results.
 
     def _send_gathered(self) -> NoReturn:
         while True:
@@ -125,13 +124,13 @@ class Worker:
             except (EOFError, OSError):
                 pass
             except Exception:
-                # Of another version, perhaps. A worker that does not listen would stay for ever.
+                # The executor may have another version. A worker that can't receive would never exit.
                 traceback.print_exc()
                 os._exit(1)
             with self._lock:
                 self._connection = None
             if time.monotonic() >= patient_until:
-                # Nobody waits for what runs in the main thread, and no exception would reach it.
+                # The result isn't needed any more, and an exception wouldn't reach the main thread.
                 os._exit(1)
             time.sleep(_RETRY_SECONDS)
 
@@ -199,7 +198,7 @@ def _dumps(value: object) -> bytes:
     try:
         return pickle.dumps(value, pickle.HIGHEST_PROTOCOL)
     except Exception:
-        # Of the program's own classes, which are not in a module here. Not at first: it takes ten times as long.
+        # Classes of the main program need cloudpickle. It is the second choice, because it is ten times slower.
         import cloudpickle
 
         data: bytes = cloudpickle.dumps(value)
@@ -207,7 +206,7 @@ def _dumps(value: object) -> bytes:
 
 
 def _dumps_error(error: BaseException) -> bytes:
-    # From the function on: the frame that called it is of no interest.
+    # Omit the worker's own frame from the traceback.
     frame = error.__traceback__.tb_next if error.__traceback__ else None
     trace = "".join(traceback.format_exception(type(error), error, frame))
     error.add_note(
@@ -215,7 +214,7 @@ def _dumps_error(error: BaseException) -> bytes:
     )
     try:
         data = _dumps(error)
-        # Exceptions are often made of other arguments than they keep, and then cannot be read back.
+        # Many exceptions can't be unpickled, because they don't keep their constructor's arguments.
         pickle.loads(data)
         return data
     except Exception:
@@ -225,7 +224,7 @@ def _dumps_error(error: BaseException) -> bytes:
 
 
 def main() -> None:
-    """Reads where the executor is from the environment."""
+    """Starts a worker with the settings in the environment."""
     environment = os.environ
     worker = Worker(
         environment["REEVE_POOL_ADDRESS"],
