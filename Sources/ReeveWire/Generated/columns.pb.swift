@@ -25,7 +25,7 @@ fileprivate nonisolated struct _GeneratedWithProtocGenSwiftVersion: SwiftProtobu
   typealias Version = _2
 }
 
-/// Launches, in the order in which they shall be considered.
+/// Launches, in the order in which the receiver considers them.
 package nonisolated struct Reeve_V1_LaunchColumns: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -60,10 +60,10 @@ package nonisolated struct Reeve_V1_LaunchColumns: Sendable {
   /// Templates that this stream has not carried before.
   package var newTemplates: [Reeve_V1_NumberedTemplate] = []
 
-  /// of tasks of arrays, plus 1, 0 for others; may be empty as a whole
+  /// the array index plus 1; 0: no array; may be empty
   package var indices: [UInt32] = []
 
-  /// of tasks of arrays; may be empty as a whole
+  /// the array value; may be empty
   package var values: Reeve_V1_PackedStrings {
     get {_values ?? Reeve_V1_PackedStrings()}
     set {_values = newValue}
@@ -73,7 +73,7 @@ package nonisolated struct Reeve_V1_LaunchColumns: Sendable {
   /// Clears the value of `values`. Subsequent reads from it will return its default value.
   package mutating func clearValues() {self._values = nil}
 
-  /// may be empty as a whole, where all are 0; nodes are not told
+  /// empty if all are 0; not sent to nodes
   package var priorities: [Int32] = []
 
   /// sparse
@@ -88,18 +88,18 @@ package nonisolated struct Reeve_V1_LaunchColumns: Sendable {
   fileprivate var _values: Reeve_V1_PackedStrings? = nil
 }
 
-/// What launches that stand together are told of tasks before them.
+/// The outputs of earlier tasks that consecutive launches refer to.
 package nonisolated struct Reeve_V1_LaunchOutputs: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// of the first in the columns
+  /// the index of the first launch
   package var place: UInt32 = 0
 
   package var values: [Reeve_V1_ReferredOutput] = []
 
-  /// launches behind the first
+  /// the number of further launches
   package var more: UInt32 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -112,12 +112,12 @@ package nonisolated struct Reeve_V1_ReferredOutput: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// TASK.KEY, as a placeholder has it
+  /// TASK.KEY, as in the placeholder
   package var name: String = String()
 
   package var value: String = String()
 
-  /// why there is none, a sentence; the task cannot start then
+  /// why the output is missing; the task then can't start
   package var problem: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -156,7 +156,7 @@ package nonisolated struct Reeve_V1_NumberedTemplate: Sendable {
   fileprivate var _template: Reeve_V1_TaskTemplate? = nil
 }
 
-/// What is known of why attempts are where they are. Each column may be empty as a whole, when every entry is zero.
+/// Why attempts were placed on their nodes. A column is empty if all its entries are zero.
 package nonisolated struct Reeve_V1_PlacementColumns: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -165,10 +165,10 @@ package nonisolated struct Reeve_V1_PlacementColumns: Sendable {
   /// PlacementReason.Cause: 0 unknown, 1 best fit, 2 beside, 3 ahead, 4 gathered, 5 pinned
   package var causes: Data = Data()
 
-  /// on how many nodes it fitted; 100: or more
+  /// the number of nodes that it fitted on, at most 100
   package var choices: [UInt32] = []
 
-  /// sent so long before it started
+  /// the time between sending and start
   package var leadMillis: [UInt32] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -176,7 +176,7 @@ package nonisolated struct Reeve_V1_PlacementColumns: Sendable {
   package init() {}
 }
 
-/// An attempt that is over, of a task that may have had others since.
+/// An attempt that has ended. Its task may have later ones.
 package nonisolated struct Reeve_V1_PastAttempt: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -198,7 +198,7 @@ package nonisolated struct Reeve_V1_PastAttempt: Sendable {
 
   package var startedMicros: Int64 = 0
 
-  /// 0: nobody knows
+  /// 0: unknown
   package var endedMicros: Int64 = 0
 
   /// FailureReason
@@ -242,7 +242,7 @@ package nonisolated struct Reeve_V1_StartColumns: Sendable {
   fileprivate var _placements: Reeve_V1_PlacementColumns? = nil
 }
 
-/// Ends of attempts. Columns after `ended_micros` may be empty as a whole, when every entry is zero.
+/// Results of attempts. A column after `ended_micros` is empty if all its entries are zero.
 package nonisolated struct Reeve_V1_EndColumns: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -312,19 +312,19 @@ package nonisolated struct Reeve_V1_EndColumns: @unchecked Sendable {
     set {_uniqueStorage()._details = newValue}
   }
 
-  /// attempts before, as the master counts them
+  /// the number of earlier attempts, as the master counts them
   package var earlier: [UInt32] {
     get {_storage._earlier}
     set {_uniqueStorage()._earlier = newValue}
   }
 
-  /// the task for which it was preempted, as the master knows
+  /// the task for which it was preempted; set by the master
   package var preemptors: [UInt64] {
     get {_storage._preemptors}
     set {_uniqueStorage()._preemptors = newValue}
   }
 
-  /// How its task is tried again that ran out of memory: this step of what it may ask for, as the master decides; 0: as before.
+  /// The memory step for the retry of a task that ran out of memory; set by the master. 0: unchanged.
   package var memorySteps: [UInt32] {
     get {_storage._memorySteps}
     set {_uniqueStorage()._memorySteps = newValue}
@@ -346,7 +346,7 @@ package nonisolated struct Reeve_V1_EndColumns: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-/// What is known of an attempt that failed, or has set values.
+/// Details of an attempt that has failed or has set outputs.
 package nonisolated struct Reeve_V1_EndDetail: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -363,10 +363,10 @@ package nonisolated struct Reeve_V1_EndDetail: Sendable {
   /// at most 4 KiB
   package var stderrTail: Data = Data()
 
-  /// of the task, the oldest first, as the master knows them
+  /// the task's earlier attempts, oldest first; set by the master
   package var past: [Reeve_V1_PastAttempt] = []
 
-  /// of one that ended well, sorted by name
+  /// of a successful attempt, sorted by name
   package var outputs: [Reeve_V1_Variable] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -404,7 +404,7 @@ package nonisolated struct Reeve_V1_LostColumns: Sendable {
   package init() {}
 }
 
-/// Orders to end attempts.
+/// Commands to kill attempts.
 package nonisolated struct Reeve_V1_KillColumns: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -420,7 +420,7 @@ package nonisolated struct Reeve_V1_KillColumns: Sendable {
   package init() {}
 }
 
-/// Files, each by its name and what tells it from others of that name.
+/// Files, each identified by its name, size and checksum.
 package nonisolated struct Reeve_V1_DataColumns: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -442,7 +442,7 @@ package nonisolated struct Reeve_V1_DataColumns: Sendable {
   /// SHA-256, 32 bytes each
   package var checksums: Data = Data()
 
-  /// the attempts that wrote them; 0: a shared directory has it
+  /// the attempts that wrote them; 0: the file is in a shared directory
   package var origins: [UInt64] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -485,13 +485,13 @@ package nonisolated struct Reeve_V1_LocationColumns: Sendable {
   fileprivate var _addresses: Reeve_V1_PackedLists? = nil
 }
 
-/// What racks ask each other by way of the master.
+/// Questions and answers about data, which the master relays between racks.
 package nonisolated struct Reeve_V1_DataExchange: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// SET:PATH: which other rack has these?
+  /// SET:PATH of files to locate on other racks
   package var sought: Reeve_V1_PackedStrings {
     get {_sought ?? Reeve_V1_PackedStrings()}
     set {_sought = newValue}
@@ -510,7 +510,7 @@ package nonisolated struct Reeve_V1_DataExchange: Sendable {
   /// Clears the value of `located`. Subsequent reads from it will return its default value.
   package mutating func clearLocated() {self._located = nil}
 
-  /// to a rack: sets of which it is to say how much it has, now and when that changes
+  /// to a rack: data sets whose size it reports now and after each change
   package var sets: Reeve_V1_PackedStrings {
     get {_sets ?? Reeve_V1_PackedStrings()}
     set {_sets = newValue}
@@ -540,7 +540,7 @@ package nonisolated struct Reeve_V1_DataExchange: Sendable {
   fileprivate var _held: Reeve_V1_SetColumns? = nil
 }
 
-/// How much there is of sets of data.
+/// The stored sizes of data sets.
 package nonisolated struct Reeve_V1_SetColumns: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -564,7 +564,7 @@ package nonisolated struct Reeve_V1_SetColumns: Sendable {
   fileprivate var _sets: Reeve_V1_PackedStrings? = nil
 }
 
-/// What a node's machine as a whole uses, of late.
+/// The recent usage of a node's whole machine.
 package nonisolated struct Reeve_V1_NodeUse: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -573,16 +573,16 @@ package nonisolated struct Reeve_V1_NodeUse: Sendable {
   /// thousandths of a core
   package var cpuMillis: Int64 = 0
 
-  /// bytes that nobody else could have
+  /// bytes that are unavailable to other processes
   package var memory: Int64 = 0
 
   /// bytes, where the node keeps its files
   package var diskFree: Int64 = 0
 
-  /// what runs or wants to, in thousandths: the mean of a minute
+  /// the load average of one minute, in thousandths
   package var load: Int64 = 0
 
-  /// Thousandths of the last ten seconds in which something waited; 0 also where the kernel does not tell.
+  /// Pressure: thousandths of the last ten seconds in which a process waited. 0 if the kernel doesn't report it.
   package var cpuPressure: Int64 = 0
 
   package var memoryPressure: Int64 = 0
@@ -599,13 +599,13 @@ package nonisolated struct Reeve_V1_NodeUse: Sendable {
   package init() {}
 }
 
-/// What an attempt that runs uses, every two seconds of its last minute, the oldest first.
+/// The usage of a running attempt: one sample every two seconds of the last minute, oldest first.
 package nonisolated struct Reeve_V1_LiveUse: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// thousandths of a core, since the one before
+  /// thousandths of a CPU, since the previous sample
   package var cpuMillis: [Int64] = []
 
   /// bytes
@@ -614,7 +614,7 @@ package nonisolated struct Reeve_V1_LiveUse: Sendable {
   /// now
   package var processes: UInt32 = 0
 
-  /// absent: nothing of it is saved
+  /// absent: it has no checkpoints
   package var checkpoint: Reeve_V1_CheckpointStatus {
     get {_checkpoint ?? Reeve_V1_CheckpointStatus()}
     set {_checkpoint = newValue}
@@ -624,7 +624,7 @@ package nonisolated struct Reeve_V1_LiveUse: Sendable {
   /// Clears the value of `checkpoint`. Subsequent reads from it will return its default value.
   package mutating func clearCheckpoint() {self._checkpoint = nil}
 
-  /// absent: it has said nothing
+  /// absent: it has reported none
   package var progress: Reeve_V1_TaskProgress {
     get {_progress ?? Reeve_V1_TaskProgress()}
     set {_progress = newValue}
@@ -642,7 +642,7 @@ package nonisolated struct Reeve_V1_LiveUse: Sendable {
   fileprivate var _progress: Reeve_V1_TaskProgress? = nil
 }
 
-/// What has become of the checkpoints of a running attempt.
+/// The state of a running attempt's checkpoints.
 package nonisolated struct Reeve_V1_CheckpointStatus: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -654,10 +654,10 @@ package nonisolated struct Reeve_V1_CheckpointStatus: Sendable {
   /// of all files in it
   package var bytes: Int64 = 0
 
-  /// when that was saved from which it went on; 0: it began anew
+  /// when the restored checkpoint was saved; 0: none was restored
   package var resumedFromMicros: Int64 = 0
 
-  /// of the last save, or of the way back
+  /// of the last save or restore
   package var problem: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -665,7 +665,7 @@ package nonisolated struct Reeve_V1_CheckpointStatus: Sendable {
   package init() {}
 }
 
-/// How much data a node has and has moved, since its agent began.
+/// The data that a node stores, and has transferred since its agent started.
 package nonisolated struct Reeve_V1_DataFigures: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -675,21 +675,21 @@ package nonisolated struct Reeve_V1_DataFigures: Sendable {
 
   package var bytes: Int64 = 0
 
-  /// of those, what was fetched and may be dropped
+  /// the stored bytes that were fetched and can be evicted
   package var cachedBytes: Int64 = 0
 
-  /// of inputs that were there when their tasks came
+  /// of inputs that were on the node already
   package var localBytes: Int64 = 0
 
-  /// of inputs that were not
+  /// of inputs that had to be fetched
   package var fetchedBytes: Int64 = 0
 
   package var servedBytes: Int64 = 0
 
-  /// launches there whose inputs some node had
+  /// launches on this node whose inputs were on some node
   package var placements: Int64 = 0
 
-  /// those of them that no node had more of
+  /// those for which no other node had more of the inputs
   package var localPlacements: Int64 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -697,7 +697,7 @@ package nonisolated struct Reeve_V1_DataFigures: Sendable {
   package init() {}
 }
 
-/// What frameworks tell tasks that run, in that order; lost where somebody on the way is away.
+/// Messages from frameworks to running tasks, in order. They are lost if a rack or node is disconnected.
 package nonisolated struct Reeve_V1_MessageColumns: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for

@@ -92,13 +92,13 @@ extension Reeve_V1_Directory {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Asked of any master by agents.
+    /// > Lookups for agents. Any master answers them.
     package protocol StreamingServiceProtocol: GRPCCore.RegistrableRPCService {
         /// Handle the "Locate" method.
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Where a node has its place.
+        /// > Returns the rack of a node.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Reeve_V1_LocateRequest` messages.
@@ -116,7 +116,7 @@ extension Reeve_V1_Directory {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Who may have checkpoints of a task, where agents keep them for each other.
+        /// > Returns the agents that may have checkpoints of a task.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Reeve_V1_FindHoldersRequest` messages.
@@ -159,13 +159,13 @@ extension Reeve_V1_Directory {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Asked of any master by agents.
+    /// > Lookups for agents. Any master answers them.
     package protocol ServiceProtocol: Reeve_V1_Directory.StreamingServiceProtocol {
         /// Handle the "Locate" method.
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Where a node has its place.
+        /// > Returns the rack of a node.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_LocateRequest` message.
@@ -183,7 +183,7 @@ extension Reeve_V1_Directory {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Who may have checkpoints of a task, where agents keep them for each other.
+        /// > Returns the agents that may have checkpoints of a task.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_FindHoldersRequest` message.
@@ -224,13 +224,13 @@ extension Reeve_V1_Directory {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Asked of any master by agents.
+    /// > Lookups for agents. Any master answers them.
     package protocol SimpleServiceProtocol: Reeve_V1_Directory.ServiceProtocol {
         /// Handle the "Locate" method.
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Where a node has its place.
+        /// > Returns the rack of a node.
         ///
         /// - Parameters:
         ///   - request: A `Reeve_V1_LocateRequest` message.
@@ -248,7 +248,7 @@ extension Reeve_V1_Directory {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Who may have checkpoints of a task, where agents keep them for each other.
+        /// > Returns the agents that may have checkpoints of a task.
         ///
         /// - Parameters:
         ///   - request: A `Reeve_V1_FindHoldersRequest` message.
@@ -413,13 +413,13 @@ extension Reeve_V1_Directory {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Asked of any master by agents.
+    /// > Lookups for agents. Any master answers them.
     package protocol ClientProtocol: Sendable {
         /// Call the "Locate" method.
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Where a node has its place.
+        /// > Returns the rack of a node.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_LocateRequest` message.
@@ -442,7 +442,7 @@ extension Reeve_V1_Directory {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Who may have checkpoints of a task, where agents keep them for each other.
+        /// > Returns the agents that may have checkpoints of a task.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_FindHoldersRequest` message.
@@ -493,7 +493,7 @@ extension Reeve_V1_Directory {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Asked of any master by agents.
+    /// > Lookups for agents. Any master answers them.
     package struct Client<Transport>: ClientProtocol where Transport: GRPCCore.ClientTransport {
         private let client: GRPCCore.GRPCClient<Transport>
 
@@ -509,7 +509,7 @@ extension Reeve_V1_Directory {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Where a node has its place.
+        /// > Returns the rack of a node.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_LocateRequest` message.
@@ -543,7 +543,7 @@ extension Reeve_V1_Directory {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Who may have checkpoints of a task, where agents keep them for each other.
+        /// > Returns the agents that may have checkpoints of a task.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_FindHoldersRequest` message.
@@ -616,7 +616,7 @@ extension Reeve_V1_Directory.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Where a node has its place.
+    /// > Returns the rack of a node.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Reeve_V1_LocateRequest` message.
@@ -645,7 +645,7 @@ extension Reeve_V1_Directory.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Who may have checkpoints of a task, where agents keep them for each other.
+    /// > Returns the agents that may have checkpoints of a task.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Reeve_V1_FindHoldersRequest` message.
@@ -707,7 +707,7 @@ extension Reeve_V1_Directory.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Where a node has its place.
+    /// > Returns the rack of a node.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -740,7 +740,7 @@ extension Reeve_V1_Directory.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Who may have checkpoints of a task, where agents keep them for each other.
+    /// > Returns the agents that may have checkpoints of a task.
     ///
     /// - Parameters:
     ///   - message: request message to send.

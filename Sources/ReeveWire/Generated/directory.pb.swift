@@ -35,7 +35,7 @@ package nonisolated struct Reeve_V1_LocateRequest: Sendable {
   /// empty: the master chooses
   package var rack: String = String()
 
-  /// whose the node is; empty: nobody's yet
+  /// the node's cluster; empty: it has none yet
   package var cluster: Data = Data()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -81,12 +81,12 @@ package nonisolated struct Reeve_V1_FindHoldersRequest: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// who asks
+  /// the calling node
   package var node: String = String()
 
   package var task: UInt64 = 0
 
-  /// whose the task is
+  /// the task's cluster
   package var cluster: Data = Data()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -99,10 +99,10 @@ package nonisolated struct Reeve_V1_FindHoldersReply: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// without the one who asks; the next copy is to go to the first
+  /// without the caller; the first one gets the next copy
   package var holders: [Reeve_V1_CheckpointHolder] = []
 
-  /// What of the task has not changed for so long can go; absent: nothing can, for the task has not ended, or is none.
+  /// The task's checkpoints can be deleted at this age. Absent: keep them, because the task is unfinished or unknown.
   package var keepSeconds: UInt32 {
     get {_keepSeconds ?? 0}
     set {_keepSeconds = newValue}
@@ -112,7 +112,7 @@ package nonisolated struct Reeve_V1_FindHoldersReply: Sendable {
   /// Clears the value of `keepSeconds`. Subsequent reads from it will return its default value.
   package mutating func clearKeepSeconds() {self._keepSeconds = nil}
 
-  /// some may have checkpoints: this is not the task's first attempt
+  /// the task has earlier attempts, so checkpoints may exist
   package var tried: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -129,7 +129,7 @@ package nonisolated struct Reeve_V1_CheckpointHolder: Sendable {
 
   package var node: String = String()
 
-  /// of its agent; empty: nothing has been heard of it yet
+  /// of its agent; empty: not known yet
   package var address: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()

@@ -64,10 +64,10 @@ extension Reeve_V1_FrameworkSession {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > What a framework and the master say to each other. The stream begins with a subscription; the newest of an id wins.
+    /// > The session of a framework with the master. It starts with a subscription, which replaces older sessions of that ID.
     /// > 
-    /// > A framework says what it wants (demand), is offered slices that fit it, and answers with tasks (accept) or not (decline).
-    /// > Its tasks are the tasks of one open job that bears its id: whoever may look at jobs sees them there.
+    /// > The framework sends its demand and gets offers of slices. It accepts them with tasks, or declines them.
+    /// > Its tasks belong to one open job, which has the framework's ID.
     package protocol StreamingServiceProtocol: GRPCCore.RegistrableRPCService {
         /// Handle the "Open" method.
         ///
@@ -94,10 +94,10 @@ extension Reeve_V1_FrameworkSession {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > What a framework and the master say to each other. The stream begins with a subscription; the newest of an id wins.
+    /// > The session of a framework with the master. It starts with a subscription, which replaces older sessions of that ID.
     /// > 
-    /// > A framework says what it wants (demand), is offered slices that fit it, and answers with tasks (accept) or not (decline).
-    /// > Its tasks are the tasks of one open job that bears its id: whoever may look at jobs sees them there.
+    /// > The framework sends its demand and gets offers of slices. It accepts them with tasks, or declines them.
+    /// > Its tasks belong to one open job, which has the framework's ID.
     package protocol ServiceProtocol: Reeve_V1_FrameworkSession.StreamingServiceProtocol {
         /// Handle the "Open" method.
         ///
@@ -122,10 +122,10 @@ extension Reeve_V1_FrameworkSession {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > What a framework and the master say to each other. The stream begins with a subscription; the newest of an id wins.
+    /// > The session of a framework with the master. It starts with a subscription, which replaces older sessions of that ID.
     /// > 
-    /// > A framework says what it wants (demand), is offered slices that fit it, and answers with tasks (accept) or not (decline).
-    /// > Its tasks are the tasks of one open job that bears its id: whoever may look at jobs sees them there.
+    /// > The framework sends its demand and gets offers of slices. It accepts them with tasks, or declines them.
+    /// > Its tasks belong to one open job, which has the framework's ID.
     package protocol SimpleServiceProtocol: Reeve_V1_FrameworkSession.ServiceProtocol {
         /// Handle the "Open" method.
         ///
@@ -199,10 +199,10 @@ extension Reeve_V1_FrameworkSession {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > What a framework and the master say to each other. The stream begins with a subscription; the newest of an id wins.
+    /// > The session of a framework with the master. It starts with a subscription, which replaces older sessions of that ID.
     /// > 
-    /// > A framework says what it wants (demand), is offered slices that fit it, and answers with tasks (accept) or not (decline).
-    /// > Its tasks are the tasks of one open job that bears its id: whoever may look at jobs sees them there.
+    /// > The framework sends its demand and gets offers of slices. It accepts them with tasks, or declines them.
+    /// > Its tasks belong to one open job, which has the framework's ID.
     package protocol ClientProtocol: Sendable {
         /// Call the "Open" method.
         ///
@@ -232,10 +232,10 @@ extension Reeve_V1_FrameworkSession {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > What a framework and the master say to each other. The stream begins with a subscription; the newest of an id wins.
+    /// > The session of a framework with the master. It starts with a subscription, which replaces older sessions of that ID.
     /// > 
-    /// > A framework says what it wants (demand), is offered slices that fit it, and answers with tasks (accept) or not (decline).
-    /// > Its tasks are the tasks of one open job that bears its id: whoever may look at jobs sees them there.
+    /// > The framework sends its demand and gets offers of slices. It accepts them with tasks, or declines them.
+    /// > Its tasks belong to one open job, which has the framework's ID.
     package struct Client<Transport>: ClientProtocol where Transport: GRPCCore.ClientTransport {
         private let client: GRPCCore.GRPCClient<Transport>
 

@@ -31,7 +31,7 @@ package nonisolated enum Reeve_V1_SliceKind: SwiftProtobuf.Enum, Swift.CaseItera
   /// the rack picks the node
   case pooled // = 0
 
-  /// one node's, which the rack has set aside
+  /// on one node, where the rack has reserved it
   case pinned // = 1
   case UNRECOGNIZED(Int)
 
@@ -69,10 +69,10 @@ package nonisolated enum Reeve_V1_UpdateState: SwiftProtobuf.Enum, Swift.CaseIte
   /// the framework has no such task
   case unknown // = 0
 
-  /// accepted; or it has come back, and is placed again without an offer
+  /// accepted, or requeued to be placed without an offer
   case queued // = 1
 
-  /// on its way to a node
+  /// assigned to a rack, and not started yet
   case assigned // = 2
   case running // = 3
   case succeeded // = 4
@@ -128,7 +128,7 @@ package nonisolated struct Reeve_V1_FrameworkUp: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// Given back in the reply to this message; 0 wants none, but is told of an error.
+  /// Repeated in the reply to this message. 0: reply only to report an error.
   package var serial: UInt64 = 0
 
   package var message: Reeve_V1_FrameworkUp.OneOf_Message? = nil
@@ -320,14 +320,14 @@ package nonisolated struct Reeve_V1_FrameworkDown: Sendable {
   package init() {}
 }
 
-/// Several messages as one, in their order: what has gathered while the stream was busy. Only to who has the capability
+/// Several messages that were queued while the stream was busy, in order. The receiver needs the capability
 /// `batches`.
 package nonisolated struct Reeve_V1_Batch: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// of the kind that it is itself in; none is a batch
+  /// of the same type as the enclosing message; never a batch
   package var messages: [Data] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -343,10 +343,10 @@ package nonisolated struct Reeve_V1_Subscribe: Sendable {
 
   package var `protocol`: UInt32 = 0
 
-  /// its id: 1 to 64 letters, digits, `-`, `_`, `.`; the same one brings back what it had
+  /// its ID: 1 to 64 letters, digits, `-`, `_`, `.`; a known ID resumes that framework
   package var framework: String = String()
 
-  /// for people; empty: its id
+  /// for display; empty: its ID
   package var name: String = String()
 
   /// empty: default
@@ -354,10 +354,10 @@ package nonisolated struct Reeve_V1_Subscribe: Sendable {
 
   package var user: String = String()
 
-  /// after its stream ends its tasks go on for so long; 0: they end at once
+  /// how long its tasks continue without a stream; 0: they are killed at once
   package var failoverMicros: Int64 = 0
 
-  /// of the words below, those unknown to the master are ignored
+  /// see Subscribed; the master ignores unknown ones
   package var capabilities: [String] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -372,18 +372,18 @@ package nonisolated struct Reeve_V1_Subscribed: Sendable {
 
   package var framework: String = String()
 
-  /// whose tasks the framework's are
+  /// the job that holds the framework's tasks
   package var job: String = String()
 
   package var term: UInt32 = 0
 
-  /// it had subscribed before, and has what it had; updates not acknowledged come again
+  /// the framework was known; unacknowledged updates are repeated
   package var resumed: Bool = false
 
-  /// what the master has: batches, messages, pinned
+  /// of the master: batches, messages, pinned
   package var capabilities: [String] = []
 
-  /// both ends say something at least so often
+  /// each side sends a message at least this often
   package var heartbeatMicros: Int64 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -391,8 +391,8 @@ package nonisolated struct Reeve_V1_Subscribed: Sendable {
   package init() {}
 }
 
-/// What the framework wants beyond what it has accepted for. Replaces what was demanded before; what is accepted for is taken
-/// off, so that it need be said again only where it changes. Without demand there are no offers.
+/// The further slices that the framework wants. It replaces the previous demand. The master subtracts accepted
+/// slices by itself. Without demand there are no offers.
 package nonisolated struct Reeve_V1_Demand: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -410,7 +410,7 @@ package nonisolated struct Reeve_V1_ShapeDemand: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// the framework's name for it, which offers bear; each once
+  /// unique in the demand; offers repeat it
   package var key: UInt32 = 0
 
   package var shape: Reeve_V1_Resources {
@@ -424,15 +424,15 @@ package nonisolated struct Reeve_V1_ShapeDemand: Sendable {
 
   package var count: UInt32 = 0
 
-  /// wanted first, by name
+  /// the names of preferred racks
   package var racks: [String] = []
 
-  /// so long only those racks are offered, counted from when it was first demanded
+  /// other racks are offered only this long after the first demand
   package var waitMicros: Int64 = 0
 
   package var kind: Reeve_V1_SliceKind = .pooled
 
-  /// all must be met by a node; tasks that are accepted for it get them
+  /// a node must meet all; accepted tasks inherit them
   package var constraints: [Reeve_V1_AttributeConstraint] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -454,7 +454,7 @@ package nonisolated struct Reeve_V1_Offers: Sendable {
   package init() {}
 }
 
-/// Slices of one shape on one rack: the tasks of an accept go into them, one or several into each.
+/// Slices of one shape on one rack. Each slice takes one task or several.
 package nonisolated struct Reeve_V1_Offer: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -462,7 +462,7 @@ package nonisolated struct Reeve_V1_Offer: Sendable {
 
   package var id: UInt64 = 0
 
-  /// of the demand that it is for
+  /// of the demand that it answers
   package var key: UInt32 = 0
 
   package var shape: Reeve_V1_Resources {
@@ -493,7 +493,7 @@ package nonisolated struct Reeve_V1_Offer: Sendable {
   fileprivate var _shape: Reeve_V1_Resources? = nil
 }
 
-/// Tasks for slices of one or several offers of one rack. All offers are used up by it: what the tasks do not take goes back.
+/// Tasks for the slices of offers of one rack. It uses up the offers, and returns unused slices.
 package nonisolated struct Reeve_V1_Accept: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -501,7 +501,7 @@ package nonisolated struct Reeve_V1_Accept: Sendable {
 
   package var offers: [UInt64] = []
 
-  /// `id` is the framework's; `addition` names this accept: the same again is answered as the first time.
+  /// `id` is the framework's ID. `addition` identifies this accept: a repeat gets the first answer.
   package var tasks: Reeve_V1_JobSpec {
     get {_tasks ?? Reeve_V1_JobSpec()}
     set {_tasks = newValue}
@@ -518,7 +518,7 @@ package nonisolated struct Reeve_V1_Accept: Sendable {
   fileprivate var _tasks: Reeve_V1_JobSpec? = nil
 }
 
-/// They are not wanted now. The shapes are offered again after a while that grows with each decline; new demand ends it.
+/// Returns offers. Each decline delays the next offers of these shapes more, until the demand changes.
 package nonisolated struct Reeve_V1_Decline: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -546,7 +546,7 @@ package nonisolated struct Reeve_V1_Rescind: Sendable {
   package init() {}
 }
 
-/// Ends tasks, by their ids. Those unknown, or ended, are answered by an update that says so.
+/// Kills tasks by ID. For an unknown or ended task, the master sends an update with its state.
 package nonisolated struct Reeve_V1_KillTasks: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -559,8 +559,8 @@ package nonisolated struct Reeve_V1_KillTasks: Sendable {
   package init() {}
 }
 
-/// To what runs as a task, which reads it as a line of the file that REEVE_MESSAGES names. The reply says that it was handed on
-/// to the task's rack; it is lost where the rack, the node or the task is gone by then.
+/// A message that a task reads as a line of the file REEVE_MESSAGES. The reply confirms that it was sent to the
+/// task's rack. It is lost if the rack, the node or the task is gone by then.
 package nonisolated struct Reeve_V1_TaskMessage: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -576,13 +576,13 @@ package nonisolated struct Reeve_V1_TaskMessage: Sendable {
   package init() {}
 }
 
-/// The latest of each task: of several changes between two messages the last is told. Columns, one entry a task.
+/// The latest state of tasks, as columns with one entry per task. Intermediate states may be left out.
 package nonisolated struct Reeve_V1_TaskUpdates: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// to be acknowledged; 0 where not
+  /// for the acknowledgement; 0: none is needed
   package var ids: [UInt64] = []
 
   /// ids of tasks
@@ -598,7 +598,7 @@ package nonisolated struct Reeve_V1_TaskUpdates: Sendable {
   /// UpdateState
   package var states: [UInt32] = []
 
-  /// codes such as out-of-memory; empty where all is well
+  /// codes such as out-of-memory; empty: no problem
   package var reasons: Reeve_V1_PackedStrings {
     get {_reasons ?? Reeve_V1_PackedStrings()}
     set {_reasons = newValue}
@@ -611,7 +611,7 @@ package nonisolated struct Reeve_V1_TaskUpdates: Sendable {
   /// exit code, or minus the signal
   package var statuses: [Int32] = []
 
-  /// where it runs or ran; empty where it does not
+  /// of the latest attempt; empty: none
   package var nodes: Reeve_V1_PackedStrings {
     get {_nodes ?? Reeve_V1_PackedStrings()}
     set {_nodes = newValue}
@@ -657,7 +657,7 @@ package nonisolated struct Reeve_V1_Reconcile: Sendable {
   package init() {}
 }
 
-/// The framework is done: its tasks are ended, its job is closed, its id is not taken again.
+/// Removes the framework: kills its tasks and closes its job. The ID can't be used again.
 package nonisolated struct Reeve_V1_TearDown: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -668,7 +668,7 @@ package nonisolated struct Reeve_V1_TearDown: Sendable {
   package init() {}
 }
 
-/// Of one message of the framework: it was done, or changed nothing.
+/// The answer to one message of the framework. A rejected message changes nothing.
 package nonisolated struct Reeve_V1_FrameworkReply: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -676,7 +676,7 @@ package nonisolated struct Reeve_V1_FrameworkReply: Sendable {
 
   package var serial: UInt64 = 0
 
-  /// absent: done
+  /// absent: success
   package var problem: Reeve_V1_Problem {
     get {_problem ?? Reeve_V1_Problem()}
     set {_problem = newValue}
@@ -686,7 +686,7 @@ package nonisolated struct Reeve_V1_FrameworkReply: Sendable {
   /// Clears the value of `problem`. Subsequent reads from it will return its default value.
   package mutating func clearProblem() {self._problem = nil}
 
-  /// of an accept: how many it has; of a kill: how many it changes
+  /// the number of tasks that an accept created or a kill affected
   package var tasks: UInt64 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()

@@ -25,7 +25,7 @@ fileprivate nonisolated struct _GeneratedWithProtocGenSwiftVersion: SwiftProtobu
   typealias Version = _2
 }
 
-/// Amounts of what a node has and a task asks for.
+/// The capacity of a node, or the request of a task.
 package nonisolated struct Reeve_V1_Resources: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -45,13 +45,13 @@ package nonisolated struct Reeve_V1_Resources: Sendable {
   package init() {}
 }
 
-/// A node is out of service: nothing more is placed on it.
+/// A draining node gets no new tasks.
 package nonisolated struct Reeve_V1_Drain: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// wall time: what still runs there then is ended, and queued again; 0: never
+  /// wall time at which remaining tasks are stopped and requeued; 0: never
   package var endsMicros: Int64 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -59,7 +59,7 @@ package nonisolated struct Reeve_V1_Drain: Sendable {
   package init() {}
 }
 
-/// Who shares the cluster, and how.
+/// A group of frameworks with a common share of the cluster.
 package nonisolated struct Reeve_V1_Role: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -151,8 +151,8 @@ package nonisolated struct Reeve_V1_PackedLists: Sendable {
   fileprivate var _strings: Reeve_V1_PackedStrings? = nil
 }
 
-/// What an attribute of a node must be: one of the values; with `not`, none of them, which a node without the attribute meets,
-/// too. Every node has its name and that of its rack as the attributes `node` and `rack`.
+/// A node's attribute must have one of the values. With `not`, it must have none of them or be missing.
+/// Every node has the attributes `node` and `rack`.
 package nonisolated struct Reeve_V1_AttributeConstraint: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -169,7 +169,7 @@ package nonisolated struct Reeve_V1_AttributeConstraint: Sendable {
   package init() {}
 }
 
-/// So much of a custom resource, such as GPUs or licences.
+/// An amount of a custom resource, such as GPUs or licences.
 package nonisolated struct Reeve_V1_Units: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -179,7 +179,7 @@ package nonisolated struct Reeve_V1_Units: Sendable {
 
   package var count: Int64 = 0
 
-  /// where they are told apart: as many as the count
+  /// one for each unit, if the units have IDs
   package var ids: [String] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -187,13 +187,13 @@ package nonisolated struct Reeve_V1_Units: Sendable {
   package init() {}
 }
 
-/// What a task asks of where it goes beside cores, memory, disk and attributes.
+/// A task's requirements other than CPUs, memory, disk and attributes.
 package nonisolated struct Reeve_V1_PlacementRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// how its node is chosen: 1 pack, 2 spread; 0: as the cluster does
+  /// 1 pack, 2 spread; 0: the cluster's rule
   package var rule: UInt32 = 0
 
   /// sorted by name
@@ -202,10 +202,10 @@ package nonisolated struct Reeve_V1_PlacementRequest: Sendable {
   /// its node runs nothing else meanwhile
   package var exclusive: Bool = false
 
-  /// no two tasks that say the same run on one node at a time
+  /// tasks with the same value never share a node
   package var apart: String = String()
 
-  /// of what no two run on the same: 0 a node, 1 a rack
+  /// the scope of `apart`: 0 node, 1 rack
   package var apartBy: UInt32 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -213,7 +213,7 @@ package nonisolated struct Reeve_V1_PlacementRequest: Sendable {
   package init() {}
 }
 
-/// What tasks of a job share.
+/// Settings that tasks of a job share.
 package nonisolated struct Reeve_V1_TaskTemplate: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -303,7 +303,7 @@ package nonisolated struct Reeve_V1_TaskTemplate: @unchecked Sendable {
     set {_uniqueStorage()._outputs = newValue}
   }
 
-  /// so long after its submission; 0: none
+  /// counted from the submission; 0: none
   package var deadlineMicros: Int64 {
     get {_storage._deadlineMicros}
     set {_uniqueStorage()._deadlineMicros = newValue}
@@ -315,7 +315,7 @@ package nonisolated struct Reeve_V1_TaskTemplate: @unchecked Sendable {
     set {_uniqueStorage()._constraints = newValue}
   }
 
-  /// absent: nothing is asked
+  /// absent: no requirements
   package var placement: Reeve_V1_PlacementRequest {
     get {_storage._placement ?? Reeve_V1_PlacementRequest()}
     set {_uniqueStorage()._placement = newValue}
@@ -341,7 +341,7 @@ package nonisolated struct Reeve_V1_TaskTemplate: @unchecked Sendable {
   /// Clears the value of `checkpoint`. Subsequent reads from it will return its default value.
   package mutating func clearCheckpoint() {_uniqueStorage()._checkpoint = nil}
 
-  /// bytes that it may come to have as it needs more; 0: what it asks for
+  /// bytes to which its request may grow; 0: it doesn't grow
   package var memoryMax: Int64 {
     get {_storage._memoryMax}
     set {_uniqueStorage()._memoryMax = newValue}
@@ -400,7 +400,7 @@ package nonisolated struct Reeve_V1_OutputFiles: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// relative to where it runs
+  /// relative to the working directory
   package var stdout: String = String()
 
   package var stderr: String = String()
@@ -413,7 +413,7 @@ package nonisolated struct Reeve_V1_OutputFiles: Sendable {
   package init() {}
 }
 
-/// What a running task is to have of its node from now on.
+/// New resources for a running task.
 package nonisolated struct Reeve_V1_ResourceChange: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -463,7 +463,7 @@ package nonisolated struct Reeve_V1_AmountChange: Sendable {
 
   package var amount: Int64 = 0
 
-  /// more than before, or less where it is negative
+  /// added to the current amount; may be negative
   package var relative: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -471,7 +471,7 @@ package nonisolated struct Reeve_V1_AmountChange: Sendable {
   package init() {}
 }
 
-/// A directory that is saved while a task runs: its next attempt finds it as it was then.
+/// A directory that is saved while a task runs, and restored for its next attempt.
 package nonisolated struct Reeve_V1_CheckpointRule: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -499,7 +499,7 @@ package nonisolated struct Reeve_V1_CheckpointRule: Sendable {
   fileprivate var _warning: Reeve_V1_TimeWarning? = nil
 }
 
-/// What a task's priority is made of, and what users are due.
+/// The terms of a task's priority, and the users' shares.
 package nonisolated struct Reeve_V1_PriorityCriteria: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -507,7 +507,7 @@ package nonisolated struct Reeve_V1_PriorityCriteria: Sendable {
 
   package var terms: [Reeve_V1_PriorityTerm] = []
 
-  /// sorted by user; all others are due 1
+  /// sorted by user; other users have a share of 1
   package var shares: [Reeve_V1_UserShare] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -525,7 +525,7 @@ package nonisolated struct Reeve_V1_PriorityTerm: Sendable {
 
   package var weight: Double = 0
 
-  /// how much counts as one, above 0
+  /// the amount that counts as one, above 0
   package var per: Double = 0
 
   package var label: String = String()
@@ -568,7 +568,7 @@ package nonisolated struct Reeve_V1_UserShare: Sendable {
   package init() {}
 }
 
-/// When a failed task is tried again by itself.
+/// When a failed task is retried automatically.
 package nonisolated struct Reeve_V1_RetryRule: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -582,7 +582,7 @@ package nonisolated struct Reeve_V1_RetryRule: Sendable {
   /// one byte each; empty: any
   package var exitCodes: Data = Data()
 
-  /// FailureReason, one byte each; empty: any that another try may change
+  /// FailureReason, one byte each; empty: all that a retry can fix
   package var reasons: Data = Data()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -675,7 +675,7 @@ package nonisolated struct Reeve_V1_JobSpec: @unchecked Sendable {
     set {_uniqueStorage()._open = newValue}
   }
 
-  /// not empty: these are added to the open job of that id, once for each such name
+  /// not empty: add the tasks to the open job `id`, once per name
   package var addition: String {
     get {_storage._addition}
     set {_uniqueStorage()._addition = newValue}
@@ -708,7 +708,7 @@ package nonisolated struct Reeve_V1_OuterDependency: Sendable {
   /// empty: the whole job; task by task, its only array
   package var task: String = String()
 
-  /// 0 succeeded, 1 failed, 2 ended; and 4 for task by task
+  /// 0 succeeded, 1 failed, 2 ended; plus 4 to pair tasks by index
   package var kind: UInt32 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -724,14 +724,14 @@ package nonisolated struct Reeve_V1_TaskArray: Sendable {
 
   package var entry: UInt32 = 0
 
-  /// runs of indices
+  /// ranges of indices
   package var firsts: [UInt32] = []
 
   package var steps: [UInt32] = []
 
   package var counts: [UInt32] = []
 
-  /// at most so many at a time; 0: no limit
+  /// the limit on tasks that run at once; 0: none
   package var parallel: UInt32 = 0
 
   /// one a task, or none
@@ -752,7 +752,7 @@ package nonisolated struct Reeve_V1_TaskArray: Sendable {
 }
 
 /// Columns of entries, each a task or an array of them. In chunks of a large job the ends count from the start of the chunk,
-/// while templates, dependencies and entries are places in the whole job.
+/// while templates, dependencies and entries are indices in the whole job.
 package nonisolated struct Reeve_V1_TaskColumns: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -767,7 +767,7 @@ package nonisolated struct Reeve_V1_TaskColumns: Sendable {
   /// Clears the value of `names`. Subsequent reads from it will return its default value.
   package mutating func clearNames() {self._names = nil}
 
-  /// places in the job's templates
+  /// indices in the job's templates
   package var templates: [UInt32] = []
 
   package var arguments: Reeve_V1_PackedLists {
@@ -782,10 +782,10 @@ package nonisolated struct Reeve_V1_TaskColumns: Sendable {
   /// compressed sparse rows over `dependencies`
   package var dependencyEnds: [UInt32] = []
 
-  /// places of entries in the job
+  /// indices of entries in the job
   package var dependencies: [UInt32] = []
 
-  /// one byte an edge: condition, and 4 for task by task; empty: all 0
+  /// one byte per edge, as OuterDependency.kind; empty: all 0
   package var dependencyKinds: Data = Data()
 
   /// in the order of their entries

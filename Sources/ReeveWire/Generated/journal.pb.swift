@@ -20,7 +20,7 @@ fileprivate nonisolated struct _GeneratedWithProtocGenSwiftVersion: SwiftProtobu
   typealias Version = _2
 }
 
-/// What the journal holds: facts, never commands. One group is what one turn of the master decided.
+/// The facts that one turn of the master decided. The journal never holds commands.
 package nonisolated struct Reeve_V1_JournalGroup: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -569,7 +569,7 @@ package nonisolated struct Reeve_V1_JobSubmitted: Sendable {
   fileprivate var _spec: Reeve_V1_JobSpec? = nil
 }
 
-/// Tasks by their places in their job or its part; no task is the whole job, whatever is added to it.
+/// Tasks by their indices in the job or its part. Without tasks: the whole job, including later additions.
 package nonisolated struct Reeve_V1_OuterTarget: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -586,7 +586,7 @@ package nonisolated struct Reeve_V1_OuterTarget: Sendable {
   package init() {}
 }
 
-/// Runs of consecutive tasks, none of which passes its job's end.
+/// Ranges of consecutive tasks. Each range stays within one job.
 package nonisolated struct Reeve_V1_TaskRuns: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -675,7 +675,7 @@ package nonisolated struct Reeve_V1_PolicySet: Sendable {
 
   package var backfill: Bool = false
 
-  /// absent: the plain ones
+  /// absent: the defaults
   package var criteria: Reeve_V1_PriorityCriteria {
     get {_criteria ?? Reeve_V1_PriorityCriteria()}
     set {_criteria = newValue}
@@ -697,7 +697,7 @@ package nonisolated struct Reeve_V1_PolicySet: Sendable {
   fileprivate var _criteria: Reeve_V1_PriorityCriteria? = nil
 }
 
-/// Nothing is added to it any more.
+/// The job accepts no more tasks.
 package nonisolated struct Reeve_V1_JobClosed: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -707,7 +707,7 @@ package nonisolated struct Reeve_V1_JobClosed: Sendable {
 
   package var wallMicros: Int64 = 0
 
-  /// FailureReason; 0 where somebody closed it
+  /// FailureReason; 0: a user closed it
   package var reason: UInt32 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -715,7 +715,7 @@ package nonisolated struct Reeve_V1_JobClosed: Sendable {
   package init() {}
 }
 
-/// A framework, or what a known one says of itself by now.
+/// A new framework, or new settings of a known one.
 package nonisolated struct Reeve_V1_SubscribedFramework: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -724,7 +724,7 @@ package nonisolated struct Reeve_V1_SubscribedFramework: Sendable {
   /// counted from 1
   package var framework: UInt32 = 0
 
-  /// whose tasks its are
+  /// the job that holds its tasks
   package var job: UInt32 = 0
 
   package var id: String = String()
@@ -817,7 +817,7 @@ package nonisolated struct Reeve_V1_RackGranted: Sendable {
   /// Clears the value of `generation`. Subsequent reads from it will return its default value.
   package mutating func clearGeneration() {self._generation = nil}
 
-  /// somebody wants it there: it is not moved as long as that process lives
+  /// an operator chose the process, so the rack stays there while it lives
   package var byOrder: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -838,7 +838,7 @@ package nonisolated struct Reeve_V1_NodePlaced: Sendable {
 
   package var rack: UInt32 = 0
 
-  /// absent where it was in no other rack before
+  /// absent: it was in no other rack before
   package var since: Reeve_V1_Generation {
     get {_since ?? Reeve_V1_Generation()}
     set {_since = newValue}
@@ -855,7 +855,7 @@ package nonisolated struct Reeve_V1_NodePlaced: Sendable {
   fileprivate var _since: Reeve_V1_Generation? = nil
 }
 
-/// It stays in its rack whatever its agent says, or no longer.
+/// Sets whether a node stays in its rack even if its agent names another.
 package nonisolated struct Reeve_V1_NodeKept: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for

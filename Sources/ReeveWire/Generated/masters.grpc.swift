@@ -92,7 +92,7 @@ extension Reeve_V1_Masters {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > The masters themselves: who leads, and who stands by for it.
+    /// > Lists and controls the leader and the standbys.
     package protocol StreamingServiceProtocol: GRPCCore.RegistrableRPCService {
         /// Handle the "List" method.
         ///
@@ -112,7 +112,7 @@ extension Reeve_V1_Masters {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Has a master that stands by lead. Answered when the one that leads begins to leave.
+        /// > Promotes a standby. The reply comes when the leader starts to step down.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Reeve_V1_PromoteRequest` messages.
@@ -155,7 +155,7 @@ extension Reeve_V1_Masters {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > The masters themselves: who leads, and who stands by for it.
+    /// > Lists and controls the leader and the standbys.
     package protocol ServiceProtocol: Reeve_V1_Masters.StreamingServiceProtocol {
         /// Handle the "List" method.
         ///
@@ -175,7 +175,7 @@ extension Reeve_V1_Masters {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Has a master that stands by lead. Answered when the one that leads begins to leave.
+        /// > Promotes a standby. The reply comes when the leader starts to step down.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_PromoteRequest` message.
@@ -216,7 +216,7 @@ extension Reeve_V1_Masters {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > The masters themselves: who leads, and who stands by for it.
+    /// > Lists and controls the leader and the standbys.
     package protocol SimpleServiceProtocol: Reeve_V1_Masters.ServiceProtocol {
         /// Handle the "List" method.
         ///
@@ -236,7 +236,7 @@ extension Reeve_V1_Masters {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Has a master that stands by lead. Answered when the one that leads begins to leave.
+        /// > Promotes a standby. The reply comes when the leader starts to step down.
         ///
         /// - Parameters:
         ///   - request: A `Reeve_V1_PromoteRequest` message.
@@ -401,7 +401,7 @@ extension Reeve_V1_Masters {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > The masters themselves: who leads, and who stands by for it.
+    /// > Lists and controls the leader and the standbys.
     package protocol ClientProtocol: Sendable {
         /// Call the "List" method.
         ///
@@ -426,7 +426,7 @@ extension Reeve_V1_Masters {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Has a master that stands by lead. Answered when the one that leads begins to leave.
+        /// > Promotes a standby. The reply comes when the leader starts to step down.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_PromoteRequest` message.
@@ -477,7 +477,7 @@ extension Reeve_V1_Masters {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > The masters themselves: who leads, and who stands by for it.
+    /// > Lists and controls the leader and the standbys.
     package struct Client<Transport>: ClientProtocol where Transport: GRPCCore.ClientTransport {
         private let client: GRPCCore.GRPCClient<Transport>
 
@@ -523,7 +523,7 @@ extension Reeve_V1_Masters {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Has a master that stands by lead. Answered when the one that leads begins to leave.
+        /// > Promotes a standby. The reply comes when the leader starts to step down.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_PromoteRequest` message.
@@ -621,7 +621,7 @@ extension Reeve_V1_Masters.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Has a master that stands by lead. Answered when the one that leads begins to leave.
+    /// > Promotes a standby. The reply comes when the leader starts to step down.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Reeve_V1_PromoteRequest` message.
@@ -712,7 +712,7 @@ extension Reeve_V1_Masters.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Has a master that stands by lead. Answered when the one that leads begins to leave.
+    /// > Promotes a standby. The reply comes when the leader starts to step down.
     ///
     /// - Parameters:
     ///   - message: request message to send.

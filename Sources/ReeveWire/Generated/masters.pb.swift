@@ -35,7 +35,7 @@ package nonisolated struct Reeve_V1_ListMastersReply: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// the one that leads first
+  /// the leader first
   package var masters: [Reeve_V1_MasterStatus] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -52,12 +52,12 @@ package nonisolated struct Reeve_V1_MasterStatus: Sendable {
 
   package var leads: Bool = false
 
-  /// turns of the one that leads that it does not have yet
+  /// the number of the leader's turns that it lacks
   package var behind: UInt64 = 0
 
   package var pid: UInt32 = 0
 
-  /// where it speaks HTTP, as `host:port`
+  /// its HTTP address, as `host:port`
   package var http: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -70,7 +70,7 @@ package nonisolated struct Reeve_V1_PromoteRequest: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// empty: the one that is the least behind
+  /// empty: the most up-to-date standby
   package var address: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -85,7 +85,7 @@ package nonisolated struct Reeve_V1_PromoteReply: Sendable {
 
   package var address: String = String()
 
-  /// present: refused, nothing changed
+  /// present: rejected, nothing changed
   package var problem: Reeve_V1_Problem {
     get {_problem ?? Reeve_V1_Problem()}
     set {_problem = newValue}

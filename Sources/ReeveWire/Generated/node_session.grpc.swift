@@ -64,7 +64,7 @@ extension Reeve_V1_NodeSession {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > The stream of one node. The agent says hello and states what it has in one message; the rack answers with its generation.
+    /// > The session of one node. The agent starts with its full state. The rack answers with its generation.
     package protocol StreamingServiceProtocol: GRPCCore.RegistrableRPCService {
         /// Handle the "Open" method.
         ///
@@ -91,7 +91,7 @@ extension Reeve_V1_NodeSession {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > The stream of one node. The agent says hello and states what it has in one message; the rack answers with its generation.
+    /// > The session of one node. The agent starts with its full state. The rack answers with its generation.
     package protocol ServiceProtocol: Reeve_V1_NodeSession.StreamingServiceProtocol {
         /// Handle the "Open" method.
         ///
@@ -116,7 +116,7 @@ extension Reeve_V1_NodeSession {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > The stream of one node. The agent says hello and states what it has in one message; the rack answers with its generation.
+    /// > The session of one node. The agent starts with its full state. The rack answers with its generation.
     package protocol SimpleServiceProtocol: Reeve_V1_NodeSession.ServiceProtocol {
         /// Handle the "Open" method.
         ///
@@ -190,7 +190,7 @@ extension Reeve_V1_NodeSession {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > The stream of one node. The agent says hello and states what it has in one message; the rack answers with its generation.
+    /// > The session of one node. The agent starts with its full state. The rack answers with its generation.
     package protocol ClientProtocol: Sendable {
         /// Call the "Open" method.
         ///
@@ -220,7 +220,7 @@ extension Reeve_V1_NodeSession {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > The stream of one node. The agent says hello and states what it has in one message; the rack answers with its generation.
+    /// > The session of one node. The agent starts with its full state. The rack answers with its generation.
     package struct Client<Transport>: ClientProtocol where Transport: GRPCCore.ClientTransport {
         private let client: GRPCCore.GRPCClient<Transport>
 
@@ -478,7 +478,7 @@ extension Reeve_V1_NodeFiles {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > What runs: an attempt that does not, or not for two seconds yet, is left out.
+        /// > Returns the usage of attempts that have been running for at least two seconds.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Reeve_V1_ReadUseRequest` messages.
@@ -583,7 +583,7 @@ extension Reeve_V1_NodeFiles {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > What runs: an attempt that does not, or not for two seconds yet, is left out.
+        /// > Returns the usage of attempts that have been running for at least two seconds.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_ReadUseRequest` message.
@@ -688,7 +688,7 @@ extension Reeve_V1_NodeFiles {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > What runs: an attempt that does not, or not for two seconds yet, is left out.
+        /// > Returns the usage of attempts that have been running for at least two seconds.
         ///
         /// - Parameters:
         ///   - request: A `Reeve_V1_ReadUseRequest` message.
@@ -1038,7 +1038,7 @@ extension Reeve_V1_NodeFiles {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > What runs: an attempt that does not, or not for two seconds yet, is left out.
+        /// > Returns the usage of attempts that have been running for at least two seconds.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_ReadUseRequest` message.
@@ -1199,7 +1199,7 @@ extension Reeve_V1_NodeFiles {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > What runs: an attempt that does not, or not for two seconds yet, is left out.
+        /// > Returns the usage of attempts that have been running for at least two seconds.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_ReadUseRequest` message.
@@ -1378,7 +1378,7 @@ extension Reeve_V1_NodeFiles.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > What runs: an attempt that does not, or not for two seconds yet, is left out.
+    /// > Returns the usage of attempts that have been running for at least two seconds.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Reeve_V1_ReadUseRequest` message.
@@ -1544,7 +1544,7 @@ extension Reeve_V1_NodeFiles.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > What runs: an attempt that does not, or not for two seconds yet, is left out.
+    /// > Returns the usage of attempts that have been running for at least two seconds.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -1760,7 +1760,7 @@ extension Reeve_V1_NodeCheckpoints {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Served by agents that keep tasks' checkpoints for each other, and not by those that have a directory in common for them.
+    /// > Copies checkpoints between agents. Agents with a shared checkpoint directory don't serve it.
     package protocol StreamingServiceProtocol: GRPCCore.RegistrableRPCService {
         /// Handle the "List" method.
         ///
@@ -1794,7 +1794,7 @@ extension Reeve_V1_NodeCheckpoints {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Fetches one from another agent, and answers when it has it.
+        /// > Fetches a checkpoint from another agent, and answers when it is stored.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Reeve_V1_CopyCheckpointRequest` messages.
@@ -1833,7 +1833,7 @@ extension Reeve_V1_NodeCheckpoints {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Served by agents that keep tasks' checkpoints for each other, and not by those that have a directory in common for them.
+    /// > Copies checkpoints between agents. Agents with a shared checkpoint directory don't serve it.
     package protocol ServiceProtocol: Reeve_V1_NodeCheckpoints.StreamingServiceProtocol {
         /// Handle the "List" method.
         ///
@@ -1867,7 +1867,7 @@ extension Reeve_V1_NodeCheckpoints {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Fetches one from another agent, and answers when it has it.
+        /// > Fetches a checkpoint from another agent, and answers when it is stored.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_CopyCheckpointRequest` message.
@@ -1904,7 +1904,7 @@ extension Reeve_V1_NodeCheckpoints {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Served by agents that keep tasks' checkpoints for each other, and not by those that have a directory in common for them.
+    /// > Copies checkpoints between agents. Agents with a shared checkpoint directory don't serve it.
     package protocol SimpleServiceProtocol: Reeve_V1_NodeCheckpoints.ServiceProtocol {
         /// Handle the "List" method.
         ///
@@ -1939,7 +1939,7 @@ extension Reeve_V1_NodeCheckpoints {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Fetches one from another agent, and answers when it has it.
+        /// > Fetches a checkpoint from another agent, and answers when it is stored.
         ///
         /// - Parameters:
         ///   - request: A `Reeve_V1_CopyCheckpointRequest` message.
@@ -2139,7 +2139,7 @@ extension Reeve_V1_NodeCheckpoints {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Served by agents that keep tasks' checkpoints for each other, and not by those that have a directory in common for them.
+    /// > Copies checkpoints between agents. Agents with a shared checkpoint directory don't serve it.
     package protocol ClientProtocol: Sendable {
         /// Call the "List" method.
         ///
@@ -2183,7 +2183,7 @@ extension Reeve_V1_NodeCheckpoints {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Fetches one from another agent, and answers when it has it.
+        /// > Fetches a checkpoint from another agent, and answers when it is stored.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_CopyCheckpointRequest` message.
@@ -2230,7 +2230,7 @@ extension Reeve_V1_NodeCheckpoints {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Served by agents that keep tasks' checkpoints for each other, and not by those that have a directory in common for them.
+    /// > Copies checkpoints between agents. Agents with a shared checkpoint directory don't serve it.
     package struct Client<Transport>: ClientProtocol where Transport: GRPCCore.ClientTransport {
         private let client: GRPCCore.GRPCClient<Transport>
 
@@ -2304,7 +2304,7 @@ extension Reeve_V1_NodeCheckpoints {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Fetches one from another agent, and answers when it has it.
+        /// > Fetches a checkpoint from another agent, and answers when it is stored.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_CopyCheckpointRequest` message.
@@ -2421,7 +2421,7 @@ extension Reeve_V1_NodeCheckpoints.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Fetches one from another agent, and answers when it has it.
+    /// > Fetches a checkpoint from another agent, and answers when it is stored.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Reeve_V1_CopyCheckpointRequest` message.
@@ -2535,7 +2535,7 @@ extension Reeve_V1_NodeCheckpoints.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Fetches one from another agent, and answers when it has it.
+    /// > Fetches a checkpoint from another agent, and answers when it is stored.
     ///
     /// - Parameters:
     ///   - message: request message to send.

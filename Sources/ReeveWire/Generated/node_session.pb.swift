@@ -166,7 +166,7 @@ package nonisolated struct Reeve_V1_NodeStatement: @unchecked Sendable {
   /// Clears the value of `running`. Subsequent reads from it will return its default value.
   package mutating func clearRunning() {_uniqueStorage()._running = nil}
 
-  /// by each that runs, in the same order
+  /// the resources of each running attempt, in the same order
   package var held: [Reeve_V1_Resources] {
     get {_storage._held}
     set {_uniqueStorage()._held = newValue}
@@ -182,7 +182,7 @@ package nonisolated struct Reeve_V1_NodeStatement: @unchecked Sendable {
   /// Clears the value of `ends`. Subsequent reads from it will return its default value.
   package mutating func clearEnds() {_uniqueStorage()._ends = nil}
 
-  /// the highest so far
+  /// the highest generation that the agent has seen
   package var obeyed: Reeve_V1_Generation {
     get {_storage._obeyed ?? Reeve_V1_Generation()}
     set {_uniqueStorage()._obeyed = newValue}
@@ -192,13 +192,13 @@ package nonisolated struct Reeve_V1_NodeStatement: @unchecked Sendable {
   /// Clears the value of `obeyed`. Subsequent reads from it will return its default value.
   package mutating func clearObeyed() {_uniqueStorage()._obeyed = nil}
 
-  /// which of the process's racks the master has sent it to
+  /// the rack that the master placed it in; a process can have several
   package var rack: UInt32 {
     get {_storage._rack}
     set {_uniqueStorage()._rack = newValue}
   }
 
-  /// grows from statement to statement of an incarnation
+  /// increases with each statement of an incarnation
   package var serial: UInt64 {
     get {_storage._serial}
     set {_uniqueStorage()._serial = newValue}
@@ -222,7 +222,7 @@ package nonisolated struct Reeve_V1_NodeStatement: @unchecked Sendable {
     set {_uniqueStorage()._claims = newValue}
   }
 
-  /// why the node takes no task; empty: it is well
+  /// why the node accepts no tasks; empty: it is healthy
   package var problem: String {
     get {_storage._problem}
     set {_uniqueStorage()._problem = newValue}
@@ -241,7 +241,7 @@ package nonisolated struct Reeve_V1_NodeStatement: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-/// What an attempt takes of its node beside cores, memory and disk.
+/// An attempt's claim on its node other than CPUs, memory and disk.
 package nonisolated struct Reeve_V1_HeldClaim: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -289,7 +289,7 @@ package nonisolated struct Reeve_V1_NodeReport: @unchecked Sendable {
   /// Clears the value of `ends`. Subsequent reads from it will return its default value.
   package mutating func clearEnds() {_uniqueStorage()._ends = nil}
 
-  /// Launches that never fit, did not for too long, were to be ended before they started, or found the node unwell.
+  /// Launches that can't fit, waited too long for room, were killed before they started, or found the node unhealthy.
   package var refused: Reeve_V1_AttemptColumns {
     get {_storage._refused ?? Reeve_V1_AttemptColumns()}
     set {_uniqueStorage()._refused = newValue}
@@ -318,7 +318,7 @@ package nonisolated struct Reeve_V1_NodeReport: @unchecked Sendable {
   /// Clears the value of `health`. Subsequent reads from it will return its default value.
   package mutating func clearHealth() {_uniqueStorage()._health = nil}
 
-  /// where it has changed
+  /// only if it has changed
   package var use: Reeve_V1_NodeUse {
     get {_storage._use ?? Reeve_V1_NodeUse()}
     set {_uniqueStorage()._use = newValue}
@@ -340,7 +340,7 @@ package nonisolated struct Reeve_V1_NodeReport: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-/// It holds something else than before.
+/// The new resources of an attempt.
 package nonisolated struct Reeve_V1_ResizedAttempt: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -369,7 +369,7 @@ package nonisolated struct Reeve_V1_NodeHealth: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// why the node takes no task; empty: it is well
+  /// why the node accepts no tasks; empty: it is healthy
   package var problem: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -382,7 +382,7 @@ package nonisolated struct Reeve_V1_NodeData: @unchecked Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// since the last report; in the first ones of a session everything
+  /// new files; the first reports of a session list all
   package var stored: Reeve_V1_DataColumns {
     get {_storage._stored ?? Reeve_V1_DataColumns()}
     set {_uniqueStorage()._stored = newValue}
@@ -402,7 +402,7 @@ package nonisolated struct Reeve_V1_NodeData: @unchecked Sendable {
   /// Clears the value of `dropped`. Subsequent reads from it will return its default value.
   package mutating func clearDropped() {_uniqueStorage()._dropped = nil}
 
-  /// inputs of launches that are not there
+  /// missing inputs of launches
   package var wanted: Reeve_V1_PackedStrings {
     get {_storage._wanted ?? Reeve_V1_PackedStrings()}
     set {_uniqueStorage()._wanted = newValue}
@@ -412,7 +412,7 @@ package nonisolated struct Reeve_V1_NodeData: @unchecked Sendable {
   /// Clears the value of `wanted`. Subsequent reads from it will return its default value.
   package mutating func clearWanted() {_uniqueStorage()._wanted = nil}
 
-  /// where they have changed
+  /// only if they have changed
   package var figures: Reeve_V1_DataFigures {
     get {_storage._figures ?? Reeve_V1_DataFigures()}
     set {_uniqueStorage()._figures = newValue}
@@ -478,7 +478,7 @@ package nonisolated struct Reeve_V1_NodeOrders: @unchecked Sendable {
     set {_uniqueStorage()._acknowledged = newValue}
   }
 
-  /// launches that come back if they have not started
+  /// launches to return unless they have started
   package var recalled: [UInt64] {
     get {_storage._recalled}
     set {_uniqueStorage()._recalled = newValue}
@@ -514,7 +514,7 @@ package nonisolated struct Reeve_V1_NodeDataOrders: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// who has what was wanted
+  /// the locations of wanted files
   package var located: Reeve_V1_LocationColumns {
     get {_located ?? Reeve_V1_LocationColumns()}
     set {_located = newValue}
@@ -524,7 +524,7 @@ package nonisolated struct Reeve_V1_NodeDataOrders: Sendable {
   /// Clears the value of `located`. Subsequent reads from it will return its default value.
   package mutating func clearLocated() {self._located = nil}
 
-  /// names that a later attempt has written anew
+  /// files that a later attempt has replaced
   package var superseded: Reeve_V1_PackedStrings {
     get {_superseded ?? Reeve_V1_PackedStrings()}
     set {_superseded = newValue}
@@ -625,7 +625,7 @@ package nonisolated struct Reeve_V1_DropCheckpointsRequest: Sendable {
 
   package var task: UInt64 = 0
 
-  /// the last attempt whose checkpoints go
+  /// the last attempt whose checkpoints are deleted
   package var upTo: UInt64 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -677,7 +677,7 @@ package nonisolated struct Reeve_V1_AttemptUse: @unchecked Sendable {
     set {_uniqueStorage()._attempt = newValue}
   }
 
-  /// Since it began.
+  /// Totals since the attempt started.
   package var cpuMicros: Int64 {
     get {_storage._cpuMicros}
     set {_uniqueStorage()._cpuMicros = newValue}
@@ -707,7 +707,7 @@ package nonisolated struct Reeve_V1_AttemptUse: @unchecked Sendable {
   /// Clears the value of `live`. Subsequent reads from it will return its default value.
   package mutating func clearLive() {_uniqueStorage()._live = nil}
 
-  /// what it has of the node
+  /// its current resources
   package var resources: Reeve_V1_Resources {
     get {_storage._resources ?? Reeve_V1_Resources()}
     set {_uniqueStorage()._resources = newValue}
@@ -724,7 +724,7 @@ package nonisolated struct Reeve_V1_AttemptUse: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-/// Fails with NOT_FOUND where the node does not have just that, with RESOURCE_EXHAUSTED where too many read already.
+/// Fails with NOT_FOUND if the node lacks this version of the file, and with RESOURCE_EXHAUSTED if it has too many readers.
 package nonisolated struct Reeve_V1_ReadDataRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -809,13 +809,13 @@ package nonisolated struct Reeve_V1_ReadLogRequest: Sendable {
   /// JOB/TASK: the name under which an ended attempt's files are kept
   package var keptAs: String = String()
 
-  /// not 0: begins so many bytes before the end, where that is after `offset`
+  /// not 0: start this many bytes before the end, but not before `offset`
   package var last: UInt64 = 0
 
-  /// not 0: one chunk, of at most so many bytes; it comes where there are none, too
+  /// not 0: send exactly one chunk, of at most this many bytes
   package var limit: UInt32 = 0
 
-  /// not 0: begins so many lines before the end, where that is after `offset`
+  /// not 0: start this many lines before the end, but not before `offset`
   package var lastLines: UInt64 = 0
 
   /// where the stream goes; relative: to the attempt's sandbox; empty: its node keeps the output
@@ -852,12 +852,12 @@ package nonisolated struct Reeve_V1_LogChunk: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// later than the end of the one before where what was there has not been kept
+  /// a gap after the previous chunk means that output was discarded
   package var offset: UInt64 = 0
 
   package var data: Data = Data()
 
-  /// of all that was written, by then
+  /// the bytes written so far
   package var size: UInt64 = 0
 
   package var files: Reeve_V1_FilesReply {

@@ -64,9 +64,9 @@ extension Reeve_V1_RackSession {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > The stream of one rack: offers flow up, tasks flow down. It begins with a hello; the master answers with the rack's
-    /// > assignment, to a spare once there is a rack for it; the rack then states all that it has, once it is complete, and from
-    /// > there on differences go both ways.
+    /// > The session of one rack: offers flow up, tasks flow down. The rack starts with a hello. The master answers with an
+    /// > assignment, which a spare gets only when a rack needs it. The rack then sends its full state. After that, both sides
+    /// > send only changes.
     package protocol StreamingServiceProtocol: GRPCCore.RegistrableRPCService {
         /// Handle the "Open" method.
         ///
@@ -93,9 +93,9 @@ extension Reeve_V1_RackSession {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > The stream of one rack: offers flow up, tasks flow down. It begins with a hello; the master answers with the rack's
-    /// > assignment, to a spare once there is a rack for it; the rack then states all that it has, once it is complete, and from
-    /// > there on differences go both ways.
+    /// > The session of one rack: offers flow up, tasks flow down. The rack starts with a hello. The master answers with an
+    /// > assignment, which a spare gets only when a rack needs it. The rack then sends its full state. After that, both sides
+    /// > send only changes.
     package protocol ServiceProtocol: Reeve_V1_RackSession.StreamingServiceProtocol {
         /// Handle the "Open" method.
         ///
@@ -120,9 +120,9 @@ extension Reeve_V1_RackSession {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > The stream of one rack: offers flow up, tasks flow down. It begins with a hello; the master answers with the rack's
-    /// > assignment, to a spare once there is a rack for it; the rack then states all that it has, once it is complete, and from
-    /// > there on differences go both ways.
+    /// > The session of one rack: offers flow up, tasks flow down. The rack starts with a hello. The master answers with an
+    /// > assignment, which a spare gets only when a rack needs it. The rack then sends its full state. After that, both sides
+    /// > send only changes.
     package protocol SimpleServiceProtocol: Reeve_V1_RackSession.ServiceProtocol {
         /// Handle the "Open" method.
         ///
@@ -196,9 +196,9 @@ extension Reeve_V1_RackSession {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > The stream of one rack: offers flow up, tasks flow down. It begins with a hello; the master answers with the rack's
-    /// > assignment, to a spare once there is a rack for it; the rack then states all that it has, once it is complete, and from
-    /// > there on differences go both ways.
+    /// > The session of one rack: offers flow up, tasks flow down. The rack starts with a hello. The master answers with an
+    /// > assignment, which a spare gets only when a rack needs it. The rack then sends its full state. After that, both sides
+    /// > send only changes.
     package protocol ClientProtocol: Sendable {
         /// Call the "Open" method.
         ///
@@ -228,9 +228,9 @@ extension Reeve_V1_RackSession {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > The stream of one rack: offers flow up, tasks flow down. It begins with a hello; the master answers with the rack's
-    /// > assignment, to a spare once there is a rack for it; the rack then states all that it has, once it is complete, and from
-    /// > there on differences go both ways.
+    /// > The session of one rack: offers flow up, tasks flow down. The rack starts with a hello. The master answers with an
+    /// > assignment, which a spare gets only when a rack needs it. The rack then sends its full state. After that, both sides
+    /// > send only changes.
     package struct Client<Transport>: ClientProtocol where Transport: GRPCCore.ClientTransport {
         private let client: GRPCCore.GRPCClient<Transport>
 

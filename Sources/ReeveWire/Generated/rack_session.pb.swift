@@ -125,7 +125,7 @@ package nonisolated struct Reeve_V1_Heartbeat: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// from a rack: no master is heard; the node's place may be another's by now
+  /// from a rack: it has no master, so the node may have been moved
   package var withoutMaster: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -149,7 +149,7 @@ package nonisolated struct Reeve_V1_RackHello: Sendable {
   /// where agents reach this process
   package var address: String = String()
 
-  /// random, one a rack scheduler
+  /// random for each rack scheduler
   package var incarnation: UInt64 = 0
 
   /// RackHello.Claim
@@ -194,13 +194,13 @@ package nonisolated struct Reeve_V1_RackAssignment: Sendable {
   /// Clears the value of `generation`. Subsequent reads from it will return its default value.
   package mutating func clearGeneration() {self._generation = nil}
 
-  /// whom to expect
+  /// the nodes to expect
   package var roster: [Reeve_V1_RosterNode] = []
 
   /// the rack's
   package var name: String = String()
 
-  /// nodes of it that are out of service
+  /// its draining nodes
   package var drained: [UInt32] = []
 
   /// the cluster's rule: 1 pack, 2 spread; 0: pack
@@ -228,7 +228,7 @@ package nonisolated struct Reeve_V1_RosterNode: Sendable {
 
   package var name: String = String()
 
-  /// of a node that was in another rack: what may order anything of it is this at least
+  /// of a moved node: the lowest generation that it may obey
   package var since: Reeve_V1_Generation {
     get {_since ?? Reeve_V1_Generation()}
     set {_since = newValue}
@@ -245,13 +245,13 @@ package nonisolated struct Reeve_V1_RosterNode: Sendable {
   fileprivate var _since: Reeve_V1_Generation? = nil
 }
 
-/// In a statement: everything. In a report: what is new, in one order.
+/// The full state in a statement, or the changes in a report.
 package nonisolated struct Reeve_V1_RackReport: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// the last batch of launches that is in `offer`
+  /// the last batch of launches that `offer` accounts for
   package var countedIn: UInt64 {
     get {_storage._countedIn}
     set {_uniqueStorage()._countedIn = newValue}
@@ -286,7 +286,7 @@ package nonisolated struct Reeve_V1_RackReport: @unchecked Sendable {
   /// Clears the value of `ends`. Subsequent reads from it will return its default value.
   package mutating func clearEnds() {_uniqueStorage()._ends = nil}
 
-  /// came back unstarted
+  /// returned without starting
   package var returned: Reeve_V1_AttemptColumns {
     get {_storage._returned ?? Reeve_V1_AttemptColumns()}
     set {_uniqueStorage()._returned = newValue}
@@ -296,7 +296,7 @@ package nonisolated struct Reeve_V1_RackReport: @unchecked Sendable {
   /// Clears the value of `returned`. Subsequent reads from it will return its default value.
   package mutating func clearReturned() {_uniqueStorage()._returned = nil}
 
-  /// were on nodes that are lost, or that are back without them
+  /// their node was lost, or returned without them
   package var lost: Reeve_V1_LostColumns {
     get {_storage._lost ?? Reeve_V1_LostColumns()}
     set {_uniqueStorage()._lost = newValue}
@@ -315,13 +315,13 @@ package nonisolated struct Reeve_V1_RackReport: @unchecked Sendable {
   /// Clears the value of `offer`. Subsequent reads from it will return its default value.
   package mutating func clearOffer() {_uniqueStorage()._offer = nil}
 
-  /// changed since last said; statement: all
+  /// changed nodes; statement: all
   package var nodes: [Reeve_V1_NodeState] {
     get {_storage._nodes}
     set {_uniqueStorage()._nodes = newValue}
   }
 
-  /// room that is set aside from now on
+  /// new reservations
   package var held: Reeve_V1_HeldColumns {
     get {_storage._held ?? Reeve_V1_HeldColumns()}
     set {_uniqueStorage()._held = newValue}
@@ -331,13 +331,13 @@ package nonisolated struct Reeve_V1_RackReport: @unchecked Sendable {
   /// Clears the value of `held`. Subsequent reads from it will return its default value.
   package mutating func clearHeld() {_uniqueStorage()._held = nil}
 
-  /// room that is not, or not any more: HoldID
+  /// reservations that failed or ended: HoldID
   package var unheld: [UInt64] {
     get {_storage._unheld}
     set {_uniqueStorage()._unheld = newValue}
   }
 
-  /// what is being ended for what is held
+  /// attempts that are being preempted for reservations
   package var preempted: Reeve_V1_PreemptionColumns {
     get {_storage._preempted ?? Reeve_V1_PreemptionColumns()}
     set {_uniqueStorage()._preempted = newValue}
@@ -421,10 +421,10 @@ package nonisolated struct Reeve_V1_RackOffer: Sendable {
   /// nodes that no other node exceeds in everything
   package var largest: [Reeve_V1_Resources] = []
 
-  /// a task that is over by then may run beside what is being gathered
+  /// a task that ends within this time may use reserved resources
   package var fillsWithinMicros: Int64 = 0
 
-  /// what runs of the lowest priorities, each role's in ascending order
+  /// usage of the lowest priorities, ascending for each role
   package var uses: [Reeve_V1_PriorityUse] = []
 
   /// of shapes that are spread
@@ -438,7 +438,7 @@ package nonisolated struct Reeve_V1_RackOffer: Sendable {
   fileprivate var _free: Reeve_V1_Resources? = nil
 }
 
-/// How loaded the nodes are that the next tasks of a shape go to, each with that task; ascending.
+/// For the next tasks of a shape, the load of the node after the task is placed; ascending.
 package nonisolated struct Reeve_V1_ShapeLoads: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -492,7 +492,7 @@ package nonisolated struct Reeve_V1_ShapeFit: Sendable {
   /// how many of it wait here
   package var waiting: UInt32 = 0
 
-  /// how many could beside `fits`, if they end in time
+  /// how many more could start if they end in time
   package var fills: UInt32 = 0
 
   /// some node would take one if it were empty
@@ -579,19 +579,19 @@ package nonisolated struct Reeve_V1_NodeState: @unchecked Sendable {
   /// Clears the value of `data`. Subsequent reads from it will return its default value.
   package mutating func clearData() {_uniqueStorage()._data = nil}
 
-  /// why it takes no task, as its agent finds; empty: it is well
+  /// why it accepts no tasks, from its agent; empty: it is healthy
   package var problem: String {
     get {_storage._problem}
     set {_uniqueStorage()._problem = newValue}
   }
 
-  /// why its rack tries it with one task at a time; empty: it does not
+  /// why its rack gives it one task at a time; empty: no such limit
   package var doubt: String {
     get {_storage._doubt}
     set {_uniqueStorage()._doubt = newValue}
   }
 
-  /// absent: nobody has looked
+  /// absent: not measured yet
   package var use: Reeve_V1_NodeUse {
     get {_storage._use ?? Reeve_V1_NodeUse()}
     set {_uniqueStorage()._use = newValue}
@@ -637,7 +637,7 @@ package nonisolated struct Reeve_V1_RackOrders: @unchecked Sendable {
   /// Clears the value of `kills`. Subsequent reads from it will return its default value.
   package mutating func clearKills() {_uniqueStorage()._kills = nil}
 
-  /// ends that are durable or moot
+  /// results that are durable or obsolete
   package var acknowledged: [UInt64] {
     get {_storage._acknowledged}
     set {_uniqueStorage()._acknowledged = newValue}
@@ -648,7 +648,7 @@ package nonisolated struct Reeve_V1_RackOrders: @unchecked Sendable {
     set {_uniqueStorage()._recalls = newValue}
   }
 
-  /// present: replaces what was asked about
+  /// present: replaces the shapes that the rack reports on
   package var shapes: Reeve_V1_ShapeList {
     get {_storage._shapes ?? Reeve_V1_ShapeList()}
     set {_uniqueStorage()._shapes = newValue}
@@ -693,13 +693,13 @@ package nonisolated struct Reeve_V1_RackOrders: @unchecked Sendable {
     set {_uniqueStorage()._services = newValue}
   }
 
-  /// of the rack from now on
+  /// nodes that join the rack
   package var arrivals: [Reeve_V1_RosterNode] {
     get {_storage._arrivals}
     set {_uniqueStorage()._arrivals = newValue}
   }
 
-  /// NodeNumber; another's from now on
+  /// NodeNumber; nodes that move to another rack
   package var departures: [UInt32] {
     get {_storage._departures}
     set {_uniqueStorage()._departures = newValue}
@@ -742,7 +742,7 @@ package nonisolated struct Reeve_V1_RackOrders: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-/// A node goes out of service, or is in it again.
+/// A node starts or stops draining.
 package nonisolated struct Reeve_V1_ServiceChange: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -757,7 +757,7 @@ package nonisolated struct Reeve_V1_ServiceChange: Sendable {
   package init() {}
 }
 
-/// Room for one of a shape, to be set aside on one node. One that is known: what it may take from now on.
+/// Reserves room for one task of a shape on one node. For a known ID, it updates the resources that may be preempted.
 package nonisolated struct Reeve_V1_HoldRoom: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -766,15 +766,15 @@ package nonisolated struct Reeve_V1_HoldRoom: Sendable {
   /// HoldID; counted by the master
   package var id: UInt64 = 0
 
-  /// one that the rack has been asked about
+  /// one of the shapes that the rack reports on
   package var shape: UInt32 = 0
 
-  /// where it fits nowhere now: as soon as what runs has made room
+  /// if it fits nowhere now, wait until running tasks free the room
   package var gather: Bool = false
 
   package var takes: [Reeve_V1_HoldTake] = []
 
-  /// absent: nothing is ended for its priority
+  /// absent: no preemption by priority
   package var preemption: Reeve_V1_Preemption {
     get {_preemption ?? Reeve_V1_Preemption()}
     set {_preemption = newValue}
@@ -791,7 +791,7 @@ package nonisolated struct Reeve_V1_HoldRoom: Sendable {
   fileprivate var _preemption: Reeve_V1_Preemption? = nil
 }
 
-/// What a role runs at a lower priority may be ended.
+/// Allows preempting a role's attempts of lower priority.
 package nonisolated struct Reeve_V1_Preemption: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -807,7 +807,7 @@ package nonisolated struct Reeve_V1_Preemption: Sendable {
   package init() {}
 }
 
-/// So much may be taken from what a role runs on the rack, by ending it: a level to reach, not a step.
+/// The total resources that may be preempted from a role on this rack. It replaces the previous total.
 package nonisolated struct Reeve_V1_HoldTake: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -832,7 +832,7 @@ package nonisolated struct Reeve_V1_HoldTake: Sendable {
   fileprivate var _most: Reeve_V1_Resources? = nil
 }
 
-/// Launches of the same message that go where room is held for them.
+/// Launches of the same message that use reservations.
 package nonisolated struct Reeve_V1_HoldUses: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -848,7 +848,7 @@ package nonisolated struct Reeve_V1_HoldUses: Sendable {
   package init() {}
 }
 
-/// Of attempts that the rack has stated.
+/// The master's knowledge about attempts in the rack's statement.
 package nonisolated struct Reeve_V1_KnownAttempts: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -862,7 +862,7 @@ package nonisolated struct Reeve_V1_KnownAttempts: Sendable {
   /// from the start; 0: none
   package var timeLimitsMicros: [Int64] = []
 
-  /// may be empty as a whole, where all are 0
+  /// empty if all are 0
   package var priorities: [Int32] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -914,7 +914,7 @@ package nonisolated struct Reeve_V1_Shape: Sendable {
 
   package var constraints: [Reeve_V1_AttributeConstraint] = []
 
-  /// absent: nothing is asked
+  /// absent: no requirements
   package var placement: Reeve_V1_PlacementRequest {
     get {_placement ?? Reeve_V1_PlacementRequest()}
     set {_placement = newValue}

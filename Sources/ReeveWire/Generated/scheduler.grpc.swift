@@ -218,13 +218,13 @@ extension Reeve_V1_Scheduler {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > What people and programs ask of a cluster.
+    /// > The service for the command line. Other programs use reeve.api.v1.
     package protocol StreamingServiceProtocol: GRPCCore.RegistrableRPCService {
         /// Handle the "Submit" method.
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > One job of at most 1 MiB. Idempotent: the same job again is answered as the first time.
+        /// > Submits a job of at most 1 MiB. A repeat gets the first answer.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Reeve_V1_SubmitRequest` messages.
@@ -242,7 +242,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > A large job in chunks of at most 1 MiB. It exists when the last of them, the commit, is answered.
+        /// > Submits a large job in chunks of at most 1 MiB. The job exists when the final commit is answered.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Reeve_V1_SubmitChunk` messages.
@@ -260,7 +260,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > What users want done with jobs and tasks: journaled before it is answered.
+        /// > Runs a user's command. It is journaled before the reply.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Reeve_V1_OrderRequest` messages.
@@ -278,7 +278,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Gives a running attempt more or less of its node, if that has it.
+        /// > Changes the resources of a running attempt, if its node has room.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Reeve_V1_ResizeRequest` messages.
@@ -296,7 +296,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Strikes a lost node off the roster: tasks that wait for it wait no longer.
+        /// > Removes a lost node, so that tasks stop waiting for it.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Reeve_V1_ForgetNodeRequest` messages.
@@ -346,7 +346,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > What people look at while it changes, without an end: at most five events a second of each topic, with its whole state.
+        /// > Streams the full state of each topic when it changes, at most five times a second. It never ends.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Reeve_V1_EventsRequest` messages.
@@ -400,7 +400,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > For programs: many requests on one stream, at most 64 unanswered, answers in order.
+        /// > These carry many requests on one stream. At most 64 may be unanswered, and answers come in order.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Reeve_V1_SubmitRequest` messages.
@@ -439,13 +439,13 @@ extension Reeve_V1_Scheduler {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > What people and programs ask of a cluster.
+    /// > The service for the command line. Other programs use reeve.api.v1.
     package protocol ServiceProtocol: Reeve_V1_Scheduler.StreamingServiceProtocol {
         /// Handle the "Submit" method.
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > One job of at most 1 MiB. Idempotent: the same job again is answered as the first time.
+        /// > Submits a job of at most 1 MiB. A repeat gets the first answer.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_SubmitRequest` message.
@@ -463,7 +463,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > A large job in chunks of at most 1 MiB. It exists when the last of them, the commit, is answered.
+        /// > Submits a large job in chunks of at most 1 MiB. The job exists when the final commit is answered.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Reeve_V1_SubmitChunk` messages.
@@ -481,7 +481,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > What users want done with jobs and tasks: journaled before it is answered.
+        /// > Runs a user's command. It is journaled before the reply.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_OrderRequest` message.
@@ -499,7 +499,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Gives a running attempt more or less of its node, if that has it.
+        /// > Changes the resources of a running attempt, if its node has room.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_ResizeRequest` message.
@@ -517,7 +517,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Strikes a lost node off the roster: tasks that wait for it wait no longer.
+        /// > Removes a lost node, so that tasks stop waiting for it.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_ForgetNodeRequest` message.
@@ -567,7 +567,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > What people look at while it changes, without an end: at most five events a second of each topic, with its whole state.
+        /// > Streams the full state of each topic when it changes, at most five times a second. It never ends.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_EventsRequest` message.
@@ -621,7 +621,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > For programs: many requests on one stream, at most 64 unanswered, answers in order.
+        /// > These carry many requests on one stream. At most 64 may be unanswered, and answers come in order.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Reeve_V1_SubmitRequest` messages.
@@ -658,13 +658,13 @@ extension Reeve_V1_Scheduler {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > What people and programs ask of a cluster.
+    /// > The service for the command line. Other programs use reeve.api.v1.
     package protocol SimpleServiceProtocol: Reeve_V1_Scheduler.ServiceProtocol {
         /// Handle the "Submit" method.
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > One job of at most 1 MiB. Idempotent: the same job again is answered as the first time.
+        /// > Submits a job of at most 1 MiB. A repeat gets the first answer.
         ///
         /// - Parameters:
         ///   - request: A `Reeve_V1_SubmitRequest` message.
@@ -682,7 +682,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > A large job in chunks of at most 1 MiB. It exists when the last of them, the commit, is answered.
+        /// > Submits a large job in chunks of at most 1 MiB. The job exists when the final commit is answered.
         ///
         /// - Parameters:
         ///   - request: A stream of `Reeve_V1_SubmitChunk` messages.
@@ -700,7 +700,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > What users want done with jobs and tasks: journaled before it is answered.
+        /// > Runs a user's command. It is journaled before the reply.
         ///
         /// - Parameters:
         ///   - request: A `Reeve_V1_OrderRequest` message.
@@ -718,7 +718,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Gives a running attempt more or less of its node, if that has it.
+        /// > Changes the resources of a running attempt, if its node has room.
         ///
         /// - Parameters:
         ///   - request: A `Reeve_V1_ResizeRequest` message.
@@ -736,7 +736,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Strikes a lost node off the roster: tasks that wait for it wait no longer.
+        /// > Removes a lost node, so that tasks stop waiting for it.
         ///
         /// - Parameters:
         ///   - request: A `Reeve_V1_ForgetNodeRequest` message.
@@ -787,7 +787,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > What people look at while it changes, without an end: at most five events a second of each topic, with its whole state.
+        /// > Streams the full state of each topic when it changes, at most five times a second. It never ends.
         ///
         /// - Parameters:
         ///   - request: A `Reeve_V1_EventsRequest` message.
@@ -843,7 +843,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > For programs: many requests on one stream, at most 64 unanswered, answers in order.
+        /// > These carry many requests on one stream. At most 64 may be unanswered, and answers come in order.
         ///
         /// - Parameters:
         ///   - request: A stream of `Reeve_V1_SubmitRequest` messages.
@@ -1319,13 +1319,13 @@ extension Reeve_V1_Scheduler {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > What people and programs ask of a cluster.
+    /// > The service for the command line. Other programs use reeve.api.v1.
     package protocol ClientProtocol: Sendable {
         /// Call the "Submit" method.
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > One job of at most 1 MiB. Idempotent: the same job again is answered as the first time.
+        /// > Submits a job of at most 1 MiB. A repeat gets the first answer.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_SubmitRequest` message.
@@ -1348,7 +1348,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > A large job in chunks of at most 1 MiB. It exists when the last of them, the commit, is answered.
+        /// > Submits a large job in chunks of at most 1 MiB. The job exists when the final commit is answered.
         ///
         /// - Parameters:
         ///   - request: A streaming request producing `Reeve_V1_SubmitChunk` messages.
@@ -1371,7 +1371,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > What users want done with jobs and tasks: journaled before it is answered.
+        /// > Runs a user's command. It is journaled before the reply.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_OrderRequest` message.
@@ -1394,7 +1394,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Gives a running attempt more or less of its node, if that has it.
+        /// > Changes the resources of a running attempt, if its node has room.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_ResizeRequest` message.
@@ -1417,7 +1417,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Strikes a lost node off the roster: tasks that wait for it wait no longer.
+        /// > Removes a lost node, so that tasks stop waiting for it.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_ForgetNodeRequest` message.
@@ -1482,7 +1482,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > What people look at while it changes, without an end: at most five events a second of each topic, with its whole state.
+        /// > Streams the full state of each topic when it changes, at most five times a second. It never ends.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_EventsRequest` message.
@@ -1551,7 +1551,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > For programs: many requests on one stream, at most 64 unanswered, answers in order.
+        /// > These carry many requests on one stream. At most 64 may be unanswered, and answers come in order.
         ///
         /// - Parameters:
         ///   - request: A streaming request producing `Reeve_V1_SubmitRequest` messages.
@@ -1598,7 +1598,7 @@ extension Reeve_V1_Scheduler {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > What people and programs ask of a cluster.
+    /// > The service for the command line. Other programs use reeve.api.v1.
     package struct Client<Transport>: ClientProtocol where Transport: GRPCCore.ClientTransport {
         private let client: GRPCCore.GRPCClient<Transport>
 
@@ -1614,7 +1614,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > One job of at most 1 MiB. Idempotent: the same job again is answered as the first time.
+        /// > Submits a job of at most 1 MiB. A repeat gets the first answer.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_SubmitRequest` message.
@@ -1648,7 +1648,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > A large job in chunks of at most 1 MiB. It exists when the last of them, the commit, is answered.
+        /// > Submits a large job in chunks of at most 1 MiB. The job exists when the final commit is answered.
         ///
         /// - Parameters:
         ///   - request: A streaming request producing `Reeve_V1_SubmitChunk` messages.
@@ -1682,7 +1682,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > What users want done with jobs and tasks: journaled before it is answered.
+        /// > Runs a user's command. It is journaled before the reply.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_OrderRequest` message.
@@ -1716,7 +1716,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Gives a running attempt more or less of its node, if that has it.
+        /// > Changes the resources of a running attempt, if its node has room.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_ResizeRequest` message.
@@ -1750,7 +1750,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Strikes a lost node off the roster: tasks that wait for it wait no longer.
+        /// > Removes a lost node, so that tasks stop waiting for it.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_ForgetNodeRequest` message.
@@ -1846,7 +1846,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > What people look at while it changes, without an end: at most five events a second of each topic, with its whole state.
+        /// > Streams the full state of each topic when it changes, at most five times a second. It never ends.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_EventsRequest` message.
@@ -1944,7 +1944,7 @@ extension Reeve_V1_Scheduler {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > For programs: many requests on one stream, at most 64 unanswered, answers in order.
+        /// > These carry many requests on one stream. At most 64 may be unanswered, and answers come in order.
         ///
         /// - Parameters:
         ///   - request: A streaming request producing `Reeve_V1_SubmitRequest` messages.
@@ -2009,7 +2009,7 @@ extension Reeve_V1_Scheduler.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > One job of at most 1 MiB. Idempotent: the same job again is answered as the first time.
+    /// > Submits a job of at most 1 MiB. A repeat gets the first answer.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Reeve_V1_SubmitRequest` message.
@@ -2038,7 +2038,7 @@ extension Reeve_V1_Scheduler.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > A large job in chunks of at most 1 MiB. It exists when the last of them, the commit, is answered.
+    /// > Submits a large job in chunks of at most 1 MiB. The job exists when the final commit is answered.
     ///
     /// - Parameters:
     ///   - request: A streaming request producing `Reeve_V1_SubmitChunk` messages.
@@ -2067,7 +2067,7 @@ extension Reeve_V1_Scheduler.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > What users want done with jobs and tasks: journaled before it is answered.
+    /// > Runs a user's command. It is journaled before the reply.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Reeve_V1_OrderRequest` message.
@@ -2096,7 +2096,7 @@ extension Reeve_V1_Scheduler.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Gives a running attempt more or less of its node, if that has it.
+    /// > Changes the resources of a running attempt, if its node has room.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Reeve_V1_ResizeRequest` message.
@@ -2125,7 +2125,7 @@ extension Reeve_V1_Scheduler.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Strikes a lost node off the roster: tasks that wait for it wait no longer.
+    /// > Removes a lost node, so that tasks stop waiting for it.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Reeve_V1_ForgetNodeRequest` message.
@@ -2206,7 +2206,7 @@ extension Reeve_V1_Scheduler.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > What people look at while it changes, without an end: at most five events a second of each topic, with its whole state.
+    /// > Streams the full state of each topic when it changes, at most five times a second. It never ends.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Reeve_V1_EventsRequest` message.
@@ -2289,7 +2289,7 @@ extension Reeve_V1_Scheduler.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > For programs: many requests on one stream, at most 64 unanswered, answers in order.
+    /// > These carry many requests on one stream. At most 64 may be unanswered, and answers come in order.
     ///
     /// - Parameters:
     ///   - request: A streaming request producing `Reeve_V1_SubmitRequest` messages.
@@ -2343,7 +2343,7 @@ extension Reeve_V1_Scheduler.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > One job of at most 1 MiB. Idempotent: the same job again is answered as the first time.
+    /// > Submits a job of at most 1 MiB. A repeat gets the first answer.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -2376,7 +2376,7 @@ extension Reeve_V1_Scheduler.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > A large job in chunks of at most 1 MiB. It exists when the last of them, the commit, is answered.
+    /// > Submits a large job in chunks of at most 1 MiB. The job exists when the final commit is answered.
     ///
     /// - Parameters:
     ///   - metadata: Additional metadata to send, defaults to empty.
@@ -2410,7 +2410,7 @@ extension Reeve_V1_Scheduler.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > What users want done with jobs and tasks: journaled before it is answered.
+    /// > Runs a user's command. It is journaled before the reply.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -2443,7 +2443,7 @@ extension Reeve_V1_Scheduler.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Gives a running attempt more or less of its node, if that has it.
+    /// > Changes the resources of a running attempt, if its node has room.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -2476,7 +2476,7 @@ extension Reeve_V1_Scheduler.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Strikes a lost node off the roster: tasks that wait for it wait no longer.
+    /// > Removes a lost node, so that tasks stop waiting for it.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -2569,7 +2569,7 @@ extension Reeve_V1_Scheduler.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > What people look at while it changes, without an end: at most five events a second of each topic, with its whole state.
+    /// > Streams the full state of each topic when it changes, at most five times a second. It never ends.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -2664,7 +2664,7 @@ extension Reeve_V1_Scheduler.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > For programs: many requests on one stream, at most 64 unanswered, answers in order.
+    /// > These carry many requests on one stream. At most 64 may be unanswered, and answers come in order.
     ///
     /// - Parameters:
     ///   - metadata: Additional metadata to send, defaults to empty.

@@ -95,7 +95,7 @@ package nonisolated struct Reeve_V1_Event: Sendable {
     set {state = .task(newValue)}
   }
 
-  /// there is no such job or task, yet
+  /// the job or task doesn't exist yet
   package var problem: Reeve_V1_Problem {
     get {
       if case .problem(let v)? = state {return v}
@@ -111,7 +111,7 @@ package nonisolated struct Reeve_V1_Event: Sendable {
     case job(Reeve_V1_JobProgress)
     /// of one
     case task(Reeve_V1_TaskViewColumns)
-    /// there is no such job or task, yet
+    /// the job or task doesn't exist yet
     case problem(Reeve_V1_Problem)
 
   }
@@ -173,7 +173,7 @@ package nonisolated struct Reeve_V1_SubmitCommit: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// how many in all, against a stream that was cut short
+  /// the total number, to detect a truncated stream
   package var tasks: UInt64 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -193,7 +193,7 @@ package nonisolated struct Reeve_V1_SubmitReply: Sendable {
   /// the very same job had been submitted before, by another call
   package var known: Bool = false
 
-  /// present: refused, nothing changed
+  /// present: rejected, nothing changed
   package var problem: Reeve_V1_Problem {
     get {_problem ?? Reeve_V1_Problem()}
     set {_problem = newValue}
@@ -210,7 +210,7 @@ package nonisolated struct Reeve_V1_SubmitReply: Sendable {
   fileprivate var _problem: Reeve_V1_Problem? = nil
 }
 
-/// A refusal that people can act on.
+/// Changes the resources of a running task.
 package nonisolated struct Reeve_V1_ResizeRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -241,7 +241,7 @@ package nonisolated struct Reeve_V1_ResizeReply: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// absent: it is done
+  /// absent: success
   package var problem: Reeve_V1_Problem {
     get {_problem ?? Reeve_V1_Problem()}
     set {_problem = newValue}
@@ -525,7 +525,7 @@ package nonisolated struct Reeve_V1_PriorityOrder: Sendable {
   package init() {}
 }
 
-/// What has ended otherwise than well, and so will what could not run for it, begins a new round.
+/// Starts a new round for failed tasks, and for the tasks that couldn't run because of them.
 package nonisolated struct Reeve_V1_RetryOrder: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -547,7 +547,7 @@ package nonisolated struct Reeve_V1_PolicyOrder: Sendable {
 
   package var backfill: Bool = false
 
-  /// absent: the plain ones
+  /// absent: the defaults
   package var criteria: Reeve_V1_PriorityCriteria {
     get {_criteria ?? Reeve_V1_PriorityCriteria()}
     set {_criteria = newValue}
@@ -593,7 +593,7 @@ package nonisolated struct Reeve_V1_DeleteFilesOrder: Sendable {
   package init() {}
 }
 
-/// Nothing is added to an open job any more: with its last task it ends.
+/// Closes an open job. It then ends with its last task.
 package nonisolated struct Reeve_V1_CloseOrder: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -675,7 +675,7 @@ package nonisolated struct Reeve_V1_ForgetRoleOrder: Sendable {
   package init() {}
 }
 
-/// As if it had torn itself down.
+/// Has the same effect as the framework's own TearDown.
 package nonisolated struct Reeve_V1_RemoveFrameworkOrder: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -704,7 +704,7 @@ package nonisolated struct Reeve_V1_MoveRackOrder: Sendable {
   package init() {}
 }
 
-/// These nodes are of that rack from now on, whatever their agents say.
+/// Moves nodes to a rack, even if their agents name another.
 package nonisolated struct Reeve_V1_MoveNodesOrder: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -712,7 +712,7 @@ package nonisolated struct Reeve_V1_MoveNodesOrder: Sendable {
 
   package var nodes: [String] = []
 
-  /// empty: they are again where their agents say
+  /// empty: the racks that their agents name
   package var rack: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -720,7 +720,7 @@ package nonisolated struct Reeve_V1_MoveNodesOrder: Sendable {
   package init() {}
 }
 
-/// Nothing more is placed on these nodes, by name.
+/// Stops placing tasks on the named nodes.
 package nonisolated struct Reeve_V1_DrainOrder: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -728,10 +728,10 @@ package nonisolated struct Reeve_V1_DrainOrder: Sendable {
 
   package var nodes: [String] = []
 
-  /// what still runs there after a while is ended, and queued again
+  /// stop and requeue the remaining tasks after `within_micros`
   package var ends: Bool = false
 
-  /// after so long
+  /// counted from now
   package var withinMicros: Int64 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -775,7 +775,7 @@ package nonisolated struct Reeve_V1_TaskSelector: Sendable {
   /// Clears the value of `label`. Subsequent reads from it will return its default value.
   package mutating func clearLabel() {self._label = nil}
 
-  /// empty: anybody
+  /// empty: all users
   package var user: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -790,7 +790,7 @@ package nonisolated struct Reeve_V1_OrderReply: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// tasks that it changes something for
+  /// the number of affected tasks
   package var ordered: UInt64 = 0
 
   package var problem: Reeve_V1_Problem {
@@ -987,13 +987,13 @@ package nonisolated struct Reeve_V1_JobsQuery: Sendable {
   /// empty: all
   package var job: String = String()
 
-  /// also what ended more than an hour ago
+  /// also jobs that ended more than an hour ago
   package var all: Bool = false
 
   /// 0: 1000; the newest first
   package var limit: UInt32 = 0
 
-  /// empty: everybody's
+  /// empty: all users
   package var user: String = String()
 
   /// cursor: the `next` of the page before
@@ -1041,7 +1041,7 @@ package nonisolated struct Reeve_V1_TasksQuery: Sendable {
   /// with command, environment and tails
   package var details: Bool = false
 
-  /// only what has an attempt there; empty: wherever
+  /// only tasks with an attempt on this node; empty: all
   package var node: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1147,13 +1147,13 @@ package nonisolated struct Reeve_V1_FileNeedsQuery: Sendable {
   package init() {}
 }
 
-/// What waits for its turn, in the order in which it is considered.
+/// The queued tasks, in the order in which they are considered.
 package nonisolated struct Reeve_V1_QueueQuery: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// 0: 1000; fewer come where there is much to say of them, or very many are held
+  /// 0: 1000; fewer are returned if entries are large or many tasks are held
   package var limit: UInt32 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1294,7 +1294,7 @@ package nonisolated struct Reeve_V1_FileNeeds: Sendable {
   package init() {}
 }
 
-/// A cluster at one glance.
+/// A summary of the cluster.
 package nonisolated struct Reeve_V1_ClusterOverview: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -1375,7 +1375,7 @@ package nonisolated struct Reeve_V1_ClusterOverview: @unchecked Sendable {
     set {_uniqueStorage()._policy = newValue}
   }
 
-  /// Since the master leads.
+  /// Counted since the leader's term began.
   package var assigned: UInt64 {
     get {_storage._assigned}
     set {_uniqueStorage()._assigned = newValue}
@@ -1478,13 +1478,13 @@ package nonisolated struct Reeve_V1_FrameworkView: @unchecked Sendable {
   /// Clears the value of `offered`. Subsequent reads from it will return its default value.
   package mutating func clearOffered() {_uniqueStorage()._offered = nil}
 
-  /// dominant, of what it has and is offered
+  /// the dominant share of its tasks and offers
   package var share: Double {
     get {_storage._share}
     set {_uniqueStorage()._share = newValue}
   }
 
-  /// what it is due by its role's weight and all demand
+  /// from its role's weight and all demand
   package var fairShare: Double {
     get {_storage._fairShare}
     set {_uniqueStorage()._fairShare = newValue}
@@ -1505,7 +1505,7 @@ package nonisolated struct Reeve_V1_FrameworkView: @unchecked Sendable {
   /// Clears the value of `job`. Subsequent reads from it will return its default value.
   package mutating func clearJob() {_uniqueStorage()._job = nil}
 
-  /// why it is offered nothing more
+  /// why it gets no further offers
   package var code: String {
     get {_storage._code}
     set {_uniqueStorage()._code = newValue}
@@ -1543,10 +1543,10 @@ package nonisolated struct Reeve_V1_DemandView: Sendable {
 
   package var offered: UInt64 = 0
 
-  /// offers that came to nothing, one after the other
+  /// consecutive unused offers
   package var declines: UInt32 = 0
 
-  /// it has no turn for so long
+  /// the time until its next offer
   package var restsMicros: Int64 = 0
 
   package var constraints: [Reeve_V1_AttributeConstraint] = []
@@ -1630,13 +1630,13 @@ package nonisolated struct Reeve_V1_RoleView: @unchecked Sendable {
   /// Clears the value of `offered`. Subsequent reads from it will return its default value.
   package mutating func clearOffered() {_uniqueStorage()._offered = nil}
 
-  /// dominant, of what its frameworks have and are offered
+  /// the dominant share of its frameworks' tasks and offers
   package var share: Double {
     get {_storage._share}
     set {_uniqueStorage()._share = newValue}
   }
 
-  /// what it is due by its weight and all demand
+  /// from its weight and all demand
   package var fairShare: Double {
     get {_storage._fairShare}
     set {_uniqueStorage()._fairShare = newValue}
@@ -1651,7 +1651,7 @@ package nonisolated struct Reeve_V1_RoleView: @unchecked Sendable {
   /// Clears the value of `history`. Subsequent reads from it will return its default value.
   package mutating func clearHistory() {_uniqueStorage()._history = nil}
 
-  /// The smallest that it waits for while it has less than it is due; absent: nothing.
+  /// The smallest shape that it waits for while it is below its fair share. Absent: none.
   package var blocked: Reeve_V1_BlockedShape {
     get {_storage._blocked ?? Reeve_V1_BlockedShape()}
     set {_uniqueStorage()._blocked = newValue}
@@ -1661,13 +1661,13 @@ package nonisolated struct Reeve_V1_RoleView: @unchecked Sendable {
   /// Clears the value of `blocked`. Subsequent reads from it will return its default value.
   package mutating func clearBlocked() {_uniqueStorage()._blocked = nil}
 
-  /// attempts of its tasks, since the leader has led
+  /// its attempts that were preempted in this term
   package var preempted: UInt64 {
     get {_storage._preempted}
     set {_uniqueStorage()._preempted = newValue}
   }
 
-  /// what they had worked
+  /// the CPU time that they lost
   package var wastedCoreMicros: Int64 {
     get {_storage._wastedCoreMicros}
     set {_uniqueStorage()._wastedCoreMicros = newValue}
@@ -1680,7 +1680,7 @@ package nonisolated struct Reeve_V1_RoleView: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-/// What somebody had against what was due, as long as the leader has led.
+/// The actual and the fair share over time, in the leader's term.
 package nonisolated struct Reeve_V1_ShareHistory: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -1724,7 +1724,7 @@ package nonisolated struct Reeve_V1_BlockedShape: Sendable {
   fileprivate var _shape: Reeve_V1_Resources? = nil
 }
 
-/// Users who have something.
+/// A user with tasks in the cluster.
 package nonisolated struct Reeve_V1_UserView: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -1743,7 +1743,7 @@ package nonisolated struct Reeve_V1_UserView: Sendable {
 
   package var share: Double = 0
 
-  /// of what users have together, by the shares of the criteria
+  /// of the total of all users, by the shares in the criteria
   package var fairShare: Double = 0
 
   package var history: Reeve_V1_ShareHistory {
@@ -1763,7 +1763,7 @@ package nonisolated struct Reeve_V1_UserView: Sendable {
   fileprivate var _history: Reeve_V1_ShareHistory? = nil
 }
 
-/// Why a task is where it is.
+/// Why a task is in its state.
 package nonisolated struct Reeve_V1_Explanation: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -1795,7 +1795,7 @@ package nonisolated struct Reeve_V1_Explanation: Sendable {
   /// Clears the value of `task`. Subsequent reads from it will return its default value.
   package mutating func clearTask() {self._task = nil}
 
-  /// what its place in the queue is made of
+  /// the terms of its priority
   package var terms: [Reeve_V1_ExplainedTerm] = []
 
   /// absent: its own
@@ -1859,16 +1859,16 @@ package nonisolated struct Reeve_V1_RackFunnel: Sendable {
   /// Clears the value of `free`. Subsequent reads from it will return its default value.
   package mutating func clearFree() {self._free = nil}
 
-  /// of the nodes that are up, those that meet the constraints; the large enough are of these
+  /// the nodes that are up and meet the constraints; `large_enough` counts among these
   package var matching: UInt32 = 0
 
-  /// nodes out of service that could take it when empty
+  /// draining nodes that are large enough
   package var drained: UInt32 = 0
 
-  /// nodes in service that could, and are unwell
+  /// unhealthy nodes that are large enough
   package var unhealthy: UInt32 = 0
 
-  /// of the large enough, those on which tasks fail that do not elsewhere
+  /// large enough nodes on which tasks fail that succeed elsewhere
   package var failing: UInt32 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1994,7 +1994,7 @@ package nonisolated struct Reeve_V1_JobProgress: @unchecked Sendable {
     set {_uniqueStorage()._open = newValue}
   }
 
-  /// all of it, while it was open
+  /// the whole job was stopped while it was open
   package var stopped: Bool {
     get {_storage._stopped}
     set {_uniqueStorage()._stopped = newValue}
@@ -2025,7 +2025,7 @@ package nonisolated struct Reeve_V1_JobProgress: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-/// Tasks as users see them, a column a field. Columns after `states` may be empty as a whole, when every entry is zero.
+/// Tasks as users see them, one column per field. A column after `states` is empty if all its entries are zero.
 package nonisolated struct Reeve_V1_TaskViewColumns: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -2052,7 +2052,7 @@ package nonisolated struct Reeve_V1_TaskViewColumns: @unchecked Sendable {
   }
 
   /// 7 skipped
-  /// What tasks have in common, and which of it is whose.
+  /// The shared settings, and the index of each task's settings.
   package var kinds: [Reeve_V1_TaskKind] {
     get {_storage._kinds}
     set {_uniqueStorage()._kinds = newValue}
@@ -2063,13 +2063,13 @@ package nonisolated struct Reeve_V1_TaskViewColumns: @unchecked Sendable {
     set {_uniqueStorage()._kindPlaces = newValue}
   }
 
-  /// bits: 1 its node is lost and may come back with it, 2 held, 4 it failed and is tried again in a while
+  /// bits: 1 its node is lost and may return, 2 held, 4 waiting for a retry
   package var marks: Data {
     get {_storage._marks}
     set {_uniqueStorage()._marks = newValue}
   }
 
-  /// of tasks of arrays, plus 1, 0 for others
+  /// the array index plus 1; 0: no array
   package var indices: [UInt32] {
     get {_storage._indices}
     set {_uniqueStorage()._indices = newValue}
@@ -2107,7 +2107,7 @@ package nonisolated struct Reeve_V1_TaskViewColumns: @unchecked Sendable {
     set {_uniqueStorage()._nodeNames = newValue}
   }
 
-  /// places in `node_names`, plus 1, 0 for none
+  /// indices in `node_names`, plus 1; 0: none
   package var nodes: [UInt32] {
     get {_storage._nodes}
     set {_uniqueStorage()._nodes = newValue}
@@ -2118,7 +2118,7 @@ package nonisolated struct Reeve_V1_TaskViewColumns: @unchecked Sendable {
     set {_uniqueStorage()._rackNames = newValue}
   }
 
-  /// places in `rack_names`, plus 1, 0 for none
+  /// indices in `rack_names`, plus 1; 0: none
   package var racks: [UInt32] {
     get {_storage._racks}
     set {_uniqueStorage()._racks = newValue}
@@ -2225,7 +2225,7 @@ package nonisolated struct Reeve_V1_TaskKind: @unchecked Sendable {
   /// Clears the value of `placement`. Subsequent reads from it will return its default value.
   package mutating func clearPlacement() {_uniqueStorage()._placement = nil}
 
-  /// bytes; 0: what it asks for
+  /// bytes; 0: its request doesn't grow
   package var memoryMax: Int64 {
     get {_storage._memoryMax}
     set {_uniqueStorage()._memoryMax = newValue}
@@ -2312,13 +2312,13 @@ package nonisolated struct Reeve_V1_TaskDetails: @unchecked Sendable {
   /// Clears the value of `live`. Subsequent reads from it will return its default value.
   package mutating func clearLive() {_uniqueStorage()._live = nil}
 
-  /// of one that ended well, sorted by name
+  /// of a successful task, sorted by name
   package var outputs: [Reeve_V1_Variable] {
     get {_storage._outputs}
     set {_uniqueStorage()._outputs = newValue}
   }
 
-  /// 0: long ago.
+  /// 0: no longer known.
   package var durableMicros: Int64 {
     get {_storage._durableMicros}
     set {_uniqueStorage()._durableMicros = newValue}
@@ -2359,7 +2359,7 @@ package nonisolated struct Reeve_V1_TaskDetails: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-/// A priority that a task counts with, because another waits for it.
+/// A priority that a task inherits from a task that depends on it.
 package nonisolated struct Reeve_V1_PrioritySource: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -2396,7 +2396,7 @@ package nonisolated struct Reeve_V1_AttemptView: Sendable {
 
   package var over: Bool = false
 
-  /// 0: long ago
+  /// 0: no longer known
   package var assignedMicros: Int64 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -2496,19 +2496,19 @@ package nonisolated struct Reeve_V1_NodeView: @unchecked Sendable {
   /// Clears the value of `data`. Subsequent reads from it will return its default value.
   package mutating func clearData() {_uniqueStorage()._data = nil}
 
-  /// why it takes no task, as its agent finds; empty: it is well
+  /// why it accepts no tasks, from its agent; empty: it is healthy
   package var problem: String {
     get {_storage._problem}
     set {_uniqueStorage()._problem = newValue}
   }
 
-  /// why its rack tries it with one task at a time; empty: it does not
+  /// why its rack gives it one task at a time; empty: no such limit
   package var doubt: String {
     get {_storage._doubt}
     set {_uniqueStorage()._doubt = newValue}
   }
 
-  /// absent: nobody has looked
+  /// absent: not measured yet
   package var use: Reeve_V1_NodeUse {
     get {_storage._use ?? Reeve_V1_NodeUse()}
     set {_uniqueStorage()._use = newValue}
@@ -2593,12 +2593,12 @@ package nonisolated struct Reeve_V1_WriteInputRequest: Sendable {
 
   package var task: String = String()
 
-  /// whose offset it is; 0: the first that runs
+  /// the attempt that the offset refers to; 0: the first that runs
   package var attempt: UInt64 = 0
 
   package var offset: UInt64 = 0
 
-  /// may be empty: how much has it got?
+  /// may be empty, to ask for the received size
   package var data: Data = Data()
 
   /// nothing follows the data
@@ -2752,7 +2752,7 @@ package nonisolated struct Reeve_V1_LogsReply: @unchecked Sendable {
   /// Clears the value of `ended`. Subsequent reads from it will return its default value.
   package mutating func clearEnded() {_uniqueStorage()._ended = nil}
 
-  /// Where in which attempt's stream `data` stand. What is between two of them has not been kept.
+  /// The attempt and offset of `data`. A gap between two replies means that output was discarded.
   package var attempt: UInt64 {
     get {_storage._attempt}
     set {_uniqueStorage()._attempt = newValue}

@@ -25,7 +25,7 @@ fileprivate nonisolated struct _GeneratedWithProtocGenSwiftVersion: SwiftProtobu
   typealias Version = _2
 }
 
-/// What a snapshot's files hold: the master's state as of one position of the journal, in parts of some MiB. A change that
+/// The master's state at one position of the journal, in parts of a few MiB. A change that
 /// an older version would misread raises `snapshotContentVersion`.
 package nonisolated struct Reeve_V1_SnapshotPart: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
@@ -245,7 +245,7 @@ package nonisolated struct Reeve_V1_SnapshotHead: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-/// How long tasks of a kind ran of late. One entry a kind in every column.
+/// Recent run times by kind of task. Each column has one entry per kind.
 package nonisolated struct Reeve_V1_RunTimes: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -256,12 +256,12 @@ package nonisolated struct Reeve_V1_RunTimes: Sendable {
 
   package var meanMicros: [Int64] = []
 
-  /// what tasks that wait are ranked by
+  /// used to rank queued tasks
   package var expectedMicros: [Int64] = []
 
   package var ends: [UInt32] = []
 
-  /// so many of them, at the end, were not seen for long
+  /// the number of final entries that weren't used recently
   package var older: UInt32 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -348,7 +348,7 @@ package nonisolated struct Reeve_V1_SnapshotNode: Sendable {
   /// Clears the value of `drain`. Subsequent reads from it will return its default value.
   package mutating func clearDrain() {self._drain = nil}
 
-  /// in its rack, whatever its agent says
+  /// it stays in its rack even if its agent names another
   package var kept: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -367,7 +367,7 @@ package nonisolated struct Reeve_V1_SnapshotJobs: Sendable {
 
   package var jobs: [Reeve_V1_JobSubmitted] = []
 
-  /// 0 while it goes on
+  /// 0: it hasn't ended
   package var endedMicros: [Int64] = []
 
   /// TaskState, and 8 where held: one byte for all tasks of a job, or half of one a task.
@@ -389,7 +389,7 @@ package nonisolated struct Reeve_V1_SnapshotJobs: Sendable {
   /// sparse
   package var memorySteps: [Reeve_V1_SnapshotMemoryStep] = []
 
-  /// places in the columns of jobs of which tasks that had ended were done again
+  /// the indices of jobs in which ended tasks were retried
   package var reopened: [UInt32] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -402,7 +402,7 @@ package nonisolated struct Reeve_V1_SnapshotClosed: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// its place in the columns
+  /// its index in the columns
   package var job: UInt32 = 0
 
   package var wallMicros: Int64 = 0
@@ -420,7 +420,7 @@ package nonisolated struct Reeve_V1_SnapshotPriority: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// its place in the columns
+  /// its index in the columns
   package var job: UInt32 = 0
 
   package var first: UInt32 = 0
@@ -434,13 +434,13 @@ package nonisolated struct Reeve_V1_SnapshotPriority: Sendable {
   package init() {}
 }
 
-/// Tasks that have run out of memory, and how far they are in what they may ask for.
+/// Tasks that have run out of memory, and their current memory step.
 package nonisolated struct Reeve_V1_SnapshotMemoryStep: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// its place in the columns
+  /// its index in the columns
   package var job: UInt32 = 0
 
   package var first: UInt32 = 0
@@ -459,7 +459,7 @@ package nonisolated struct Reeve_V1_SnapshotCalledOff: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// its place in the columns
+  /// its index in the columns
   package var job: UInt32 = 0
 
   package var first: UInt32 = 0
@@ -516,7 +516,7 @@ package nonisolated struct Reeve_V1_SnapshotActive: Sendable {
   fileprivate var _placements: Reeve_V1_PlacementColumns? = nil
 }
 
-/// Columns of tasks that have not ended and have been through something.
+/// Columns of unfinished tasks that were retried, requeued or preempted.
 package nonisolated struct Reeve_V1_SnapshotSetbacks: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -580,7 +580,7 @@ package nonisolated struct Reeve_V1_SnapshotOutputs: Sendable {
   package init() {}
 }
 
-/// Tasks that wait for a lost node, and which: 0 is any that the rack has lost.
+/// Tasks that wait for a lost node, and that node. 0: any lost node of the rack.
 package nonisolated struct Reeve_V1_SnapshotAwaited: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for

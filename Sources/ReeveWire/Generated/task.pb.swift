@@ -30,7 +30,7 @@ package nonisolated struct Reeve_V1_TaskRequest: Sendable {
 
   package var request: Reeve_V1_TaskRequest.OneOf_Request? = nil
 
-  /// replaces what was said before
+  /// replaces the previous report
   package var progress: Reeve_V1_TaskProgress {
     get {
       if case .progress(let v)? = request {return v}
@@ -39,7 +39,7 @@ package nonisolated struct Reeve_V1_TaskRequest: Sendable {
     set {request = .progress(newValue)}
   }
 
-  /// its state is written; the reply comes when it is saved
+  /// send it after writing the state; the reply comes when it is saved
   package var checkpoint: Reeve_V1_SaveCheckpoint {
     get {
       if case .checkpoint(let v)? = request {return v}
@@ -48,7 +48,7 @@ package nonisolated struct Reeve_V1_TaskRequest: Sendable {
     set {request = .checkpoint(newValue)}
   }
 
-  /// the reply comes when the task is told to end
+  /// the reply comes when the task is about to be stopped
   package var warning: Reeve_V1_AwaitWarning {
     get {
       if case .warning(let v)? = request {return v}
@@ -65,7 +65,7 @@ package nonisolated struct Reeve_V1_TaskRequest: Sendable {
     set {request = .resize(newValue)}
   }
 
-  /// beside those that were said before; the last value of a key counts
+  /// added to earlier outputs; the last value of a key wins
   package var outputs: Reeve_V1_TaskOutputs {
     get {
       if case .outputs(let v)? = request {return v}
@@ -74,7 +74,7 @@ package nonisolated struct Reeve_V1_TaskRequest: Sendable {
     set {request = .outputs(newValue)}
   }
 
-  /// the reply comes when they are data
+  /// the reply comes when the files are published
   package var publish: Reeve_V1_PublishFiles {
     get {
       if case .publish(let v)? = request {return v}
@@ -86,16 +86,16 @@ package nonisolated struct Reeve_V1_TaskRequest: Sendable {
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Request: Equatable, Sendable {
-    /// replaces what was said before
+    /// replaces the previous report
     case progress(Reeve_V1_TaskProgress)
-    /// its state is written; the reply comes when it is saved
+    /// send it after writing the state; the reply comes when it is saved
     case checkpoint(Reeve_V1_SaveCheckpoint)
-    /// the reply comes when the task is told to end
+    /// the reply comes when the task is about to be stopped
     case warning(Reeve_V1_AwaitWarning)
     case resize(Reeve_V1_ResourceChange)
-    /// beside those that were said before; the last value of a key counts
+    /// added to earlier outputs; the last value of a key wins
     case outputs(Reeve_V1_TaskOutputs)
-    /// the reply comes when they are data
+    /// the reply comes when the files are published
     case publish(Reeve_V1_PublishFiles)
 
   }
@@ -108,7 +108,7 @@ package nonisolated struct Reeve_V1_TaskReply: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// a sentence; empty: it is done
+  /// empty: success
   package var error: String = String()
 
   package var warning: Reeve_V1_TaskWarning {
@@ -120,7 +120,7 @@ package nonisolated struct Reeve_V1_TaskReply: Sendable {
   /// Clears the value of `warning`. Subsequent reads from it will return its default value.
   package mutating func clearWarning() {self._warning = nil}
 
-  /// what it has after it was resized
+  /// after a resize
   package var resources: Reeve_V1_Resources {
     get {_resources ?? Reeve_V1_Resources()}
     set {_resources = newValue}
@@ -164,7 +164,7 @@ package nonisolated struct Reeve_V1_SaveCheckpoint: Sendable {
   package init() {}
 }
 
-/// What a task hands to others when it has ended well, 4 KiB at most.
+/// Values that other tasks get when this one succeeds, at most 4 KiB.
 package nonisolated struct Reeve_V1_TaskOutputs: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -182,7 +182,7 @@ package nonisolated struct Reeve_V1_PublishFiles: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// within its sandbox, in which *, ? and […] stand for several
+  /// within the sandbox; *, ? and […] are wildcards
   package var paths: [String] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -205,7 +205,7 @@ package nonisolated struct Reeve_V1_TaskWarning: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// as in a task's reason, such as preempted; timed-out also where its time is only running out
+  /// a task's reason, such as preempted; timed-out also warns before the time limit
   package var reason: String = String()
 
   /// until it is killed
