@@ -71,6 +71,7 @@ let package = Package(
     .executable(name: "reeve", targets: ["ReeveProgram"]),
     .executable(name: "reeve-spawn", targets: ["ReeveSpawn"]),
     .executable(name: "reeve-lab", targets: ["ReeveLab"]),
+    .library(name: "ReeveAPI", targets: ["ReeveAPI"]),
     .library(name: "ReeveFramework", targets: ["ReeveFramework"]),
     .executable(name: "reeve-words", targets: ["ReeveWords"]),
   ],
@@ -122,6 +123,7 @@ let package = Package(
       dependencies: ["ReeveModel"] + protobuf + [grpc[0]],
       swiftSettings: house
     ),
+    .target(name: "ReeveAPI", dependencies: protobuf + [grpc[0]], swiftSettings: house),
     .systemLibrary(name: "CZstd", providers: [.apt(["libzstd-dev"])]),
     .target(name: "ReeveReplication", dependencies: ["ReeveModel", "CZstd"], swiftSettings: house),
     .target(
@@ -157,6 +159,7 @@ let package = Package(
       dependencies: [
         "ReeveModel", "ReeveCore", "ReeveJobFile", "ReeveOutput", "ReeveRuntime", "CWeb", "CZstd", log,
         metrics,
+        "ReeveAPI", "CZlib", protobuf[1],
         .product(name: "AsyncAlgorithms", package: "swift-async-algorithms"),
         .product(name: "HummingbirdTLS", package: "hummingbird"), tls[3],
         .product(name: "Crypto", package: "swift-crypto"),
@@ -169,9 +172,9 @@ let package = Package(
       name: "ReeveMaster",
       dependencies: [
         "ReeveModel", "ReeveCore", "ReeveRuntime", "ReeveWire", "ReeveReplication", "ReeveEtcd",
-        "ReeveGateway",
+        "ReeveGateway", "ReeveAPI",
         collections[0], log, metrics,
-      ] + grpc
+      ] + grpc + protobuf
         + nio,
       swiftSettings: house
     ),
