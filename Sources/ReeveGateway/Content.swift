@@ -1,3 +1,4 @@
+import CZlib
 import CZstd
 import Crypto
 import HTTPTypes
@@ -27,18 +28,69 @@ struct Content: ResponseGenerator {
         return Response(status: .notModified, headers: headers)
       }
     }
-    guard bytes.count >= Self.packedFrom, request.headers[.acceptEncoding]?.contains("zstd") == true else {
-      return Response(
-        status: status,
-        headers: headers,
-        body: ResponseBody(byteBuffer: ByteBuffer(bytes: bytes))
-      )
+    var body: ByteBuffer?
+    if bytes.count >= Self.packedFrom {
+      let accepted = Self.encodings(in: request.headers[.acceptEncoding] ?? "")
+      if accepted.contains("zstd") {
+        (body, headers[.contentEncoding]) = (zstd, "zstd")
+      } else if accepted.contains("gzip"), let gzip {
+        (body, headers[.contentEncoding]) = (gzip, "gzip")
+      }
     }
-    headers[.contentEncoding] = "zstd"
-    return Response(status: status, headers: headers, body: ResponseBody(byteBuffer: packed))
+    return Response(
+      status: status,
+      headers: headers,
+      body: ResponseBody(byteBuffer: body ?? ByteBuffer(bytes: bytes))
+    )
   }
 
-  private var packed: ByteBuffer {
+  /// The encodings in an `Accept-Encoding` header, without those that `q=0` excludes.
+  private static func encodings(in header: String) -> [Substring] {
+    header.lowercased().filter { $0 != " " }.split(separator: ",").compactMap { item in
+      let parts = item.split(separator: ";q=")
+      return parts.count == 2 && Double(parts[1]) == 0 ? nil : parts.first
+    }
+  }
+
+  /// `nil`: zlib has no memory.
+  private var gzip: ByteBuffer? {
+    var stream = z_stream()
+    // The largest window, plus 16 for the format of gzip.
+    let (window, memoryLevel, size): (Int32, Int32, Int32) = (
+      MAX_WBITS + 16, 8, Int32(MemoryLayout<z_stream>.size)
+    )
+    // zlib keeps the address of the stream.
+    return withUnsafeMutablePointer(to: &stream) { stream in
+      guard
+        deflateInit2_(
+          stream,
+          Z_BEST_SPEED,
+          Z_DEFLATED,
+          window,
+          memoryLevel,
+          Z_DEFAULT_STRATEGY,
+          ZLIB_VERSION,
+          size
+        ) == Z_OK
+      else { return nil }
+      defer { deflateEnd(stream) }
+      var (buffer, result) = (ByteBuffer(), Z_OK)
+      buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: Int(deflateBound(stream, uLong(bytes.count))))
+      { room in
+        bytes.withUnsafeBufferPointer { input in
+          stream.pointee.next_in = UnsafeMutablePointer(mutating: input.baseAddress)
+          stream.pointee.avail_in = uInt(clamping: input.count)
+          stream.pointee.next_out = room.baseAddress?.assumingMemoryBound(to: UInt8.self)
+          stream.pointee.avail_out = uInt(clamping: room.count)
+          result = deflate(stream, Z_FINISH)
+          return Int(stream.pointee.total_out)
+        }
+      }
+      return result == Z_STREAM_END ? buffer : nil
+    }
+  }
+
+  private var zstd: ByteBuffer {
     var buffer = ByteBuffer()
     buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: ZSTD_compressBound(bytes.count)) { room in
       bytes.withUnsafeBytes { ZSTD_compress(room.baseAddress, room.count, $0.baseAddress, $0.count, 1) }

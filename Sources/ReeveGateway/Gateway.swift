@@ -15,6 +15,7 @@ package struct Gateway: Sendable {
   private let feed: EventHub
   private let gate: Gate
   private let settings: WebSettings
+  private let publicAPI: [String: PublicHandler]
   private let authenticator: RequestAuthenticator
   private let connections = WebConnections()
   private let log: Logger
@@ -30,6 +31,7 @@ package struct Gateway: Sendable {
   ///   - gate: authorizes requests, and records them.
   ///   - sessions: the browsers that are logged in.
   ///   - settings: host names and certificate.
+  ///   - publicAPI: the methods under `/v1/`, by their names in gRPC.
   ///   - log: the master's logger.
   package init(
     cluster: any ClusterAPI,
@@ -37,8 +39,10 @@ package struct Gateway: Sendable {
     gate: Gate,
     sessions: WebSessions,
     settings: WebSettings,
+    publicAPI: [String: PublicHandler],
     log: Logger
   ) {
+    self.publicAPI = publicAPI
     (self.cluster, self.feed, self.gate, self.settings, self.log) = (cluster, feed, gate, settings, log)
     authenticator = RequestAuthenticator(sessions, settings: settings)
   }
@@ -84,9 +88,6 @@ package struct Gateway: Sendable {
   private func router(_ history: ClusterUsageHistory) -> Router<WebContext> {
     let router = Router(context: WebContext.self)
     let routes = Routes(history: history)
-    router.add(middleware: OriginMiddleware(authenticator: authenticator, routes: routes))
-    Login(authenticator: authenticator, gate: gate).add(to: router)
-    Pages().add(to: router)
     let webGate = WebGate(
       cluster,
       feed: feed,
@@ -94,6 +95,10 @@ package struct Gateway: Sendable {
       authenticator: authenticator,
       connections: connections
     )
+    router.add(middleware: PublicRoutes(handlers: publicAPI, gate: webGate, authenticator: authenticator))
+    router.add(middleware: OriginMiddleware(authenticator: authenticator, routes: routes))
+    Login(authenticator: authenticator, gate: gate).add(to: router)
+    Pages().add(to: router)
     ClusterMetrics(gate: webGate).add(to: router.group("metrics"))
     routes.add(to: router.group("api/v1"), behind: webGate)
     return router

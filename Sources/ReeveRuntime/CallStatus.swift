@@ -21,6 +21,24 @@ extension RPCError {
         details: [.errorInfo(reason: refusal.code.rawValue, domain: "reeve", metadata: metadata)]
       )
     )
+    // Clients can read trailers without the messages of google.rpc.
+    for (name, value) in [("code", refusal.code.rawValue), ("field", refusal.field), ("hint", refusal.hint)] {
+      if !value.isEmpty { self.metadata.addString(Self.trailer(value), forKey: "reeve-\(name)") }
+    }
+  }
+
+  /// Clients reject responses with more than 8 KB of trailers.
+  private static let trailerBytesMax = 500
+
+  /// Percent-encodes the bytes that a trailer can't contain.
+  private static func trailer(_ text: String) -> String {
+    let parts = text.utf8.prefix(trailerBytesMax).map { byte in
+      let isPlain = (0x20..<0x7f).contains(byte) && byte != UInt8(ascii: "%")
+      return isPlain
+        ? String(UnicodeScalar(byte))
+        : "%" + (byte < 16 ? "0" : "") + String(byte, radix: 16, uppercase: true)
+    }
+    return parts.joined()
   }
 
   /// The `google.rpc.ErrorInfo` in the details. `nil`: there is none.

@@ -24,7 +24,26 @@ struct LeaderEntrances: Sendable {
   }
 
   var gateway: Gateway {
-    Gateway(cluster: leader, feed: feed, gate: gate, sessions: sessions, settings: web, log: runtime.log)
+    Gateway(
+      cluster: leader,
+      feed: feed,
+      gate: gate,
+      sessions: sessions,
+      settings: web,
+      publicAPI: publicServices.httpHandlers,
+      log: runtime.log
+    )
+  }
+
+  private var publicServices: PublicServices {
+    var methods: [PublicMethod] = []
+    // JobService and TaskService.
+    methods += []
+
+    // NodeService, ClusterService and FrameworkService.
+    methods += []
+
+    return PublicServices(methods: methods, gate: LeaderGate(leader, feed: feed, gate: gate))
   }
 
   /// Creates the leader's gRPC server.
@@ -44,7 +63,7 @@ struct LeaderEntrances: Sendable {
         RackSessionService(runtime: runtime), DirectoryService(runtime: runtime),
         SchedulerService(gate: users), FrameworkSessionService(gate: users),
         AccessService(gate: users, runtime: runtime, audit: gate.audit),
-        MastersService(gate: users, sessions: sessions, web: web),
+        MastersService(gate: users, sessions: sessions, web: web), publicServices,
       ],
       check: check
     )

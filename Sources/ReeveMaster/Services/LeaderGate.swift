@@ -18,11 +18,12 @@ struct LeaderGate: Sendable {
   /// Admits a call if the caller's level allows the action.
   func enter(_ context: ServerContext, for action: AccessAction) throws(Refusal) -> UserCall {
     let permit = try gate.authorize(context.peer, action, object: context.descriptor.method)
-    return UserCall(
-      cluster: GuardedCluster(leader, feed: feed, permit: permit),
-      runtime: leader.runtime,
-      masters: leader.masterGroup
-    )
+    return call(with: GuardedCluster(leader, feed: feed, permit: permit))
+  }
+
+  /// Creates the call of a caller that this gate or the HTTP gateway has admitted.
+  func call(with cluster: GuardedCluster) -> UserCall {
+    UserCall(cluster: cluster, runtime: leader.runtime, masters: leader.masterGroup)
   }
 
   /// Answers the only query that agents may send.
@@ -36,7 +37,7 @@ struct LeaderGate: Sendable {
   }
 }
 
-/// A gRPC call that has passed the gate.
+/// A call that has passed the gate.
 struct UserCall: Sendable {
   let cluster: GuardedCluster
   /// Relays to nodes need the runtime. They must first authorize their task with `cluster`.

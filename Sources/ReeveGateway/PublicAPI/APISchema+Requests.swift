@@ -1,0 +1,164 @@
+package import ReeveModel
+package import SwiftProtobuf
+
+extension APISchema {
+  /// Decodes a request, and rejects the parts that this version doesn't know.
+  ///
+  /// Protobuf itself skips unknown fields. A job of a newer client could then run without one of its limits.
+  /// - Throws: A refusal with the path of the field.
+  package func decode<Request: Message>(_ bytes: [UInt8]) throws(Refusal) -> Request {
+    let type = message(Request.protoMessageName)
+    guard let request = try? Request(serializedBytes: bytes) else {
+      throw Refusal(
+        .syntax,
+        "the request isn't a valid \(type.shortName)",
+        hint: "generate your client from proto/reeve/api/v1, and send text as UTF-8"
+      )
+    }
+    do { try check(bytes[...], as: type) } catch {
+      throw Refusal(error.code, field: error.field, "\(error.field): \(error.message)", hint: error.hint)
+    }
+    return request
+  }
+
+  /// The library has decoded the bytes before, so they are complete and their depth is limited.
+  private func check(_ bytes: ArraySlice<UInt8>, as type: MessageSchema) throws(Refusal) {
+    var oneofs: [Int: Int] = [:]
+    var reader = WireFields(rest: bytes)
+    while let found = reader.next() {
+      guard let index = type.fields.firstIndex(where: { $0.number == found.number }) else {
+        throw Refusal(
+          .unknownKey,
+          field: "\(found.number)",
+          "unknown field number \(found.number) in \(type.shortName)",
+          hint: "if your client is newer than the master, leave the field unset or upgrade the master"
+        )
+      }
+      let field = type.fields[index]
+      if let oneof = field.oneof, let other = oneofs.updateValue(index, forKey: oneof), other != index {
+        throw field.refusal(togetherWith: type.fields[other])
+      }
+      do { try check(found, as: field) } catch {
+        var error = error
+        let step = self.step(to: found, as: field, in: bytes)
+        // The path ends at a map's entry, because its field `value` isn't visible to users.
+        if field.isMap, error.field.hasPrefix("value") {
+          error.field = step + error.field.dropFirst("value".count)
+        } else {
+          error.field = error.field.isEmpty ? step : "\(step).\(error.field)"
+        }
+        throw error
+      }
+    }
+  }
+
+  private func check(_ found: WireField, as field: FieldSchema) throws(Refusal) {
+    guard found.wireType == field.wireType || field.isRepeated && found.wireType == WireField.delimited else {
+      throw Refusal(
+        .syntax,
+        "the value has the wrong type",
+        hint: "generate your client from proto/reeve/api/v1"
+      )
+    }
+    if field.type == .enum, let type = enums[field.typeName] {
+      var reader = WireFields(rest: found.payload)
+      while let number = reader.varint().map({ Int32(truncatingIfNeeded: $0) }) {
+        guard type.values.contains(where: { $0.number == number }) else {
+          throw Refusal(.invalid, "unknown enum value \(number)", hint: type.hint)
+        }
+      }
+    } else if field.type == .message {
+      try check(found.payload, as: message(field.typeName))
+      if !field.hasFields { try checkRange(found.payload, of: field.typeName) }
+    }
+  }
+
+  /// Rejects times and durations that protobuf doesn't allow, so that conversions can't overflow.
+  private func checkRange(_ bytes: ArraySlice<UInt8>, of type: String) throws(Refusal) {
+    let isTime = type == Google_Protobuf_Timestamp.protoMessageName
+    guard isTime || type == Google_Protobuf_Duration.protoMessageName,
+      // Both messages have the same fields.
+      let value = try? Google_Protobuf_Duration(serializedBytes: Array(bytes))
+    else { return }
+    let seconds: ClosedRange<Int64> =
+      isTime ? -62_135_596_800...253_402_300_799 : -315_576_000_000...315_576_000_000
+    let nanos: ClosedRange<Int32> = (isTime ? 0 : -999_999_999)...999_999_999
+    guard !seconds.contains(value.seconds) || !nanos.contains(value.nanos) else { return }
+    throw Refusal(
+      .invalid,
+      "\(value.seconds) seconds and \(value.nanos) nanoseconds are out of range",
+      hint: isTime ? "use a time from the year 1 to 9999" : "use a duration below 10,000 years"
+    )
+  }
+
+  /// Names a field in a path, with the index of a repeated message or the key of a map's entry.
+  private func step(to found: WireField, as field: FieldSchema, in bytes: ArraySlice<UInt8>) -> String {
+    if field.isMap {
+      let key = WireFields(rest: found.payload).first { $0.number == 1 }?.payload ?? []
+      return "\(field.name)[\(String(decoding: key, as: UTF8.self).quoted)]"
+    }
+    guard field.isRepeated, field.type == .message else { return field.name }
+    let index = WireFields(rest: bytes).count {
+      $0.number == found.number && $0.payload.startIndex < found.payload.startIndex
+    }
+    return "\(field.name)[\(index)]"
+  }
+}
+
+extension FieldSchema {
+  func refusal(togetherWith other: FieldSchema) -> Refusal {
+    Refusal(.invalid, field: name, "can't be set together with \(other.name)", hint: "set only one of them")
+  }
+
+  fileprivate var wireType: UInt64 {
+    switch type {
+    case .string, .bytes, .message, .group: WireField.delimited
+    case .double, .fixed64, .sfixed64: WireField.fixed64
+    case .float, .fixed32, .sfixed32: WireField.fixed32
+    default: WireField.varint
+    }
+  }
+}
+
+/// A field in protobuf's binary encoding.
+private struct WireField {
+  static let varint: UInt64 = 0
+  static let fixed64: UInt64 = 1
+  static let delimited: UInt64 = 2
+  static let fixed32: UInt64 = 5
+
+  let number: Int
+  let wireType: UInt64
+  /// The value's bytes, without their length.
+  let payload: ArraySlice<UInt8>
+}
+
+/// The fields of an encoded message.
+private struct WireFields: Sequence, IteratorProtocol {
+  var rest: ArraySlice<UInt8>
+
+  mutating func next() -> WireField? {
+    guard let tag = varint() else { return nil }
+    let length: Int
+    switch tag & 7 {
+    case WireField.varint: length = rest.prefix { $0 >= 0x80 }.count + 1
+    case WireField.fixed64: length = 8
+    case WireField.fixed32: length = 4
+    case WireField.delimited: length = Int(clamping: varint() ?? 0)
+    // The API has no groups, so the caller rejects this field.
+    default: length = 0
+    }
+    defer { rest = rest.dropFirst(length) }
+    return WireField(number: Int(clamping: tag >> 3), wireType: tag & 7, payload: rest.prefix(length))
+  }
+
+  mutating func varint() -> UInt64? {
+    var (value, shift) = (UInt64(0), 0)
+    while let byte = rest.popFirst() {
+      value |= UInt64(byte & 0x7f) << shift
+      if byte < 0x80 { return value }
+      shift += 7
+    }
+    return nil
+  }
+}

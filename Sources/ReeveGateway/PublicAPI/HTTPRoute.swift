@@ -1,0 +1,43 @@
+import HTTPTypes
+import ReeveAPI
+
+/// The HTTP request that calls a method of the public API.
+struct HTTPRoute: Sendable {
+  let method: HTTPRequest.Method
+  /// The template, such as `/v1/jobs/{job_id}:cancel`.
+  let path: String
+  /// The field that the body sets. `*`: all fields. Empty: the request has no body.
+  let body: String
+  /// The parts between the slashes, without the verb.
+  private let segments: [Substring]
+  /// The end of the path, such as `:cancel`. Empty: there is none.
+  let verb: Substring
+
+  /// `nil`: the rule is empty.
+  init?(_ rule: Reeve_Api_V1_HttpRule) {
+    switch rule.pattern {
+    case .get(let template): (method, path) = (.get, template)
+    case .post(let template): (method, path) = (.post, template)
+    case .patch(let template): (method, path) = (.patch, template)
+    case .delete(let template): (method, path) = (.delete, template)
+    case nil: return nil
+    }
+    body = rule.body
+    verb = path.drop { $0 != ":" }
+    segments = path.dropLast(verb.count).split(separator: "/", omittingEmptySubsequences: false)
+  }
+
+  /// The fields that the path sets.
+  var variables: [String] { segments.filter { $0.hasPrefix("{") }.map { String($0.dropFirst().dropLast()) } }
+
+  /// Compares a request's path with the template.
+  /// - Returns: The values of `variables`, still percent-encoded. `nil`: the path doesn't match.
+  func match(_ requested: String) -> [Substring]? {
+    guard requested.hasSuffix(verb) else { return nil }
+    let parts = requested.dropLast(verb.count).split(separator: "/", omittingEmptySubsequences: false)
+    guard parts.count == segments.count,
+      zip(segments, parts).allSatisfy({ $0.hasPrefix("{") ? !$1.isEmpty : $0 == $1 })
+    else { return nil }
+    return zip(segments, parts).filter { $0.0.hasPrefix("{") }.map(\.1)
+  }
+}

@@ -1,0 +1,212 @@
+import Foundation
+import HTTPTypes
+import Hummingbird
+import NIOCore
+package import ReeveModel
+import ReeveOutput
+import ReeveRuntime
+package import SwiftProtobuf
+
+/// A method of the public API, as the master offers it to the gateway.
+package struct PublicHandler: Sendable {
+  /// Sends responses. It waits while the client reads more slowly.
+  package typealias Send = @Sendable ([any Message]) async throws -> Void
+  /// Answers a request in the binary encoding. A unary method sends one response.
+  package typealias Run = @Sendable ([UInt8], GuardedCluster, @escaping Send) async throws -> Void
+
+  let action: AccessAction
+  let requestType: any Message.Type
+  let run: Run
+
+  package init(action: AccessAction, requestType: any Message.Type, run: @escaping Run) {
+    (self.action, self.requestType, self.run) = (action, requestType, run)
+  }
+}
+
+/// Serves the public API under `/v1/`, with protobuf's JSON mapping.
+struct PublicRoutes: RouterMiddleware {
+  /// Keys are the names in gRPC, such as `reeve.api.v1.JobService/GetJob`.
+  let handlers: [String: PublicHandler]
+  let gate: WebGate
+  let authenticator: RequestAuthenticator
+
+  private static let descriptionPath = "/v1/openapi.json"
+  /// Only submissions may be larger, because parsing JSON takes much memory.
+  private static let smallBodyMax = 4 << 20
+  private static let bodyTime = Duration.seconds(60)
+
+  private struct RouteMatch {
+    let method: MethodSchema
+    let route: HTTPRoute
+    let handler: PublicHandler
+    let values: [Substring]
+  }
+
+  @concurrent func handle(
+    _ request: Request,
+    context: WebContext,
+    next: @concurrent (Request, WebContext) async throws -> Response
+  ) async throws -> Response {
+    guard request.uri.path.hasPrefix("/v1/") || request.uri.path == "/v1" else {
+      return try await next(request, context)
+    }
+    var response: Response
+    do {
+      try authenticator.checkSource(of: request)
+      response = try await answer(request, context)
+    } catch { response = APIFailure(error).response }
+    response.headers[.xContentTypeOptions] = "nosniff"
+    return response
+  }
+
+  private func answer(_ request: Request, _ context: WebContext) async throws -> Response {
+    if request.uri.path == Self.descriptionPath, request.method == .get {
+      _ = try gate.admit(request, context, for: .view)
+      let description = OpenAPIDescription(schema: .shared, handlers: handlers)
+      return Content(try description.value).response(from: request, context: context)
+    }
+    let match = try find(request)
+    let admission = try gate.admit(request, context, for: match.handler.action)
+    let bytes = try await read(request, for: match, by: admission.cluster)
+    let run: @Sendable (@escaping PublicHandler.Send) async throws -> Void = { [handler = match.handler] in
+      try await handler.run(bytes, admission.cluster, $0)
+    }
+    if match.method.isServerStream {
+      return try await ResponseStream(request, admission).start(
+        run,
+        watchesConnection: match.route.body.isEmpty
+      )
+    }
+    let result = LatestValue<[UInt8]>()
+    try await run { result.value = try $0.first?.publicJSON() }
+    guard let json = result.value else { throw UnexpectedAnswer() }
+    return Content(bytes: json).response(from: request, context: context)
+  }
+
+  private func find(_ request: Request) throws(APIFailure) -> RouteMatch {
+    let path = request.uri.path
+    var matches = APISchema.shared.services.flatMap(\.methods).compactMap { method -> RouteMatch? in
+      guard let route = method.route, let handler = handlers[method.fullName] else { return nil }
+      return route.match(path).map { RouteMatch(method: method, route: route, handler: handler, values: $0) }
+    }
+    // Otherwise `nightly:cancel` would also count as the ID of a job.
+    if matches.contains(where: { !$0.route.verb.isEmpty }) { matches.removeAll { $0.route.verb.isEmpty } }
+    let allowed = matches.filter { $0.route.method == request.method }
+    if let match = allowed.min(by: { $0.values.count < $1.values.count }) { return match }
+    let methods = path == Self.descriptionPath ? ["GET"] : Set(matches.map(\.route.method.rawValue)).sorted()
+    guard !methods.isEmpty else {
+      throw APIFailure(Refusal(.notFound, "path \(path.quoted) not found", hint: APISchema.seeDescription))
+    }
+    let list = methods.joined(separator: ", ")
+    let refusal = Refusal(.invalid, "\(path.quoted) doesn't allow \(request.method)", hint: "use \(list)")
+    throw APIFailure(refusal, status: .methodNotAllowed, headers: [.allow: list])
+  }
+
+  /// Reads the whole request, and returns it in the binary encoding.
+  private func read(_ request: Request, for match: RouteMatch, by cluster: GuardedCluster) async throws
+    -> [UInt8]
+  {
+    let binding = RequestBinding(schema: .shared, route: match.route, type: match.handler.requestType)
+    let (path, query) = (match.values, try Self.query(of: request))
+    let isChunked = request.headers[.transferEncoding] != nil
+    let length = isChunked ? Int.max : request.headers[.contentLength].flatMap { Int($0) } ?? 0
+    guard length > 0 else { return try binding.bind(path: path, query: query, body: []) }
+    guard !match.route.body.isEmpty else {
+      throw Refusal(.invalid, "\(match.method.name) takes no body", hint: "use query parameters")
+    }
+    try Self.checkType(of: request)
+    let most = match.handler.action == .submit ? messageBytesMax : Self.smallBodyMax
+    let pass = min(length, most) > Self.smallBodyMax ? await cluster.admitLargeJob() : nil
+    defer { pass?.release() }
+    let body = try await readBody(of: request, upTo: most, within: Self.bodyTime)
+    // A large body takes seconds, and the pool for Swift tasks has few threads.
+    return try await onThread {
+      Result { () throws(Refusal) in try binding.bind(path: path, query: query, body: body) }
+    }.get()
+  }
+
+  private static func query(of request: Request) throws(Refusal) -> [(name: String, value: String)] {
+    try (request.uri.query ?? "").split(separator: "&").map { pair throws(Refusal) in
+      let parts = pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+        .map { $0.replacing("+", with: " ").removingPercentEncoding }
+      guard parts.count == 2, let name = parts[0], let value = parts[1] else {
+        throw Refusal(
+          .invalid,
+          field: parts[0] ?? "",
+          "invalid parameter \(String(pair).quoted)",
+          hint: "write NAME=VALUE, percent-encoded as UTF-8"
+        )
+      }
+      return (name: name, value: value)
+    }.filter { $0.name != RequestAuthenticator.keyParameter }
+  }
+
+  private static func checkType(of request: Request) throws(APIFailure) {
+    // The second type is the default of curl.
+    let types = ["application/json", "application/x-www-form-urlencoded"]
+    let type = request.headers[.contentType]?.lowercased() ?? types[0]
+    let isCompressed = (request.headers[.contentEncoding] ?? "identity") != "identity"
+    guard isCompressed || !types.contains(where: type.hasPrefix) else { return }
+    let refusal = Refusal(
+      .invalid,
+      field: isCompressed ? "Content-Encoding" : "Content-Type",
+      isCompressed ? "the body is compressed" : "unsupported type \(type.quoted)",
+      hint: "send application/json without compression"
+    )
+    throw APIFailure(refusal, status: .unsupportedMediaType)
+  }
+}
+
+extension Message {
+  /// Keys of maps are sorted, so that an unchanged resource keeps its ETag.
+  func publicJSON() throws -> [UInt8] {
+    var options = JSONEncodingOptions()
+    options.useDeterministicOrdering = true
+    return try jsonUTF8Bytes(options: options)
+  }
+}
+
+/// A failed request of the public API. Its JSON is the message `ApiError`.
+struct APIFailure: Error {
+  private let refusal: Refusal
+  private let status: HTTPResponse.Status
+  private var headers = HTTPFields()
+
+  init(_ refusal: Refusal, status: HTTPResponse.Status, headers: HTTPFields = [:]) {
+    (self.refusal, self.status, self.headers) = (refusal, status, headers)
+  }
+
+  init(_ error: any Error) {
+    switch error {
+    case let failure as APIFailure: self = failure
+    case let problem as Problem: self.init(problem.refusal, status: problem.status)
+    case let error as LoginRequired:
+      self.init(error.refusal, status: error.status, headers: [.wwwAuthenticate: "Bearer"])
+    case is CancellationError: self.init(Refusal(.unavailable, "the master is stopping", hint: "try again"))
+    default:
+      guard let refusal = Refusal(error) else {
+        self.init(Refusal(.unavailable, "internal error: \(error)"), status: .internalServerError)
+        return
+      }
+      self.init(refusal, status: refusal.problem.status)
+    }
+  }
+
+  var json: [UInt8] {
+    let texts = [
+      ("code", refusal.code.rawValue), ("field", refusal.field), ("message", refusal.message),
+      ("hint", refusal.hint),
+    ]
+    var bytes: [UInt8] = []
+    JSON.write(.object(texts.map { Field($0, .text($1)) }), into: &bytes)
+    return bytes
+  }
+
+  var response: Response {
+    Response(
+      status: status,
+      headers: headers + [.contentType: "application/json", .cacheControl: "no-store"],
+      body: ResponseBody(byteBuffer: ByteBuffer(bytes: json + [UInt8(ascii: "\n")]))
+    )
+  }
+}

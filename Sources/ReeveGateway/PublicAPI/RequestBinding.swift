@@ -1,0 +1,144 @@
+import Foundation
+import ReeveJobFile
+import ReeveModel
+import SwiftProtobuf
+
+/// Builds the request of a method from the path, the query and the body of an HTTP request.
+///
+/// Each part becomes an encoded message. Protobuf merges messages that follow each other.
+struct RequestBinding: Sendable {
+  let schema: APISchema
+  let route: HTTPRoute
+  let type: any Message.Type
+
+  /// A query parameter. Its path leads through nested messages to its field.
+  struct QueryField {
+    let path: [FieldSchema]
+    let field: FieldSchema
+
+    var name: String { path.map(\.jsonName).joined(separator: ".") }
+  }
+
+  /// The fields that neither the path nor the body sets, and that a query can express.
+  var queryFields: [QueryField] {
+    guard route.body != "*" else { return [] }
+    func fields(of type: MessageSchema, in parents: [FieldSchema]) -> [QueryField] {
+      type.fields.flatMap { field -> [QueryField] in
+        let path = parents + [field]
+        let name = path.map(\.name).joined(separator: ".")
+        guard name != route.body, !route.variables.contains(name) else { return [] }
+        guard schema.element(of: field).hasFields else { return [QueryField(path: path, field: field)] }
+        guard !field.isRepeated, !parents.contains(where: { $0.typeName == field.typeName }) else {
+          return []
+        }
+        return fields(of: schema.message(field.typeName), in: path)
+      }
+    }
+    return fields(of: schema.message(type.protoMessageName), in: [])
+  }
+
+  /// The fields that lead to a variable of the path.
+  func fields(to variable: String) -> [FieldSchema] {
+    var parent = type.protoMessageName
+    return variable.split(separator: ".").map { name in
+      guard let field = schema.message(parent).field(named: name) else {
+        preconditionFailure("\(route.path) names an unknown field of \(parent)")
+      }
+      parent = field.typeName
+      return field
+    }
+  }
+
+  /// - Parameters:
+  ///   - path: The values of the route's variables, percent-encoded.
+  ///   - query: The decoded names and values of the query.
+  ///   - body: JSON. Empty: the body sets no field.
+  /// - Returns: The request in the binary encoding.
+  /// - Throws: If a part is unknown or invalid, or if two parts set the same field differently.
+  func bind(path: [Substring], query: [(name: String, value: String)], body: [UInt8]) throws(Refusal)
+    -> [UInt8]
+  {
+    var request: [UInt8] = []
+    let json = body.isEmpty ? nil : try JSONParser.parse(body)
+    if json != nil {
+      let whole = route.body == "*" ? body : Array("{\"\(route.body)\":".utf8) + body + Array("}".utf8)
+      request = try schema.transcode(whole, as: type)
+    }
+    for (variable, encoded) in zip(route.variables, path) {
+      guard let value = encoded.removingPercentEncoding else {
+        throw Refusal(
+          .invalid,
+          field: variable,
+          "invalid \(variable) in the path",
+          hint: "percent-encode it as UTF-8"
+        )
+      }
+      let fields = fields(to: variable)
+      if let json { try check(json, agreesWith: value, at: fields, named: variable) }
+      request += try encode(value, at: fields, key: nil)
+    }
+    return request + (try bind(query))
+  }
+
+  private func bind(_ query: [(name: String, value: String)]) throws(Refusal) -> [UInt8] {
+    guard !query.isEmpty else { return [] }
+    let known = queryFields
+    var (request, seen) = ([UInt8](), Set<[String]>())
+    for (name, value) in query {
+      // The entry of a map is written as `labels[team]=blue`.
+      let base = name.prefix { $0 != "[" }
+      let key =
+        base.count < name.count && name.hasSuffix("]")
+        ? String(name.dropFirst(base.count + 1).dropLast()) : nil
+      let steps = (key == nil ? name[...] : base).split(separator: ".", omittingEmptySubsequences: false)
+      let found = known.first { $0.path.elementsEqual(steps) { $0.jsonName == $1 || $0.name == $1 } }
+      guard let found, found.field.isMap == (key != nil) else {
+        let names = known.map { $0.field.isMap ? "\($0.name)[KEY]" : $0.name }
+        let hint =
+          route.body == "*" ? "send fields in the JSON body" : APISchema.hint(for: name, among: names)
+        throw Refusal(.unknownKey, field: name, "unknown parameter \(name.quoted)", hint: hint)
+      }
+      guard seen.insert([found.name, key ?? ""]).inserted || found.field.isRepeated && key == nil else {
+        throw Refusal(.duplicate, field: name, "parameter \(name.quoted) is repeated", hint: "give it once")
+      }
+      request += try encode(value, at: found.path, key: key)
+    }
+    return request
+  }
+
+  /// Encodes a request in which only one field is set.
+  private func encode(_ value: String, at path: [FieldSchema], key: String?) throws(Refusal) -> [UInt8] {
+    guard let field = path.last else { return [] }
+    // JSON accepts all other values in quotes.
+    let isBare =
+      switch schema.element(of: field).type {
+      case .bool: value == "true" || value == "false"
+      case .enum: Int32(value).map { "\($0)" } == value
+      default: false
+      }
+    var json = isBare ? value : value.asJSON
+    if let key { json = "{\(key.asJSON):\(json)}" } else if field.isRepeated { json = "[\(json)]" }
+    for field in path.reversed() { json = "{\"\(field.jsonName)\":\(json)}" }
+    return try schema.transcode(Array(json.utf8), as: type)
+  }
+
+  private func check(
+    _ body: Document,
+    agreesWith value: String,
+    at path: [FieldSchema],
+    named name: String
+  ) throws(Refusal) {
+    guard route.body == "*" || route.body == path.first?.name else { return }
+    var node: Int? = 0
+    for field in path.dropFirst(route.body == "*" ? 0 : 1) {
+      node = node.flatMap { body.member(field.jsonName, of: $0) ?? body.member(field.name, of: $0) }
+    }
+    guard let node, body.kind(node) != .null, !["", value].contains(body.written(node)) else { return }
+    throw Refusal(
+      .invalid,
+      field: name,
+      "\(name) is \(value.quoted) in the path, but \(body.written(node).quoted) in the body",
+      hint: "leave it out of the body"
+    )
+  }
+}

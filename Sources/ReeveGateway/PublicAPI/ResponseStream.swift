@@ -1,0 +1,130 @@
+import AsyncAlgorithms
+import Foundation
+import HTTPTypes
+import Hummingbird
+import NIOCore
+
+/// Sends the responses of a streaming method over HTTP.
+///
+/// The head of the response waits for the first message, so that a rejected request gets its own HTTP status.
+final class ResponseStream: Sendable {
+  /// The formats of a stream. The header `Accept` chooses one.
+  enum Framing: String, CaseIterable {
+    /// A list that grows. Generated clients understand only this format.
+    case list = "application/json"
+    case lines = "application/x-ndjson"
+    case events = "text/event-stream"
+  }
+
+  private enum StreamPart: Sendable {
+    case messages([[UInt8]])
+    /// Time has passed. The login is checked again, and proxies see that the connection is in use.
+    case pulse
+    case end(APIFailure?)
+  }
+
+  /// Cancels the handler when the response is dropped, even if its body was never written.
+  private final class RunningHandler: Sendable {
+    let task: Task<Void, Never>
+
+    init(_ task: Task<Void, Never>) { self.task = task }
+    deinit { task.cancel() }
+  }
+
+  private static let pulseInterval = Duration.seconds(5)
+
+  private let request: Request
+  private let admission: Admission
+  private let framing: Framing
+  private let parts = AsyncChannel<StreamPart>()
+
+  init(_ request: Request, _ admission: Admission) {
+    (self.request, self.admission) = (request, admission)
+    let accepted = request.headers[.accept] ?? ""
+    framing = [.events, .lines].first { accepted.contains($0.rawValue) } ?? .list
+  }
+
+  /// - Parameters:
+  ///   - handler: Sends the messages.
+  ///   - watchesConnection: Whether a closed connection cancels the handler at once, and not at the next write.
+  ///     Hummingbird can only notice that if the request's body wasn't read.
+  /// - Returns: The response, whose body continues until the handler returns.
+  /// - Throws: The handler's error, if it comes before the first message and the first pulse.
+  func start(
+    _ handler: @escaping @Sendable (@escaping PublicHandler.Send) async throws -> Void,
+    watchesConnection: Bool
+  ) async throws -> Response {
+    let running = RunningHandler(Task { await produce(handler) })
+    var iterator = parts.makeAsyncIterator()
+    guard let first = await iterator.next() else { throw CancellationError() }
+    if case .end(let failure?) = first { throw failure }
+    return Response(
+      status: .ok,
+      // Watching the connection would consume its next request, so it isn't reused.
+      headers: [
+        .contentType: framing.rawValue, .cacheControl: "no-store", .accelBuffering: "no",
+        .connection: "close",
+      ],
+      body: ResponseBody { [self] writer in
+        defer { running.task.cancel() }
+        do {
+          if watchesConnection {
+            try await request.body.consumeWithCancellationOnInboundClose { _ in
+              try await write(from: first, to: &writer)
+            }
+          } else {
+            try await write(from: first, to: &writer)
+          }
+        } catch is CancellationError {}
+        try await writer.finish(nil)
+      }
+    )
+  }
+
+  @concurrent private func produce(_ handler: @Sendable (@escaping PublicHandler.Send) async throws -> Void)
+    async
+  {
+    await withTaskGroup(of: Void.self) { [parts] group in
+      group.addTask {
+        while (try? await Task.sleep(for: Self.pulseInterval)) != nil { await parts.send(.pulse) }
+      }
+      do {
+        try await handler { messages in
+          await parts.send(.messages(try messages.map { try $0.publicJSON() }))
+          try Task.checkCancellation()
+        }
+        await parts.send(.end(nil))
+      } catch { await parts.send(.end(APIFailure(error))) }
+      group.cancelAll()
+    }
+  }
+
+  @concurrent private func write(from first: StreamPart, to writer: inout any ResponseBodyWriter) async throws
+  {
+    var (next, iterator, count) = (Optional(first), parts.makeAsyncIterator(), 0)
+    var buffer = ByteBuffer(string: framing == .list ? "[\n" : "")
+    while var part = next {
+      do { try admission.checkLogin() } catch { part = .end(APIFailure(error)) }
+      switch part {
+      case .messages(let messages): for json in messages { add(json, as: "result", to: &buffer, &count) }
+      case .pulse: buffer.writeString(framing == .events ? ":\n\n" : framing == .list ? "\n" : "")
+      case .end(let failure):
+        if let failure { add(failure.json, as: "error", to: &buffer, &count) }
+        // Without a last event, browsers can't tell the end from a lost connection.
+        buffer.writeString(framing == .events ? "event: end\ndata: {}\n\n" : framing == .list ? "]\n" : "")
+      }
+      if buffer.readableBytes > 0 { try await writer.write(buffer) }
+      if case .end = part { return }
+      buffer = ByteBuffer()
+      next = await iterator.next()
+    }
+  }
+
+  private func add(_ json: [UInt8], as kind: String, to buffer: inout ByteBuffer, _ count: inout Int) {
+    let comma = framing == .list && count > 0 ? "," : ""
+    buffer.writeString(framing == .events ? "event: \(kind)\ndata: " : "\(comma){\"\(kind)\":")
+    buffer.writeBytes(json)
+    buffer.writeString(framing == .events ? "\n\n" : "}\n")
+    count += 1
+  }
+}

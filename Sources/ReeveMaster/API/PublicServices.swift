@@ -1,0 +1,96 @@
+import GRPCCore
+import ReeveGateway
+import ReeveModel
+import SwiftProtobuf
+
+/// Serves the table of public methods with gRPC, and offers it to the HTTP gateway.
+struct PublicServices: RegistrableRPCService {
+  let methods: [PublicMethod]
+  let gate: LeaderGate
+
+  func registerMethods<Transport: ServerTransport>(with router: inout RPCRouter<Transport>) {
+    for method in methods {
+      router.registerHandler(
+        forMethod: method.descriptor,
+        deserializer: RequestBytes(),
+        serializer: ResponseEncoder()
+      ) {
+        try await answer($0, $1, with: method)
+      }
+    }
+  }
+
+  /// The methods that take one request. HTTP can't call the others.
+  var httpHandlers: [String: PublicHandler] {
+    var handlers: [String: PublicHandler] = [:]
+    for method in methods {
+      let run: PublicHandler.Run
+      switch method.handler {
+      case .unary(let body): run = { try await $2([body($0, gate.call(with: $1))]) }
+      case .serverStream(let body): run = { try await body($0, gate.call(with: $1), $2) }
+      case .clientStream, .bidirectional: continue
+      }
+      handlers[method.descriptor.fullyQualifiedMethod] = PublicHandler(
+        action: method.action,
+        requestType: method.requestType
+      ) { request, cluster, send in try await PublicMethod.refusing { try await run(request, cluster, send) }
+      }
+    }
+    return handlers
+  }
+
+  private func answer(
+    _ request: StreamingServerRequest<[UInt8]>,
+    _ context: ServerContext,
+    with method: PublicMethod
+  ) async throws -> StreamingServerResponse<any Message> {
+    let call = try gate.enter(context, for: method.action)
+    switch method.handler {
+    case .unary(let body):
+      let bytes = try await ServerRequest(stream: request).message
+      let response = try await PublicMethod.refusing { try await body(bytes, call) }
+      return StreamingServerResponse(single: ServerResponse(message: response))
+    case .clientStream(let body):
+      let response = try await PublicMethod.refusing { try await body(request.messages, call) }
+      return StreamingServerResponse(single: ServerResponse(message: response))
+    case .serverStream(let body):
+      let bytes = try await ServerRequest(stream: request).message
+      return Self.stream(context) { try await body(bytes, call, $0) }
+    case .bidirectional(let body): return Self.stream(context) { try await body(request.messages, call, $0) }
+    }
+  }
+
+  /// Cancels `body` when the call ends. gRPC itself would let it wait until its next write.
+  private static func stream(
+    _ context: ServerContext,
+    _ body: @escaping @Sendable (@escaping PublicHandler.Send) async throws -> Void
+  ) -> StreamingServerResponse<any Message> {
+    StreamingServerResponse { writer in
+      try await withThrowingTaskGroup(of: Void.self) { group in
+        group.addTask {
+          try await PublicMethod.refusing { try await body { try await writer.write(contentsOf: $0) } }
+        }
+        group.addTask {
+          try await context.cancellation.cancelled
+          throw Refusal(.unavailable, "the stream was interrupted", hint: "open it again")
+        }
+        defer { group.cancelAll() }
+        try await group.next()
+      }
+      return [:]
+    }
+  }
+}
+
+/// Passes the bytes of a request on. `PublicMethod` decodes them after the caller is authorized.
+private struct RequestBytes: MessageDeserializer {
+  func deserialize<Bytes: GRPCContiguousBytes>(_ bytes: Bytes) -> [UInt8] {
+    bytes.withUnsafeBytes { Array($0) }
+  }
+}
+
+private struct ResponseEncoder: MessageSerializer {
+  func serialize<Bytes: GRPCContiguousBytes>(_ message: any SwiftProtobuf.Message) throws -> Bytes {
+    Bytes(try message.serializedBytes() as [UInt8])
+  }
+}
