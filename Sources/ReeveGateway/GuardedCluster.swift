@@ -1,4 +1,4 @@
-import ReeveCore
+package import ReeveCore
 package import ReeveModel
 package import ReeveRuntime
 
@@ -29,13 +29,13 @@ package struct GuardedCluster: Sendable {
   }
 
   /// Copies of jobs, for their names, states and dependencies. Only `TextSearch` may read their commands.
-  func copies(_ wanted: JobCopy.Wanted) async -> [JobCopy] { await cluster.copies(wanted) }
+  package func copies(_ wanted: JobCopy.Wanted) async -> [JobCopy] { await cluster.copies(wanted) }
 
-  func jobs(_ numbers: [JobNumber]) async -> [JobProgress] { await cluster.jobs(numbers) }
+  package func jobs(_ numbers: [JobNumber]) async -> [JobProgress] { await cluster.jobs(numbers) }
   func masters() async -> [MasterView] { await cluster.masters() }
   var listenerCount: Int { feed.listenerCount }
 
-  func views(of tasks: [TaskNumber]) async -> [TaskView] {
+  package func views(of tasks: [TaskNumber]) async -> [TaskView] {
     guard case .tasks(let views, _) = await redact(.tasks(await cluster.views(of: tasks), next: 0)) else {
       return []
     }

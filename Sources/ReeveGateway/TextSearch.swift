@@ -21,7 +21,7 @@ package struct TextSearch: Sendable {
     self.selector = selector
   }
 
-  func isIn(_ copy: JobCopy) -> Bool {
+  package func isIn(_ copy: JobCopy) -> Bool {
     isIn(Array(copy.spec.id.text.utf8)) || isIn(Array(copy.spec.name.utf8))
   }
 

@@ -35,6 +35,7 @@ final class MasterRuntime: Sendable {
   let nodes: NodeChannels
   let history: FileHistory
   let commitTimes = CommitTimes()
+  let recentCommands = RecentCommands()
   private let offers = Metric.offers.counter
   private let refused = Metric.refused.counter
   private let room: JournalCapacity

@@ -1,0 +1,78 @@
+import ReeveAPI
+import ReeveModel
+import ReeveRuntime
+import SwiftProtobuf
+
+/// Answers `ListTasks` and `StreamTasks`.
+struct TaskListing: Sendable {
+  /// Details come from the disk and from nodes, so their pages are smaller.
+  private static let detailedMax = 500
+
+  private let call: UserCall
+  private let scan: TaskScan
+  private let order: ListOrder
+  private let size: Int
+  private let hasDetails: Bool
+  private let tokens: ListTokens
+
+  /// Validates the request, except for its page token.
+  init(_ request: Reeve_Api_V1_ListTasksRequest, for call: UserCall) throws {
+    self.call = call
+    scan = try TaskScan(request, for: call)
+    order = try ListOrder.parse(
+      request.orderBy,
+      among: [.created, .started, .ended],
+      standard: TaskScan.naturalOrder
+    )
+    hasDetails = request.includeDetails
+    size = min(try ListLimits.pageSize(request.pageSize), hasDetails ? Self.detailedMax : .max)
+    var filters = request
+    (filters.pageSize, filters.pageToken, filters.includeDetails) = (0, "", false)
+    tokens = ListTokens(
+      listing: try "tasks".utf8 + (filters.serializedBytes() as [UInt8]),
+      cluster: call.runtime.cluster
+    )
+  }
+
+  func response(for token: String) async throws(Refusal) -> Reeve_Api_V1_ListTasksResponse {
+    let now = BootClock().now().wall
+    let (views, end) = try await scan.page(after: tokens.position(of: token, at: now), size: size, in: order)
+    let shown = try await call.firstPage(of: views, withDetails: hasDetails)
+    let next = shown.count < views.count ? scan.position(of: views[shown.count - 1], in: order) : end
+    var response = Reeve_Api_V1_ListTasksResponse()
+    // A task can change before its details are read.
+    response.tasks = (hasDetails ? shown.filter(scan.matches) : shown).map { Reeve_Api_V1_Task($0) }
+    response.nextPageToken = next.map { tokens.token(for: $0, at: now) } ?? ""
+    return response
+  }
+}
+
+extension UserCall {
+  /// Returns as many of the first tasks as fit into one response, but at least one.
+  func firstPage(of views: [TaskView], withDetails: Bool) async throws(Refusal) -> [TaskView] {
+    guard withDetails else {
+      let count = ListLimits.fittingCount(of: views, bytes: \.messageBytesMax)
+      return count == views.count ? views : Array(views.prefix(count))
+    }
+    var (page, bytes) = ([TaskView](), 0)
+    while page.count < views.count {
+      // One query reads all tasks with consecutive numbers.
+      let (rest, first) = (views[page.count...], views[page.count].number.rawValue)
+      let count = zip(rest, first...).prefix { $0.number.rawValue == $1 }.count
+      let filter = Query.TaskFilter(
+        what: TaskSelector(job: ""),
+        after: first - 1,
+        limit: count,
+        details: true
+      )
+      let found = try await tasks(filter).views
+      guard !found.isEmpty else { throw .unexpectedAnswer }
+      for view in found {
+        bytes += view.messageBytesMax
+        if bytes > ListLimits.pageBytesMax, !page.isEmpty { return page }
+        page.append(view)
+      }
+    }
+    return page
+  }
+}

@@ -1,0 +1,120 @@
+import ReeveAPI
+import ReeveCore
+import ReeveGateway
+import ReeveModel
+import ReeveRuntime
+
+/// Finds the tasks that match the filters of a `ListTasksRequest`, without their details.
+///
+/// The core applies the filters that it can check without the history. The others are checked here.
+struct TaskScan: ListScan {
+  static let naturalOrder = ListOrder(key: .created, isDescending: false)
+  /// The tasks or jobs of one batch. The core answers in a few milliseconds.
+  private static let batchSize = 2_500
+
+  private let call: UserCall
+  private let filter: Query.TaskFilter
+  private let states: Set<TaskState>
+  /// Empty: all.
+  private let reasons: Set<FailureReason>
+  private let period: Range<WallTime>
+  private let search: TextSearch?
+  /// Whether the core returns only matching tasks, so that a batch needs no reserve.
+  private let isExact: Bool
+
+  /// Validates the filters.
+  init(_ request: Reeve_Api_V1_ListTasksRequest, for call: UserCall) throws(Refusal) {
+    self.call = call
+    states = try Self.states(request.states)
+    reasons = Set(
+      try request.reasons.map { reason throws(Refusal) in try FailureReason(reason, field: "reasons") }
+    )
+    period = try ListLimits.period(
+      since: request.hasSince ? request.since : nil,
+      until: request.hasUntil ? request.until : nil
+    )
+    let words = Set(states.map(\.shown))
+    let selector = TaskSelector(
+      job: request.jobID,
+      task: request.taskID.isEmpty ? nil : request.taskID,
+      state: words.count == 1 ? words.first : nil,
+      label: try TaskTemplate.Variable.label(parsing: request.label),
+      user: request.user.isEmpty ? nil : request.user
+    )
+    filter = Query.TaskFilter(what: selector, node: request.node.isEmpty ? nil : request.node)
+    do throws(Refusal) { try Query.tasks(filter).validate() } catch { throw error.withRequestField }
+    search = request.text.isEmpty ? nil : TextSearch(request.text, selector, by: call.caller)
+    isExact = request.states.count <= 1 && reasons.isEmpty && !request.hasSince
+    try rejectContradictions()
+  }
+
+  /// Converts the field `states`. Empty: all states.
+  static func states(_ states: [Reeve_Api_V1_TaskState]) throws(Refusal) -> Set<TaskState> {
+    var all = Set(states.isEmpty ? TaskState.allCases : [])
+    for state in Set(states) { all.formUnion(try state.modelStates(field: "states")) }
+    return all
+  }
+
+  private func rejectContradictions() throws(Refusal) {
+    if search != nil, filter.what.task != nil { throw .both("text", and: "task_id") }
+    if !reasons.isEmpty, states == [.succeeded] {
+      throw Refusal(
+        .invalid,
+        field: "reasons",
+        "completed tasks have no failure reason",
+        hint: "add TASK_STATE_FAILED to states, or leave reasons out"
+      )
+    }
+    if filter.node != nil, !states.contains(where: \.hasAttempt) {
+      throw Refusal(
+        .invalid,
+        field: "node",
+        "node selects only running and starting tasks, and states selects only ended ones",
+        hint: "leave one of them out"
+      )
+    }
+  }
+
+  func matches(_ view: TaskView) -> Bool {
+    (states.count == TaskState.allCases.count || states.contains(view.state))
+      && (reasons.isEmpty || reasons.contains(view.reason)) && period.contains(view.submitted)
+  }
+
+  func position(of item: TaskView, in order: ListOrder) -> ListPosition {
+    order.position(number: item.number.rawValue, started: item.started, ended: item.ended)
+  }
+
+  func batch(after cursor: UInt64, wanted: Int) async throws(Refusal) -> (items: [TaskView], next: UInt64?) {
+    var filter = filter
+    filter.after = cursor
+    filter.limit = isExact ? min(wanted, Self.batchSize) : Self.batchSize
+    var (views, next) = if let search { try await find(search, filter) } else { try await call.tasks(filter) }
+    // Later tasks were submitted later.
+    if let last = views.last, last.submitted >= period.upperBound { next = nil }
+    views.removeAll { !matches($0) }
+    return (views, next)
+  }
+
+  /// Searches copies of the jobs, because the core would be blocked for too long.
+  private func find(
+    _ search: TextSearch,
+    _ filter: Query.TaskFilter
+  ) async throws(Refusal) -> (views: [TaskView], next: UInt64?) {
+    let job = filter.what.job
+    if !job.isEmpty { _ = try await call.job(job) }
+    let copies = await call.cluster.copies(
+      job.isEmpty ? .after(TaskNumber(filter.after), limit: Self.batchSize) : .job(JobID(job))
+    )
+    let numbers = await onThread {
+      copies.reduce(into: [TaskNumber]()) { found, copy in
+        guard found.count < filter.limit else { return }
+        found += search.tasks(of: copy, after: filter.after, limit: filter.limit - found.count)
+      }
+    }
+    var views = await call.cluster.views(of: numbers)
+    if let node = filter.node { views.removeAll { $0.node != node || !$0.state.hasAttempt } }
+    if numbers.count == filter.limit { return (views, numbers.last?.rawValue) }
+    guard job.isEmpty, copies.count == Self.batchSize, let last = copies.last else { return (views, nil) }
+    return (views, last.firstTask.rawValue + UInt64(last.layout.count) - 1)
+  }
+}

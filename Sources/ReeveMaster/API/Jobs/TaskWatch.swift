@@ -1,0 +1,133 @@
+import GRPCCore
+import ReeveAPI
+import ReeveCore
+import ReeveGateway
+import ReeveModel
+
+/// Answers `WatchTasks`.
+///
+/// After each change of the job, it compares a copy of the states with those that the client knows. The core keeps
+/// no list of changes, so a slow client costs no memory and only skips states.
+struct TaskWatch {
+  /// The maximum number of tasks in one message.
+  private static let batchSize = 1_000
+
+  private let request: Reeve_Api_V1_WatchTasksRequest
+  private let call: UserCall
+  private let writer: RPCWriter<Reeve_Api_V1_WatchTasksResponse>
+  private let states: Set<TaskState>
+  /// The numbers of the watched tasks, ascending. `nil`: all tasks of the job.
+  private var selection: [Range<UInt64>]?
+  /// The states that were last seen, for each part of the job.
+  private var known: [JobNumber: TaskStates] = [:]
+  private var hasWritten = false
+
+  init(
+    _ request: Reeve_Api_V1_WatchTasksRequest,
+    for call: UserCall,
+    to writer: RPCWriter<Reeve_Api_V1_WatchTasksResponse>
+  ) throws(Refusal) {
+    (self.request, self.call, self.writer) = (request, call, writer)
+    states = try TaskScan.states(request.states)
+  }
+
+  mutating func run() async throws {
+    _ = try await call.job(request.jobID)
+    if !request.taskID.isEmpty { selection = try await selectedNumbers() }
+    try await call.watch(job: request.jobID) { _ in
+      var haveEnded = true
+      for part in await call.cluster.copies(.job(JobID(request.jobID))) {
+        try await sendChanges(of: part)
+        haveEnded = haveEnded && selection != nil && hasEnded(part)
+      }
+      // The client learns that the watch has begun, even if no task matches yet.
+      if !hasWritten { try await send([]) }
+      return !haveEnded
+    }
+  }
+
+  private func selectedNumbers() async throws(Refusal) -> [Range<UInt64>] {
+    var filter = Query.TaskFilter(what: TaskSelector(job: request.jobID, task: request.taskID))
+    var ranges: [Range<UInt64>] = []
+    while true {
+      let (views, next) = try await call.tasks(filter)
+      for number in views.map(\.number.rawValue) {
+        let start = ranges.last?.upperBound == number ? ranges.removeLast().lowerBound : number
+        ranges.append(start..<number + 1)
+      }
+      guard let next else { return ranges }
+      filter.after = next
+    }
+  }
+
+  /// The indices of the watched tasks in one part of the job.
+  private func indices(in part: JobCopy) -> [Range<Int>] {
+    guard let selection else { return [0..<part.layout.count] }
+    let first = part.firstTask.rawValue
+    return selection.map { $0.clamped(to: first..<first + UInt64(part.layout.count)) }
+      .filter { !$0.isEmpty }.map { Int($0.lowerBound - first)..<Int($0.upperBound - first) }
+  }
+
+  private func hasEnded(_ part: JobCopy) -> Bool {
+    let seen = known[part.number] ?? part.states
+    return indices(in: part).allSatisfy { $0.allSatisfy { seen[$0].isTerminal } }
+  }
+
+  private mutating func sendChanges(of part: JobCopy) async throws {
+    let old = known.updateValue(part.states, forKey: part.number)
+    var batch: [TaskNumber] = []
+    for range in indices(in: part) {
+      for index in part.states.changes(in: range, since: old, to: states).joined() {
+        batch.append(TaskNumber(part.firstTask.rawValue + UInt64(index)))
+        if batch.count == Self.batchSize {
+          try await send(batch, of: part)
+          batch.removeAll()
+        }
+      }
+    }
+    if !batch.isEmpty { try await send(batch, of: part) }
+  }
+
+  private mutating func send(_ numbers: [TaskNumber], of part: JobCopy) async throws {
+    var views = await call.cluster.views(of: numbers)
+    while !views.isEmpty {
+      let page = try await call.firstPage(of: views, withDetails: request.includeDetails)
+      views.removeFirst(page.count)
+      // The views can be newer than the copy. Without this, the next comparison would send them again.
+      for view in page {
+        let index = Int(view.number.rawValue - part.firstTask.rawValue)
+        known[part.number]?[index] = view.state
+        known[part.number]?.setHeld(view.isHeld, at: index..<index + 1)
+      }
+      let wanted = page.filter { [states] in states.contains($0.state) }
+      if !wanted.isEmpty { try await send(wanted) }
+    }
+  }
+
+  private mutating func send(_ views: [TaskView]) async throws {
+    var response = Reeve_Api_V1_WatchTasksResponse()
+    response.tasks = views.map { Reeve_Api_V1_Task($0) }
+    try await writer.write(response)
+    hasWritten = true
+  }
+}
+
+extension TaskStates {
+  /// Finds the tasks in a wanted state whose state or hold flag differs from `old`. `nil`: all tasks are new.
+  fileprivate func changes(in range: Range<Int>, since old: TaskStates?, to wanted: Set<TaskState>) -> [Range<
+    Int
+  >] {
+    var (changes, start) = ([Range<Int>](), range.lowerBound)
+    while start < range.upperBound {
+      let new = run(in: start..<range.upperBound)
+      while start < new.indices.upperBound {
+        let before = old?.run(in: start..<new.indices.upperBound)
+        let indices = before?.indices ?? new.indices
+        let isSame = before?.state == new.state && before?.isHeld == new.isHeld
+        if !isSame, wanted.contains(new.state) { changes.append(indices) }
+        start = indices.upperBound
+      }
+    }
+    return changes
+  }
+}

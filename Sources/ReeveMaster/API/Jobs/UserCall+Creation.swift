@@ -1,0 +1,182 @@
+import GRPCCore
+import ReeveAPI
+import ReeveCore
+import ReeveGateway
+import ReeveJobFile
+import ReeveModel
+import ReeveRuntime
+import SwiftProtobuf
+
+// The methods of JobService that submit tasks.
+extension UserCall {
+  /// Larger requests wait for a pass, and are converted on a separate thread.
+  private static let smallTasksMax = 1_000
+  private static let smallFileBytesMax = 64 << 10
+
+  func createJob(_ request: Reeve_Api_V1_CreateJobRequest) async throws(Refusal) -> Reeve_Api_V1_Job {
+    guard request.hasSpec == request.jobFile.isEmpty else {
+      throw request.hasSpec ? .both("job_file", and: "spec") : .missing("spec", hint: "set spec or job_file")
+    }
+    let key = try creationKey(jobID: request.jobID, requestID: request.requestID)
+    let source: JobSource = request.hasSpec ? .message(request.spec, field: "spec") : .file(request.jobFile)
+    let spec = try await submit(source, id: request.jobID, key: key, addition: "")
+    return Reeve_Api_V1_Job(try await job(spec.id.text))
+  }
+
+  func addTasks(_ request: Reeve_Api_V1_AddTasksRequest) async throws(Refusal)
+    -> Reeve_Api_V1_AddTasksResponse
+  {
+    _ = try await job(request.jobID)
+    var message = Reeve_Api_V1_JobSpec()
+    (message.tasks, message.hold, message.allowPending) = (request.tasks, request.hold, request.allowPending)
+    if request.hasDefaults { message.defaults = request.defaults }
+    if request.jobFile.isEmpty {
+      guard !request.tasks.isEmpty else { throw .missing("tasks", hint: "set tasks or job_file") }
+    } else if message != Reeve_Api_V1_JobSpec() {
+      throw .both("job_file", and: "tasks, defaults, hold or allow_pending")
+    }
+    let addition =
+      request.requestID.isEmpty ? String(UInt64.random(in: 0 ... .max), radix: 36) : request.requestID
+    try JobID(addition).validate(field: "request_id")
+    let source: JobSource = request.jobFile.isEmpty ? .message(message, field: "") : .file(request.jobFile)
+    let spec = try await submit(source, id: request.jobID, key: "", addition: addition)
+    var response = Reeve_Api_V1_AddTasksResponse()
+    response.job = Reeve_Api_V1_Job(try await job(request.jobID))
+    response.taskIds = spec.taskNames.strings
+    return response
+  }
+
+  func createJob(
+    from requests: RPCAsyncSequence<Reeve_Api_V1_CreateJobFromStreamRequest, any Error>
+  ) async throws -> Reeve_Api_V1_Job {
+    let pass = await cluster.admitLargeJob()
+    defer { pass?.release() }
+    var messages = requests.makeAsyncIterator()
+    guard var message = try await messages.next(), message.hasSpec else {
+      throw Refusal.missing("spec", hint: "send the settings of the job in the first message")
+    }
+    let (id, key) = (message.jobID, try creationKey(jobID: message.jobID, requestID: message.requestID))
+    var builder: JobSpecBuilder
+    do throws(Refusal) { builder = try JobSpecBuilder(message.spec) } catch { throw error.below("spec") }
+    try builder.append(message.tasks)
+    while let next = try await messages.next() {
+      try Self.check(next, follows: message)
+      message = next
+      try builder.append(message.tasks)
+    }
+    guard message.last else {
+      throw Refusal.missing("last", hint: "set it in the last message of the stream")
+    }
+    var spec = await onThread { [builder] in builder.finish() }
+    (spec.id, spec.key) = (JobID(id), key)
+    let done = try await submit(spec) { refusal in
+      refusal.field.hasPrefix("tasks") ? refusal.withSpecField : refusal.withSpecField.below("spec")
+    }
+    return Reeve_Api_V1_Job(try await job(done.text))
+  }
+
+  private static func check(
+    _ message: Reeve_Api_V1_CreateJobFromStreamRequest,
+    follows previous: Reeve_Api_V1_CreateJobFromStreamRequest
+  ) throws(Refusal) {
+    guard !previous.last else {
+      throw Refusal(
+        .invalid,
+        field: "last",
+        "a message follows the last one",
+        hint: "set last only once, at the end"
+      )
+    }
+    let firstOnly = [
+      ("spec", message.hasSpec), ("job_id", !message.jobID.isEmpty),
+      ("request_id", !message.requestID.isEmpty),
+    ]
+    for (field, isSet) in firstOnly where isSet {
+      throw Refusal(
+        .invalid,
+        field: field,
+        "\(field) is only allowed in the first message",
+        hint: "leave it out"
+      )
+    }
+  }
+
+  /// Validates both IDs of a new job.
+  /// - Returns: the key of the submission. Empty: none.
+  private func creationKey(jobID: String, requestID: String) throws(Refusal) -> String {
+    if !jobID.isEmpty {
+      try JobID(jobID).validate(field: "job_id")
+      try JobID(jobID).validateChoice(field: "job_id")
+    }
+    return try key(ofRequest: requestID) ?? ""
+  }
+
+  /// - Returns: the submitted job, with its ID.
+  private func submit(_ source: JobSource, id: String, key: String, addition: String) async throws(Refusal)
+    -> JobSpec
+  {
+    let isLarge =
+      switch source {
+      case .message(let spec, _): spec.tasks.count > Self.smallTasksMax
+      case .file(let text): text.utf8.count > Self.smallFileBytesMax
+      }
+    let pass = isLarge ? await cluster.admitLargeJob() : nil
+    defer { pass?.release() }
+    let read: @Sendable () -> Result<JobSpec, Refusal> = {
+      Result { () throws(Refusal) in try source.read(id: id, addition: addition) }
+    }
+    var spec = try (isLarge ? await onThread(read) : read()).get()
+    spec.key = key
+    spec.id = try await submit(spec, locate: source.locate)
+    return spec
+  }
+
+  /// Submits a job. `locate` converts errors that name a part of its contents.
+  private func submit(_ spec: JobSpec, locate: (Refusal) -> Refusal) async throws(Refusal) -> JobID {
+    do throws(Refusal) { return try await submit(spec).value.get().id } catch {
+      switch error.field {
+      case "id" where spec.id.text.isEmpty && error.code == .conflict, "addition": throw .reusedRequestID
+      case "id", "job": throw error.at("job_id")
+      // These errors concern the master or the whole request.
+      case "disk", "": throw error.at("")
+      default: throw locate(error)
+      }
+    }
+  }
+}
+
+/// The description of a job in a request.
+private enum JobSource: Sendable {
+  /// `field` is the path of the message in the request.
+  case message(Reeve_Api_V1_JobSpec, field: String)
+  case file(String)
+
+  func read(id: String, addition: String) throws(Refusal) -> JobSpec {
+    switch self {
+    case .message(let message, let field):
+      var job: JobSpec
+      do throws(Refusal) { job = try JobSpecBuilder(message, addition: addition).finish() } catch {
+        throw error.below(field)
+      }
+      job.id = JobID(id)
+      return job
+    case .file(let text):
+      do throws(Refusal) {
+        return try readJobFile(
+          Array(text.utf8),
+          id: id.isEmpty ? nil : JobID(id),
+          addition: addition,
+          user: ""
+        )
+      } catch { throw locate(error) }
+    }
+  }
+
+  /// Replaces the path of an error in a job by its path in the request.
+  func locate(_ refusal: Refusal) -> Refusal {
+    switch self {
+    case .message(_, let field): refusal.withSpecField.below(field)
+    case .file: refusal.below("job_file")
+    }
+  }
+}

@@ -1,0 +1,130 @@
+import ReeveCore
+import ReeveGateway
+import ReeveModel
+import ReeveRuntime
+
+// Queries and commands that JobService and TaskService share. Errors name the fields of the public API.
+extension UserCall {
+  func job(_ id: String) async throws(Refusal) -> JobProgress {
+    guard !id.isEmpty else { throw .missing("job_id") }
+    guard case .jobs(let jobs, _) = try await result(of: .jobs(Query.JobFilter(job: JobID(id)))),
+      let job = jobs.first
+    else { throw .unexpectedAnswer }
+    return job
+  }
+
+  /// - Returns: one page of tasks, and the cursor of the next one. `nil`: this is the last page.
+  func tasks(_ filter: Query.TaskFilter) async throws(Refusal) -> (views: [TaskView], next: UInt64?) {
+    guard case .tasks(let views, let next) = try await result(of: .tasks(filter)) else {
+      throw .unexpectedAnswer
+    }
+    return (views, next == 0 ? nil : next)
+  }
+
+  /// Returns one task. The name of an array with several tasks is rejected.
+  func task(_ selector: TaskSelector, details: Bool) async throws(Refusal) -> TaskView {
+    let views = try await tasks(Query.TaskFilter(what: selector, limit: 2, details: details)).views
+    guard let task = views.first else { throw .unexpectedAnswer }
+    guard views.count == 1 else {
+      throw Refusal(
+        .invalid,
+        field: "task_id",
+        "\(selector.description.quoted) selects several tasks",
+        hint: "name one of them, such as \(task.name.quoted)"
+      )
+    }
+    return task
+  }
+
+  func explanation(of selector: TaskSelector) async throws(Refusal) -> Explanation {
+    guard case .explained(let found) = try await result(of: .explain(selector)) else {
+      throw .unexpectedAnswer
+    }
+    return found
+  }
+
+  private func result(of query: Query) async throws(Refusal) -> Answer {
+    let answer = await cluster.answer(query)
+    if case .refused(let refusal) = answer { throw refusal.withRequestField }
+    return answer
+  }
+
+  /// Reports a job now and after changes, until it has ended or `changed` returns `false`.
+  func watch(job id: String, changed: (JobProgress) async throws -> Bool) async throws {
+    guard !id.isEmpty else { throw Refusal.missing("job_id") }
+    try JobID(id).validate(field: "job_id")
+    let (number, outbox) = runtime.listen(runtime.watches) { .watchOpened($0, [JobID(id)]) }
+    defer { runtime.leave(runtime.watches, number) }
+    while let messages = await outbox.next() {
+      let progress = messages.compactMap { if case .progress(let progress) = $0 { progress } else { nil } }
+      if let newest = progress.last, try await !changed(newest) { return }
+      guard case .ended(let refusal)? = messages.last else { continue }
+      if let refusal { throw refusal.withRequestField }
+      return
+    }
+    // A normal end would tell the client that the job has ended.
+    throw Refusal(.unavailable, "the stream was interrupted", hint: "open it again")
+  }
+
+  /// Applies a command to a whole job.
+  /// - Returns: the job after the command.
+  func apply(_ command: OperatorCommand, toJob id: String, requestID: String = "") async throws(Refusal)
+    -> JobProgress
+  {
+    // Otherwise the ID `nightly.17` could select a task of another job.
+    _ = try await job(id)
+    do throws(Refusal) {
+      _ = try await apply(command, to: [TaskSelector(job: id)], requestID: requestID)
+    } catch { throw error.field == "task" ? error.at("job_id") : error.withRequestField }
+    return try await job(id)
+  }
+
+  /// Applies a command to tasks, at most once for each request ID. Errors name the fields of the model.
+  /// - Returns: the number of changed tasks.
+  func apply(
+    _ command: OperatorCommand,
+    to selectors: [TaskSelector],
+    requestID: String
+  ) async throws(Refusal) -> Int {
+    guard let key = try key(ofRequest: requestID) else { return try await cluster.order(command, selectors) }
+    var hasher = Hasher()
+    hasher.combine(command)
+    hasher.combine(selectors)
+    return try await runtime.recentCommands.once(key, by: caller.user, fingerprint: hasher.finalize()) {
+      () async throws(Refusal) in try await cluster.order(command, selectors)
+    }
+  }
+
+  /// Derives a key from a request ID. It includes the user, so that IDs of different users never collide.
+  /// - Returns: `nil` if the ID is empty.
+  func key(ofRequest id: String) throws(Refusal) -> String? {
+    let bytesMax = 128
+    guard id.utf8.count <= bytesMax else {
+      throw Refusal(
+        .invalid,
+        field: "request_id",
+        "the request ID has \(id.utf8.count) bytes",
+        hint: "use at most \(bytesMax)"
+      )
+    }
+    guard !id.isEmpty else { return nil }
+    return String(DataChecksum.sha256(of: Array("\(caller.user)\n\(id)".utf8)).description.prefix(32))
+  }
+}
+
+extension OperatorCommand {
+  /// Converts the required field `priority`.
+  static func priority(_ value: Int32, isSet: Bool) throws(Refusal) -> OperatorCommand {
+    guard isSet else { throw .missing("priority") }
+    return .priority(try Refusal.check(value, in: Limits.priority, field: "priority"))
+  }
+}
+
+extension Refusal {
+  /// The core returned the wrong type of answer. This is a bug.
+  static let unexpectedAnswer = Refusal(
+    .unavailable,
+    "the master gave an unexpected answer",
+    hint: "report this bug"
+  )
+}

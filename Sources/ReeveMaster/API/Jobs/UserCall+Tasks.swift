@@ -1,0 +1,160 @@
+import Foundation
+import GRPCCore
+import ReeveAPI
+import ReeveGateway
+import ReeveModel
+import ReeveWire
+
+// The methods of TaskService that change tasks or reach their nodes.
+extension UserCall {
+  /// The core resolves all selectors of a command in one turn.
+  private static let selectorsMax = 100_000
+
+  func changeTasks(
+    _ messages: [Reeve_Api_V1_TaskSelector],
+    _ command: OperatorCommand,
+    requestID: String = ""
+  ) async throws(Refusal) -> Reeve_Api_V1_ChangeTasksResponse {
+    guard !messages.isEmpty else { throw .missing("selectors") }
+    guard messages.count <= Self.selectorsMax else {
+      throw Refusal(
+        .tooLarge,
+        field: "selectors",
+        "the request has \(messages.count) selectors",
+        hint: "send at most \(Self.selectorsMax), or select ranges such as \"tile.1-100\""
+      )
+    }
+    var selectors: [TaskSelector] = []
+    for (i, message) in messages.enumerated() {
+      do throws(Refusal) { selectors.append(try TaskSelector(message)) } catch {
+        throw error.withRequestField.below("selectors[\(i)]")
+      }
+    }
+    var response = Reeve_Api_V1_ChangeTasksResponse()
+    do throws(Refusal) {
+      response.changedCount = Int32(clamping: try await apply(command, to: selectors, requestID: requestID))
+    } catch { throw ["job", "task", "user"].contains(error.field) ? error.at("selectors") : error }
+    return response
+  }
+
+  func resizeTask(_ request: Reeve_Api_V1_ResizeTaskRequest) async throws -> Reeve_Api_V1_ResizeTaskResponse {
+    let change = try ResourceChange(request)
+    let selector = try await authorized(.manageJob, jobID: request.jobID, taskID: request.taskID)
+    let task = try await task(selector, details: false)
+    guard task.state == .running else {
+      throw Refusal(
+        .conflict,
+        field: "task_id",
+        "task \(selector.description.quoted) is \(task.state.shown)",
+        hint: "resize it while it runs"
+      )
+    }
+    var wire = Reeve_V1_ResizeRequest()
+    (wire.attempt, wire.node, wire.change) = (
+      task.attempt.rawValue, task.node, Reeve_V1_ResourceChange(change)
+    )
+    let reply: Reeve_V1_ResizeReply
+    do throws(Refusal) { reply = try await resize(wire) } catch {
+      throw error.field == "attempt" ? error.at("task_id") : error.withRequestField
+    }
+    var response = Reeve_Api_V1_ResizeTaskResponse()
+    response.resources = Reeve_Api_V1_Resources(try Resources(wire: reply.resources))
+    return response
+  }
+
+  func streamLogs(
+    _ request: Reeve_Api_V1_StreamLogsRequest,
+    to writer: RPCWriter<Reeve_Api_V1_StreamLogsResponse>
+  ) async throws {
+    var wanted = LogFollow(task: try await authorized(.readJob, jobID: request.jobID, taskID: request.taskID))
+    (wanted.stdout, wanted.stderr) = (request.stream != .stderr, request.stream != .stdout)
+    wanted.tail.lines = UInt64(try Refusal.check(request.tailLines, in: 0...Int32.max, field: "tail_lines"))
+    if !request.attemptID.isEmpty {
+      guard let attempt = AttemptID(text: request.attemptID), attempt != .none else {
+        let hint = "use the attempt_id of a task, such as \"1.17\""
+        throw Refusal(
+          .invalid,
+          field: "attempt_id",
+          "invalid attempt ID \(request.attemptID.quoted)",
+          hint: hint
+        )
+      }
+      wanted.attempt = attempt
+    }
+    let relay = LogRelay(runtime: runtime, wanted: wanted, follows: request.follow) {
+      try await writer.write(Reeve_Api_V1_StreamLogsResponse($0))
+    }
+    do { try await relay.run() } catch let refusal as Refusal { throw refusal.withRequestField }
+  }
+
+  /// Checks that the caller may read or change a task.
+  private func authorized(_ action: AccessAction, jobID: String, taskID: String) async throws(Refusal)
+    -> TaskSelector
+  {
+    let selector = try TaskSelector(jobID: jobID, taskID: taskID)
+    do throws(Refusal) { return try await cluster.authorize(action, on: selector) } catch {
+      throw error.withRequestField
+    }
+  }
+}
+
+extension TaskSelector {
+  /// Converts the required fields `job_id` and `task_id`.
+  init(jobID: String, taskID: String) throws(Refusal) {
+    guard !jobID.isEmpty else { throw .missing("job_id") }
+    guard !taskID.isEmpty else {
+      throw .missing("task_id", hint: "the first task without a chosen ID is \"0\"")
+    }
+    self.init(job: jobID, task: taskID)
+  }
+
+  fileprivate init(_ message: Reeve_Api_V1_TaskSelector) throws(Refusal) {
+    self.init(
+      job: message.jobID,
+      task: message.taskID.isEmpty ? nil : message.taskID,
+      state: message.state == .unspecified ? nil : try message.state.modelStates(field: "state")[0].shown,
+      label: try TaskTemplate.Variable.label(parsing: message.label),
+      user: message.user.isEmpty ? nil : message.user
+    )
+    try validateNamed()
+  }
+}
+
+extension ResourceChange {
+  fileprivate init(_ request: Reeve_Api_V1_ResizeTaskRequest) throws(Refusal) {
+    func amount(_ value: Int64, _ field: String) throws(Refusal) -> Amount {
+      let value = try Refusal.check(
+        value,
+        in: request.relative ? Limits.freeAmounts : Limits.amounts,
+        field: field
+      )
+      return request.relative ? .by(value) : .to(value)
+    }
+    self.init()
+    if request.hasCpus {
+      cpuMillis = try amount(Quantity.cpuMillis(cpus: request.cpus, field: "cpus"), "cpus")
+    }
+    if request.hasMemoryBytes { memory = try amount(request.memoryBytes, "memory_bytes") }
+    if request.hasDiskBytes { disk = try amount(request.diskBytes, "disk_bytes") }
+    guard self != ResourceChange() else {
+      throw Refusal(.invalid, field: "cpus", "no amount is set", hint: "set cpus, memory_bytes or disk_bytes")
+    }
+  }
+}
+
+extension Reeve_Api_V1_StreamLogsResponse {
+  fileprivate init(_ news: LogNews) {
+    self.init()
+    switch news {
+    case .pulse: break
+    case .output(let isStderr, let piece):
+      data = Data(piece.bytes)
+      stream = isStderr ? .stderr : .stdout
+      attemptID = piece.attempt.description
+      offset = Int64(clamping: piece.offset)
+    case .ended(let view, let missing):
+      task = Reeve_Api_V1_Task(view)
+      warning = missing?.text ?? ""
+    }
+  }
+}

@@ -1,0 +1,69 @@
+package import ReeveAPI
+package import ReeveModel
+
+extension Reeve_Api_V1_Explanation {
+  package init(_ explanation: Explanation) {
+    self.init()
+    task = Reeve_Api_V1_Task(explanation.task)
+    code = Reeve_Api_V1_ExplanationCode(explanation.code)
+    message = explanation.sentence
+    queuePosition = Int32(clamping: explanation.ahead)
+    unmetDependencies = explanation.waitsFor.map(\.selector)
+    unmetDependencyCount = Int32(clamping: explanation.waitsForCount)
+    racks = explanation.racks.map { Reeve_Api_V1_RackFit($0) }
+    rankTerms = explanation.terms.map { term in
+      var message = Reeve_Api_V1_RankTerm()
+      (message.name, message.value, message.weight) = (term.name, term.value, term.weight)
+      return message
+    }
+  }
+}
+
+extension Reeve_Api_V1_RackFit {
+  fileprivate init(_ funnel: Explanation.RackFunnel) {
+    self.init()
+    rack = funnel.rack
+    connected = funnel.isConnected
+    availableNodes = Int32(clamping: funnel.nodes)
+    matchingNodes = Int32(clamping: funnel.matching)
+    largeEnoughNodes = Int32(clamping: funnel.largeEnough)
+    freeSlots = Int32(clamping: funnel.fitsNow)
+    drainedNodes = Int32(clamping: funnel.drained)
+    unhealthyNodes = Int32(clamping: funnel.unhealthy)
+    failingNodes = Int32(clamping: funnel.failing)
+    free = Reeve_Api_V1_Resources(funnel.free)
+  }
+}
+
+extension Reeve_Api_V1_ExplanationCode {
+  package init(_ code: Explanation.Code) {
+    switch code {
+    case .ended: self = .ended
+    case .awaitsNode: self = .awaitsNode
+    case .running: self = .running
+    case .waitsAtRack: self = .waitsAtRack
+    case .starting: self = .starting
+    case .held: self = .held
+    case .dependency: self = .dependency
+    case .beginTime: self = .beginTime
+    case .backOff: self = .backOff
+    case .arrayLimit: self = .arrayLimit
+    case .noRack: self = .noRack
+    case .constraints: self = .constraints
+    case .tooLarge: self = .tooLarge
+    case .diskLow: self = .diskLow
+    case .drained: self = .drained
+    case .unhealthy: self = .unhealthy
+    case .failing: self = .failing
+    case .preempting: self = .preempting
+    case .gathering: self = .gathering
+    case .limit: self = .limit
+    case .reserved: self = .reserved
+    case .priority: self = .priority
+    case .locatingData: self = .locatingData
+    case .notYetConsidered: self = .notYetConsidered
+    case .offered: self = .offered
+    case .resources: self = .resources
+    }
+  }
+}

@@ -1,0 +1,54 @@
+package import ReeveAPI
+package import ReeveModel
+import SwiftProtobuf
+
+extension Reeve_Api_V1_Job {
+  package init(_ job: JobProgress) {
+    self.init()
+    jobID = job.id.text
+    name = job.name
+    user = job.user
+    labels = job.labels.byName
+    state = Reeve_Api_V1_JobState(job)
+    taskCounts = Reeve_Api_V1_TaskCounts(job.counts)
+    taskCounts.dependencyFailed = Int32(clamping: job.dependencyFailures)
+    open = job.isOpen
+    createTime = Google_Protobuf_Timestamp(job.submitted)
+    if job.ended != .none { endTime = Google_Protobuf_Timestamp(job.ended) }
+    if job.keptUntil != .none { filesExpireTime = Google_Protobuf_Timestamp(job.keptUntil) }
+    cancellingUsers = job.cancelledBy
+  }
+}
+
+extension Reeve_Api_V1_JobState {
+  package init(_ job: JobProgress) { self = Self.byWord[job.shown] ?? .unspecified }
+
+  private static let byWord: [String: Self] = [
+    "pending": .pending, "running": .running, "completed": .completed, "failed": .failed,
+    "cancelled": .cancelled,
+  ]
+}
+
+extension Reeve_Api_V1_TaskCounts {
+  package init(_ counts: TaskCounts) {
+    self.init()
+    total = Int32(clamping: counts.total)
+    pending = Int32(clamping: counts.pending)
+    running = Int32(clamping: counts.running)
+    completed = Int32(clamping: counts[.succeeded])
+    failed = Int32(clamping: counts[.failed])
+    cancelled = Int32(clamping: counts.shownCancelled)
+    blocked = Int32(clamping: counts[.blocked])
+    notNeeded = Int32(clamping: counts[.skipped])
+  }
+}
+
+extension JobProgress {
+  /// Upper bound of the size of the job's message in bytes.
+  var messageBytesMax: Int {
+    let texts = cancelledBy.reduce(id.text.utf8.count + name.utf8.count + user.utf8.count) {
+      $0 + $1.utf8.count + 3
+    }
+    return 128 + texts + JobSpec.bytesMax(of: labels)
+  }
+}

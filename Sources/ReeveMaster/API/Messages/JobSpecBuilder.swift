@@ -1,0 +1,178 @@
+package import ReeveAPI
+package import ReeveModel
+import ReeveReplication
+
+/// Builds the columns of a job from plain messages, which may arrive in parts.
+///
+/// The result equals that of a job file with the same settings. Errors name fields within a `JobSpec` message.
+package struct JobSpecBuilder: Sendable {
+  private var job = JobSpec(id: JobID(""))
+  private var defaults = TaskTemplate()
+  private var templateNumbers: [TaskTemplate: UInt32] = [:]
+  /// They are resolved at the end, because they can name later tasks. Sorted by entry.
+  private var dependencies: [ExternalDependency] = []
+  /// The size of the job so far. It bounds the memory that an endless stream can take.
+  private var bytes = 0
+
+  /// Reads the settings of a job, and the tasks that the message contains.
+  /// - Parameters:
+  ///   - spec: the message.
+  ///   - addition: the name of an addition to an open job. Empty: a job of its own.
+  /// - Throws: if a value can't be converted.
+  package init(_ spec: Reeve_Api_V1_JobSpec, addition: String = "") throws(Refusal) {
+    job.addition = addition
+    job.name = spec.name
+    job.labels = [TaskTemplate.Variable](spec.labels)
+    job.failuresMax = UInt32(
+      try Refusal.check(spec.maxFailures, in: 0...Int32(Limits.tasks), field: "max_failures")
+    )
+    job.isHeld = spec.hold
+    job.mayWaitForNodes = spec.allowPending
+    job.isOpen = spec.open
+    do throws(Refusal) { try readDefaults(spec.defaults) } catch { throw error.below("defaults") }
+    try append(spec.tasks)
+  }
+
+  /// Adds tasks after the previous ones.
+  package mutating func append(_ tasks: [Reeve_Api_V1_TaskSpec]) throws(Refusal) {
+    for task in tasks {
+      let entry = job.entryCount
+      do throws(Refusal) { try append(task, as: entry) } catch { throw error.below("tasks[\(entry)]") }
+      guard entry < Limits.tasks, bytes <= JournalCapacity.payloadBytesMax else {
+        throw Refusal(
+          .tooLarge,
+          field: "tasks",
+          "the job has more than \(Limits.tasks) tasks or \(JournalCapacity.payloadBytesMax >> 20) MiB",
+          hint: "split it into several jobs"
+        )
+      }
+    }
+  }
+
+  /// Resolves the dependencies. The job isn't validated, because each submission does that.
+  /// - Returns: the job, without ID, key and user.
+  package func finish() -> JobSpec {
+    guard !dependencies.isEmpty else { return job }
+    var job = job
+    let index = NameIndex(of: job.taskNames)
+    var rest = dependencies[...]
+    job.dependencyEnds.removeAll()
+    for entry in 0..<UInt32(job.entryCount) {
+      job.dependencyEnds.append(UInt32(job.dependencies.count))
+      while let dependency = rest.first, dependency.entry == entry {
+        rest.removeFirst()
+        if dependency.isOwn, let target = job.entry(named: dependency.task, index) {
+          job.appendDependency(UInt32(target), dependency.kind)
+        } else {
+          job.externalDependencies.append(dependency)
+        }
+      }
+    }
+    return job
+  }
+
+  private mutating func readDefaults(_ spec: Reeve_Api_V1_TaskSpec) throws(Refusal) {
+    let ownFields = [
+      ("task_id", !spec.taskID.isEmpty), ("command", !spec.command.isEmpty),
+      ("shell_command", !spec.shellCommand.isEmpty), ("array", spec.hasArray),
+      ("dependencies", !spec.dependencies.isEmpty),
+    ]
+    for (field, isSet) in ownFields where isSet {
+      throw Refusal(.invalid, field: field, "\(field) can't have a default", hint: "set it in each task")
+    }
+    try defaults.apply(spec)
+  }
+
+  private mutating func append(_ task: Reeve_Api_V1_TaskSpec, as entry: Int) throws(Refusal) {
+    guard task.command.isEmpty || task.shellCommand.isEmpty else {
+      throw .both("shell_command", and: "command")
+    }
+    let command = task.shellCommand.isEmpty ? task.command : ["/bin/sh", "-c", task.shellCommand]
+    guard let program = command.first else {
+      throw .missing("command", hint: #"set it to a list such as ["echo", "hello"], or set shell_command"#)
+    }
+    var template = defaults
+    try template.apply(task)
+    template.command = [program]
+    if task.hasArray {
+      let array = try TaskArray(task.array, entry: UInt32(entry))
+      bytes += array.values.bytes.count + array.values.count + 8 * array.runs.count
+      job.arrays.append(array)
+    }
+    for (i, message) in task.dependencies.enumerated() {
+      do throws(Refusal) { dependencies.append(try ExternalDependency(message, entry: UInt32(entry))) } catch
+      {
+        throw error.below("dependencies[\(i)]")
+      }
+      bytes += 8 + message.taskID.utf8.count + message.jobID.utf8.count
+    }
+    let position = job.addition.isEmpty ? "\(entry)" : "\(entry)-\(job.addition)"
+    let name = task.taskID.isEmpty ? position : task.taskID
+    bytes += command.dropFirst().reduce(name.utf8.count) { $0 + $1.utf8.count + 1 }
+    let number = number(of: template)
+    job.append(name: name, template: Int(number), arguments: command.dropFirst(), after: EmptyCollection())
+  }
+
+  private mutating func number(of template: TaskTemplate) -> UInt32 {
+    // Most tasks have the template of the previous one, and comparing is cheaper than hashing.
+    if let last = job.taskTemplates.last, job.templates[Int(last)] == template { return last }
+    if let known = templateNumbers[template] { return known }
+    let number = UInt32(job.templates.count)
+    bytes += template.wireBytesMax
+    // The journal stores equal variables of neighbouring templates once.
+    if template.inheritedEnvironment == job.templates.last?.inheritedEnvironment {
+      bytes -= JobSpec.bytesMax(of: template.inheritedEnvironment)
+    }
+    templateNumbers[template] = number
+    job.templates.append(template)
+    return number
+  }
+}
+
+extension TaskArray {
+  fileprivate init(_ spec: Reeve_Api_V1_ArraySpec, entry: UInt32) throws(Refusal) {
+    let count = try Refusal.check(spec.count, in: 0...Int32(Limits.tasks), field: "array.count")
+    let parallel = try Refusal.check(
+      spec.maxParallel,
+      in: 0...Int32(Limits.arrayIndex),
+      field: "array.max_parallel"
+    )
+    self.init(entry: entry, runs: [], parallel: UInt32(parallel), values: PackedStrings(spec.values))
+    guard !spec.indices.isEmpty else {
+      guard count > 0 || !values.isEmpty else {
+        throw Refusal(
+          .invalid,
+          field: "array",
+          "the array has no tasks",
+          hint: "set count, indices or values"
+        )
+      }
+      runs = [IndexRun(first: 0, count: count > 0 ? UInt32(count) : UInt32(values.count))]
+      return
+    }
+    guard count == 0 else { throw .both("array.indices", and: "array.count") }
+    let parsed = try Self.parse(spec.indices, field: "array.indices")
+    guard parsed.parallel == 0 || parallel == 0 else {
+      throw .both("array.max_parallel", and: "% in array.indices")
+    }
+    runs = parsed.runs
+    self.parallel = max(self.parallel, parsed.parallel)
+  }
+}
+
+extension ExternalDependency {
+  fileprivate init(_ message: Reeve_Api_V1_Dependency, entry: UInt32) throws(Refusal) {
+    guard !message.taskID.isEmpty || !message.jobID.isEmpty else {
+      throw .missing("task_id", hint: "name the task to wait for, or set job_id")
+    }
+    let condition: DependencyKind.Condition =
+      switch message.condition {
+      case .unspecified, .succeeded: .succeeded
+      case .failed: .failed
+      case .ended: .ended
+      case .UNRECOGNIZED: throw .invalidEnum(message.condition, field: "condition")
+      }
+    let kind = DependencyKind(condition, isEach: message.each)
+    self.init(entry: entry, job: JobID(message.jobID), task: message.taskID, kind)
+  }
+}

@@ -1,0 +1,140 @@
+package import ReeveAPI
+package import ReeveModel
+import SwiftProtobuf
+
+// Reads the settings of a `TaskSpec` by the rules of job files. Errors name fields within that message.
+extension TaskTemplate {
+  /// Overrides the settings that the message sets. Its ID, command, array and dependencies aren't read.
+  ///
+  /// Only values that the model can't represent are rejected. `validate(at:)` checks the other rules.
+  package mutating func apply(_ spec: Reeve_Api_V1_TaskSpec) throws(Refusal) {
+    try applyResources(spec)
+    try applyTimes(spec)
+    try applyFailures(spec)
+    try applyPlacement(spec)
+    applyFiles(spec)
+    if spec.hasPriority { priority = spec.priority }
+    Self.merge(spec.env, into: &environment)
+    Self.merge(spec.inheritedEnv, into: &inheritedEnvironment)
+    Self.merge(spec.labels, into: &labels)
+  }
+
+  private static func merge(_ own: [String: String], into variables: inout [Variable]) {
+    if !own.isEmpty { variables = [Variable](variables.byName.merging(own) { _, own in own }) }
+  }
+
+  private mutating func applyResources(_ spec: Reeve_Api_V1_TaskSpec) throws(Refusal) {
+    if spec.hasCpus { resources.cpuMillis = try Quantity.cpuMillis(cpus: spec.cpus, field: "cpus") }
+    if spec.hasMemoryBytes {
+      resources.memory = try Refusal.check(spec.memoryBytes, in: Limits.amounts, field: "memory_bytes")
+      memoryLimit = spec.memoryBytes > 0 ? spec.memoryBytes : nil
+      memoryMax = nil
+    }
+    if spec.hasMaxMemoryBytes {
+      guard spec.hasMemoryBytes else {
+        throw .missing("memory_bytes", hint: "max_memory_bytes needs the amount that the task starts with")
+      }
+      memoryMax = try Refusal.check(spec.maxMemoryBytes, in: Limits.amounts, field: "max_memory_bytes")
+    }
+    if spec.hasDiskBytes {
+      resources.disk = try Refusal.check(spec.diskBytes, in: Limits.amounts, field: "disk_bytes")
+    }
+    if !spec.customResources.isEmpty {
+      placement.units = spec.customResources.map { CustomResourceAmount($0.key, $0.value) }.inOrder
+    }
+  }
+
+  private mutating func applyTimes(_ spec: Reeve_Api_V1_TaskSpec) throws(Refusal) {
+    if spec.hasTimeLimit { timeLimit = try TimeSpan(spec.timeLimit, field: "time_limit") }
+    if spec.hasWarning { warning = try TimeWarning(spec.warning, field: "warning") }
+    if spec.hasGracePeriod { grace = try TimeSpan(spec.gracePeriod, field: "grace_period") }
+    if spec.hasDeadline { deadline = try TimeSpan(spec.deadline, field: "deadline") }
+    if spec.hasBeginTime {
+      let time = try WallTime(spec.beginTime, field: "begin_time")
+      // The journal has no times before 1970, and they delay nothing.
+      beginTime = time > .none ? time : nil
+    }
+  }
+
+  private mutating func applyFailures(_ spec: Reeve_Api_V1_TaskSpec) throws(Refusal) {
+    if spec.hasRetry { retry = try RetryRule(spec.retry) }
+    if spec.hasCheckpoint { checkpoint = try CheckpointRule(spec.checkpoint) }
+    switch spec.onNodeLoss {
+    case .unspecified: break
+    case .requeue: onNodeLoss = .requeue
+    case .wait: onNodeLoss = .wait
+    case .fail: onNodeLoss = .fail
+    case .UNRECOGNIZED: throw .invalidEnum(spec.onNodeLoss, field: "on_node_loss")
+    }
+  }
+
+  private mutating func applyPlacement(_ spec: Reeve_Api_V1_TaskSpec) throws(Refusal) {
+    if !spec.constraints.isEmpty {
+      let named = Set(spec.constraints.map(\.attribute))
+      let others = constraints.filter { !named.contains($0.attribute) }
+      constraints = (others + spec.constraints.map { AttributeConstraint($0) }).normalised
+    }
+    switch spec.placement {
+    case .unspecified: break
+    case .pack: placement.rule = .pack
+    case .spread: placement.rule = .spread
+    case .UNRECOGNIZED: throw .invalidEnum(spec.placement, field: "placement")
+    }
+    if spec.hasExclusive { placement.isExclusive = spec.exclusive }
+    if spec.hasApart { placement.antiAffinity = spec.apart }
+    switch spec.apartBy {
+    case .unspecified: break
+    case .node: placement.antiAffinityDomain = .node
+    case .rack: placement.antiAffinityDomain = .rack
+    case .UNRECOGNIZED: throw .invalidEnum(spec.apartBy, field: "apart_by")
+    }
+  }
+
+  private mutating func applyFiles(_ spec: Reeve_Api_V1_TaskSpec) {
+    if spec.hasDirectory { directory = spec.directory.isEmpty ? nil : spec.directory }
+    if spec.hasStdin { standardInput = TaskInput([UInt8](spec.stdin)) }
+    if spec.hasStdoutPath { outputFiles.stdout = spec.stdoutPath }
+    if spec.hasStderrPath { outputFiles.stderr = spec.stderrPath }
+    if spec.hasAppendOutput { outputFiles.appends = spec.appendOutput }
+    if !spec.inputs.isEmpty { inputs = spec.inputs }
+    if !spec.outputs.isEmpty { outputs = spec.outputs }
+  }
+}
+
+extension RetryRule {
+  fileprivate init(_ policy: Reeve_Api_V1_RetryPolicy) throws(Refusal) {
+    self.init(
+      limit: UInt16(try Refusal.check(policy.limit, in: 0...Int32(Limits.retries), field: "retry.limit"))
+    )
+    if policy.hasDelay { delay = try TimeSpan(policy.delay, field: "retry.delay") }
+    for code in policy.exitCodes {
+      exitCodes.append(UInt8(try Refusal.check(code, in: 0...255, field: "retry.exit_codes")))
+    }
+    for reason in policy.reasons { reasons.append(try FailureReason(reason, field: "retry.reasons")) }
+  }
+}
+
+extension TimeWarning {
+  fileprivate init(_ warning: Reeve_Api_V1_SignalWarning, field: String) throws(Refusal) {
+    guard let signal = Self.signals.first(where: { [$0.name, "SIG\($0.name)"].contains(warning.signal) })
+    else {
+      throw Refusal(
+        .invalid,
+        field: "\(field).signal",
+        "invalid signal \(warning.signal.quoted)",
+        hint: "use one of \(Self.signals.map(\.name).joined(separator: ", "))"
+      )
+    }
+    guard warning.hasLeadTime else { throw .missing("\(field).lead_time") }
+    self.init(signal: signal.number, before: try TimeSpan(warning.leadTime, field: "\(field).lead_time"))
+  }
+}
+
+extension CheckpointRule {
+  fileprivate init(_ policy: Reeve_Api_V1_CheckpointPolicy) throws(Refusal) {
+    guard !policy.directory.isEmpty else { throw .missing("checkpoint.directory") }
+    self.init(directory: policy.directory)
+    if policy.hasInterval { interval = try TimeSpan(policy.interval, field: "checkpoint.interval") }
+    if policy.hasWarning { warning = try TimeWarning(policy.warning, field: "checkpoint.warning") }
+  }
+}
