@@ -38,7 +38,7 @@ struct LeaderEntrances: Sendable {
   private var publicServices: PublicServices {
     var methods: [PublicMethod] = []
     // JobService and TaskService.
-    methods += []
+    methods += PublicMethod.jobService + PublicMethod.taskService
 
     // NodeService, ClusterService and FrameworkService.
     methods += []

@@ -13,6 +13,7 @@ protocol ListScan: Sendable {
   ///   - cursor: the number of the last item that was examined. 0: none.
   ///   - wanted: the number of items that the caller needs.
   /// - Returns: the items, and the next cursor. `nil`: no more items follow.
+  /// - Throws: if a filter names a job, task or node that doesn't exist.
   func batch(after cursor: UInt64, wanted: Int) async throws(Refusal) -> (items: [Listed], next: UInt64?)
 
   func position(of item: Listed, in order: ListOrder) -> ListPosition

@@ -1,0 +1,70 @@
+import GRPCCore
+import ReeveAPI
+import ReeveModel
+
+extension PublicMethod {
+  private typealias TaskRPC = Reeve_Api_V1_TaskService.Method
+
+  /// The methods of TaskService.
+  static var taskService: [PublicMethod] { taskQueries + taskCommands }
+
+  private static var taskQueries: [PublicMethod] {
+    [
+      .unary(TaskRPC.GetTask.descriptor, .view) { (request: Reeve_Api_V1_GetTaskRequest, call) in
+        let selector = try TaskSelector(jobID: request.jobID, taskID: request.taskID)
+        return Reeve_Api_V1_Task(try await call.task(selector, details: true))
+      },
+      .unary(TaskRPC.ListTasks.descriptor, .view) { (request: Reeve_Api_V1_ListTasksRequest, call) in
+        try await TaskListing(request, for: call).response(for: request.pageToken)
+      },
+      .serverStream(TaskRPC.StreamTasks.descriptor, .view) {
+        (request: Reeve_Api_V1_ListTasksRequest, call, writer: RPCWriter<Reeve_Api_V1_ListTasksResponse>) in
+        let listing = try TaskListing(request, for: call)
+        var token = request.pageToken
+        repeat {
+          let response = try await listing.response(for: token)
+          try await writer.write(response)
+          token = response.nextPageToken
+        } while !token.isEmpty
+      },
+      .serverStream(TaskRPC.WatchTasks.descriptor, .view) {
+        (request: Reeve_Api_V1_WatchTasksRequest, call, writer: RPCWriter<Reeve_Api_V1_WatchTasksResponse>) in
+        var watch = try TaskWatch(request, for: call, to: writer)
+        try await watch.run()
+      },
+      .serverStream(TaskRPC.StreamLogs.descriptor, .readJob) {
+        (request: Reeve_Api_V1_StreamLogsRequest, call, writer: RPCWriter<Reeve_Api_V1_StreamLogsResponse>) in
+        try await call.streamLogs(request, to: writer)
+      },
+      .unary(TaskRPC.ExplainTask.descriptor, .view) { (request: Reeve_Api_V1_ExplainTaskRequest, call) in
+        let selector = try TaskSelector(jobID: request.jobID, taskID: request.taskID)
+        return Reeve_Api_V1_Explanation(try await call.explanation(of: selector))
+      },
+    ]
+  }
+
+  private static var taskCommands: [PublicMethod] {
+    [
+      .unary(TaskRPC.ResizeTask.descriptor, .manageJob) { (request: Reeve_Api_V1_ResizeTaskRequest, call) in
+        try await call.resizeTask(request)
+      },
+      .unary(TaskRPC.CancelTasks.descriptor, .manageJob) { (request: Reeve_Api_V1_CancelTasksRequest, call) in
+        try await call.changeTasks(request.selectors, .cancel)
+      },
+      .unary(TaskRPC.RetryTasks.descriptor, .manageJob) { (request: Reeve_Api_V1_RetryTasksRequest, call) in
+        let command = OperatorCommand.retry(alsoCancelled: request.includeCancelled)
+        return try await call.changeTasks(request.selectors, command, requestID: request.requestID)
+      },
+      .unary(TaskRPC.HoldTasks.descriptor, .manageJob) { (request: Reeve_Api_V1_HoldTasksRequest, call) in
+        try await call.changeTasks(request.selectors, .hold)
+      },
+      .unary(TaskRPC.ReleaseTasks.descriptor, .manageJob) {
+        (request: Reeve_Api_V1_ReleaseTasksRequest, call) in
+        try await call.changeTasks(request.selectors, .release)
+      },
+      .unary(TaskRPC.UpdateTasks.descriptor, .manageJob) { (request: Reeve_Api_V1_UpdateTasksRequest, call) in
+        try await call.changeTasks(request.selectors, .priority(request.priority, isSet: request.hasPriority))
+      },
+    ]
+  }
+}
