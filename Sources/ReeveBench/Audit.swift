@@ -52,7 +52,8 @@ extension BenchCluster {
       isKept = true
       throw Refusal(
         .conflict,
-        "\(scenario): \(flaws.joined(separator: "; ")). What the cluster wrote is kept in \(directory.path)."
+        "\(scenario): \(flaws.joined(separator: "; "))",
+        hint: "the files of the cluster are kept in \(directory.path)"
       )
     }
     report(Figure("\(scenario).audited", Double(audit.taskCount), "tasks"))
@@ -67,7 +68,7 @@ extension BenchCluster {
       group.addTask { try await body() }
       group.addTask {
         try await waitForStillness()
-        throw Refusal(.unavailable, "Nothing has moved for \(Self.timeout)")
+        throw Refusal(.unavailable, "the cluster made no progress for \(Self.timeout)")
       }
       defer { group.cancelAll() }
       try await group.next()

@@ -121,11 +121,11 @@ struct BenchCluster: Sendable {
       }
       if variables["REEVE_ADDRESS"] != nil, variables["REEVE_TOKEN_FILE"] != nil { return variables }
       if let status = up.poll() {
-        throw Refusal(.unavailable, "`reeve up` ended with \(status) before the cluster was there.")
+        throw Refusal(.unavailable, "`reeve up` exited with \(status) before the cluster was up")
       }
       try await Task.sleep(for: .milliseconds(10))
     }
-    throw Refusal(.unavailable, "The cluster was not up within \(timeout).")
+    throw Refusal(.unavailable, "the cluster wasn't up within \(timeout)")
   }
 
   func end() {
@@ -176,7 +176,7 @@ struct BenchCluster: Sendable {
     let ends = try await client.watch(jobs.map(\.id))
     promises.note(ends)
     for (job, end) in zip(jobs, ends) where !mayFail && end.counts[.succeeded] != job.count {
-      throw Refusal(.unavailable, "Of \(job.count) tasks of job \(job.id) not all succeeded: \(end.counts)")
+      throw Refusal(.unavailable, "not all \(job.count) tasks of job \(job.id) completed: \(end.counts)")
     }
   }
 
@@ -191,7 +191,7 @@ struct BenchCluster: Sendable {
     let status = try Program([executable] + arguments, variables: variables).wait()
     let time = ContinuousClock.now - start
     guard status == 0 else {
-      throw Refusal(.unavailable, "`reeve \(arguments.joined(separator: " "))` ended with \(status).")
+      throw Refusal(.unavailable, "`reeve \(arguments.joined(separator: " "))` exited with \(status)")
     }
     return time
   }

@@ -3,7 +3,7 @@ import ReeveModel
 /// Measures the time from the end of a task to the start of the next one.
 struct ChainScenario: Scenario {
   let name = "chain"
-  let summary = "500 tasks, each after the one before: milliseconds a hop"
+  let summary = "Time per step in a chain of 500 tasks"
   private static let hops = 500
 
   @concurrent func run(_ setting: BenchSetting, report: @Sendable (Figure) -> Void) async throws {

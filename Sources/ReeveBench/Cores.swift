@@ -5,8 +5,7 @@ import ReeveRuntime
 /// Measures the cores alone, in this process.
 struct CoresScenario: Scenario {
   let name = "cores"
-  let summary =
-    "placements of a rack's core and life cycles of tasks in the master's, in this process: per second"
+  let summary = "Decisions/s of the master and the rack scheduler, without I/O"
 
   @concurrent func run(_ setting: BenchSetting, report: @Sendable (Figure) -> Void) async throws {
     let racks = (0..<setting.repeats).map { _ in

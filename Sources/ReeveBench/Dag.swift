@@ -4,9 +4,7 @@ import ReeveModel
 /// Measures the cost of dependencies, and many workflows at once, on virtual nodes.
 struct DagScenario: Scenario {
   let name = "dag"
-  let summary =
-    "on --virtual nodes, 100,000 tasks with 1,000,000 edges among them: seconds to take on, tasks/s; and --tasks in workflows "
-    + "of 10,000 beside each other: tasks/s"
+  let summary = "Tasks/s for graphs with up to 1,000,000 edges on --virtual nodes"
   /// The number of layers, the tasks in each, and their dependencies on the layer before.
   private static let workflow = (layers: 100, width: 100, edges: 3)
 

@@ -5,9 +5,7 @@ import ReeveModel
 /// Measures how fast another master replaces the leader of a large, busy cluster.
 struct FailoverScenario: Scenario {
   let name = "failover"
-  let summary =
-    "three masters, 1,000 virtual nodes, 100,000 running tasks: milliseconds from the death of the master that leads to the "
-    + "next start of a task"
+  let summary = "Time from the death of the leader to the next start of a task"
   private static let (nodes, tasks) = (1_000, 100_000)
   private static let (kills, handOvers) = (30, 10)
   private static let timeout = Duration.seconds(60)
@@ -31,7 +29,7 @@ struct FailoverScenario: Scenario {
     try await measure("killed", Self.kills, on: cluster.client, report) { leader in
       accounts.noteMemory()
       guard kill(pid_t(leader.pid), SIGKILL) == 0 else {
-        throw Refusal(.unavailable, "The master with pid \(leader.pid) is gone already.")
+        throw Refusal(.unavailable, "the master with PID \(leader.pid) has already exited")
       }
     }
     try await measure("promoted", Self.handOvers, on: cluster.client, report) { leader in
@@ -72,7 +70,7 @@ struct FailoverScenario: Scenario {
       }
       try await Task.sleep(for: .milliseconds(50))
     }
-    throw Refusal(.unavailable, "There were no three masters within \(Self.timeout).")
+    throw Refusal(.unavailable, "three masters weren't up within \(Self.timeout)")
   }
 
   /// Submits tasks, and waits until all of them have started.
@@ -82,7 +80,7 @@ struct FailoverScenario: Scenario {
     let end = ContinuousClock.now + Self.timeout
     while try await client.job(job.id).counts[.running] < count {
       guard ContinuousClock.now < end else {
-        throw Refusal(.unavailable, "\(count) tasks did not all start within \(Self.timeout).")
+        throw Refusal(.unavailable, "not all \(count) tasks started within \(Self.timeout)")
       }
       try await Task.sleep(for: .milliseconds(count > 1 ? 100 : 1))
     }

@@ -3,7 +3,7 @@ import ReeveModel
 /// Measures a task, many parallel tasks that depend on it, and a last task that depends on them all.
 struct ForkJoinScenario: Scenario {
   let name = "forkjoin"
-  let summary = "one task, then 2,000, then one: seconds"
+  let summary = "Time for one task, then 2,000, then one"
   private static let width = 2_000
 
   @concurrent func run(_ setting: BenchSetting, report: @Sendable (Figure) -> Void) async throws {

@@ -3,7 +3,7 @@ import ReeveModel
 /// Compares the cost of a task on large and small clusters, and among many and few tasks.
 struct GrowthScenario: Scenario {
   let name = "growth"
-  let summary = "cpu time a task: --tasks at once against 10,000 at a time, and --virtual nodes against 10"
+  let summary = "CPU time per task as --tasks and --virtual nodes grow"
   private static let (fewTasks, fewNodes) = (10_000, 10)
 
   @concurrent func run(_ setting: BenchSetting, report: @Sendable (Figure) -> Void) async throws {

@@ -5,9 +5,7 @@ import Synchronization
 /// Measures a single task on an idle cluster, and on a cluster with half of its maximum load.
 struct LatencyScenario: Scenario {
   let name = "latency"
-  let summary =
-    "one task from submission to known end, by the API and by `reeve run`, and on --virtual nodes, idle and at half of their "
-    + "throughput: milliseconds"
+  let summary = "Time from submission to end of one task, idle and half busy"
   private static let tries = 200
   private static let virtualTries = 1_000
   private static let commands = 50

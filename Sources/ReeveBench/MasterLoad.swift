@@ -47,7 +47,7 @@ struct MasterLoad {
       }
       unfinished -= ended - before
       if ended == before, racks.allSatisfy(\.isIdle) {
-        throw Refusal(.unavailable, "The racks stand still after \(ended) tasks.")
+        throw Refusal(.unavailable, "the racks made no progress after \(ended) tasks")
       }
     }
   }

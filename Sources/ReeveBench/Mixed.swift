@@ -3,9 +3,7 @@ import ReeveModel
 /// Measures submissions, running tasks and queries at the same time.
 struct MixedScenario: Scenario {
   let name = "mixed"
-  let summary =
-    "--tasks, no two the same, from 100 clients on --virtual nodes while 20 others ask for counts: accepted and ended tasks/s, "
-    + "and how long answers take"
+  let summary = "Tasks/s and latency with 100 submitting and 20 polling clients"
 
   @concurrent func run(_ setting: BenchSetting, report: @escaping @Sendable (Figure) -> Void) async throws {
     try await BenchCluster.audited(setting.virtual(), name, report) { cluster in

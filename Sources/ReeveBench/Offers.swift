@@ -6,8 +6,7 @@ import ReeveRuntime
 /// Measures how soon a framework is offered a free slot, and how many offers it can answer.
 struct OffersScenario: Scenario {
   let name = "offers"
-  let summary =
-    "how soon a free slot is in the next framework's hands, and offers that one framework answers with tasks: per second"
+  let summary = "Time until a framework is offered a free slot; offers/s"
 
   private static let turns = 200
   /// The number of keys in a demand, which is slightly below the limit.
@@ -120,7 +119,7 @@ struct OffersScenario: Scenario {
     }
   }
 
-  private static let noOffer = Refusal(.unavailable, "The framework has ended, and there was no offer.")
+  private static let noOffer = Refusal(.unavailable, "the framework ended without getting an offer")
 
   /// Measures how many offers a framework answers per second.
   ///

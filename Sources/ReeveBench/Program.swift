@@ -39,7 +39,7 @@ struct Program: Sendable {
       pid = try BatchPolicy.apply(if: yields) {
         try ProcessSpawn.start(arguments, variables: variables, files: files)
       }
-    } catch { throw Refusal(.unavailable, "\(arguments[0].quoted) cannot be started: \(error)") }
+    } catch { throw Refusal(.unavailable, "can't start \(arguments[0].quoted): \(error)") }
   }
 
   /// Waits until the process has ended.

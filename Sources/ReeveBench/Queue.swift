@@ -6,8 +6,7 @@ import ReeveModel
 /// Measures the submission, storage, listing and reordering of a long queue.
 struct QueueScenario: Scenario {
   let name = "queue"
-  let summary =
-    "arrays and queues of 100,000 and 1,000,000 tasks: to take on, to keep, to list, to reorder, to pick from; small jobs a second"
+  let summary = "Time to accept, list and reorder up to 1,000,000 queued tasks"
 
   @concurrent func run(_ setting: BenchSetting, report: @Sendable (Figure) -> Void) async throws {
     measurePicks(report)

@@ -7,8 +7,7 @@ import ReeveReplication
 /// Measures the time from the start of a master with a long history to its first answer.
 struct RestartScenario: Scenario {
   let name = "restart"
-  let summary =
-    "a master started on 1,000,000 ended and 100,000 queued tasks: milliseconds to its first answer"
+  let summary = "Restart of a master with 1,000,000 ended and 100,000 queued tasks"
 
   private static let ended = 1_000_000
   private static let queued = 100_000
@@ -79,7 +78,7 @@ struct RestartScenario: Scenario {
     }
     while readSmallFile("\(data)/address") == nil {
       guard master.poll() == nil, ContinuousClock.now - start < Self.timeout else {
-        throw Refusal(.unavailable, "The master did not come up on \(data) within \(Self.timeout).")
+        throw Refusal(.unavailable, "the master didn't start on \(data) within \(Self.timeout)")
       }
       try await Task.sleep(for: .milliseconds(2))
     }
@@ -94,7 +93,7 @@ struct RestartScenario: Scenario {
     defer { client.close() }
     let jobs = try await client.jobs(Query.JobFilter())
     let time = ContinuousClock.now - start
-    guard !jobs.isEmpty else { throw Refusal(.unavailable, "The master has forgotten its jobs.") }
+    guard !jobs.isEmpty else { throw Refusal(.unavailable, "the master lost its jobs in the restart") }
     return time
   }
 }

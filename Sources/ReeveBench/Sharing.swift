@@ -5,8 +5,7 @@ import ReeveSimulation
 /// Measures the allocator alone, in this process, with frameworks that want more than there is.
 struct SharingScenario: Scenario {
   let name = "sharing"
-  let summary =
-    "200 frameworks of 10 roles on 40 racks in the master's core: time a decision, and how fair it comes out"
+  let summary = "Speed and fairness with 200 frameworks in 10 roles on 40 racks"
 
   @concurrent func run(_ setting: BenchSetting, report: @Sendable (Figure) -> Void) async throws {
     var decisions: [Double] = []

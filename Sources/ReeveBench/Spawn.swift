@@ -3,8 +3,7 @@ import ReeveModel
 /// Compares many short processes in a cluster with the same number of bare process starts.
 struct SpawnScenario: Scenario {
   let name = "spawn"
-  let summary =
-    "20,000 x /bin/true, without control groups and with: tasks/s, against bare starts, and who pays"
+  let summary = "Processes/s for 20,000 x /bin/true, with and without cgroups"
   private static let tasks = 20_000
 
   @concurrent func run(_ setting: BenchSetting, report: @Sendable (Figure) -> Void) async throws {

@@ -31,7 +31,7 @@ enum SpawnFloor: CaseIterable, Sendable {
     }
     done.wait()
     let time = ContinuousClock.now - start
-    guard !runner.hasFailed else { throw Refusal(.unavailable, "/bin/true cannot be run here.") }
+    guard !runner.hasFailed else { throw Refusal(.unavailable, "can't run /bin/true") }
     return Double(tasks) / time.seconds
   }
 
@@ -45,7 +45,7 @@ enum SpawnFloor: CaseIterable, Sendable {
       runner.runOne(i)
       return (ContinuousClock.now - start).milliseconds
     }
-    guard !runner.hasFailed else { throw Refusal(.unavailable, "/bin/true cannot be run here.") }
+    guard !runner.hasFailed else { throw Refusal(.unavailable, "can't run /bin/true") }
     return Samples(times)
   }
 }

@@ -6,9 +6,7 @@ import ReeveRuntime
 /// Measures the submission of many different tasks, none of which starts.
 struct SubmitScenario: Scenario {
   let name = "submit"
-  let summary =
-    "100,000 different tasks, until they are durable, by the API and from a file: seconds; 1,000,000, and how soon their "
-    + "counts are told"
+  let summary = "Time to accept 100,000 and 1,000,000 different tasks"
   private static let tasks = 100_000
 
   @concurrent func run(_ setting: BenchSetting, report: @Sendable (Figure) -> Void) async throws {
@@ -96,6 +94,6 @@ struct SubmitScenario: Scenario {
   }
 
   private func unwritable(_ path: String) -> Refusal {
-    Refusal(.unavailable, "\"\(path)\" cannot be written: \(String(cString: strerror(errno)))")
+    Refusal(.unavailable, "can't write \"\(path)\": \(String(cString: strerror(errno)))")
   }
 }

@@ -16,7 +16,7 @@ enum SyncFloor {
     guard file >= 0, pwrite(file, zeroes, zeroes.count, 0) == zeroes.count, fsync(file) == 0 else {
       throw Refusal(
         .unavailable,
-        "\"\(directory.path)\" cannot be written: \(String(cString: strerror(errno)))"
+        "can't write \"\(directory.path)\": \(String(cString: strerror(errno)))"
       )
     }
     return Samples(

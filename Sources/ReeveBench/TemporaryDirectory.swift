@@ -11,7 +11,7 @@ struct TemporaryDirectory: Sendable {
     guard let made = mkdtemp(&template) else {
       throw Refusal(
         .unavailable,
-        "No directory can be made in \"\(parent)\": \(String(cString: strerror(errno)))"
+        "can't create a directory in \"\(parent)\": \(String(cString: strerror(errno)))"
       )
     }
     path = String(cString: made)

@@ -3,8 +3,7 @@ import ReeveModel
 /// Measures tasks on virtual nodes: the whole cost of Reeve, except for starting processes.
 struct ThroughputScenario: Scenario {
   let name = "throughput"
-  let summary =
-    "an array of --tasks that run nothing on --virtual nodes: tasks/s from submission to known end"
+  let summary = "Tasks/s for an array of --tasks on --virtual nodes"
 
   @concurrent func run(_ setting: BenchSetting, report: @escaping @Sendable (Figure) -> Void) async throws {
     try await BenchCluster.audited(setting.virtual(), name, report) { cluster in

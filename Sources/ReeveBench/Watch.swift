@@ -9,8 +9,7 @@ import Synchronization
 /// Measures a busy cluster, with and without many HTTP clients that watch it.
 struct WatchScenario: Scenario {
   let name = "watch"
-  let summary =
-    "Nodes that end 5,000 tasks/s, watched by 900 on the cluster and jobs and 100 on single tasks: event age, and its price"
+  let summary = "Delay and cost of events with 1,000 watching clients"
 
   /// The number of tasks that run at the same time, each for a second.
   private static let slots = 5_000

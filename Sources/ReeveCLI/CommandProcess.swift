@@ -24,31 +24,34 @@ extension BatchPolicy {
 package enum CommandProcess {
   /// Runs a command of `reeve`.
   package static func reeve() async -> Never {
-    await run(prepare: prepare, parse: parse)
+    await run(Reeve.self, prepare: prepare, parse: parse)
   }
 
-  private static func prepare(_ words: [String]) throws {
+  private static func prepare(_ words: inout [String]) throws {
     if let status = JobStep.perform(words) { exit(status) }
     // Workflow tasks skip the parser, because each of them is a process of this program.
     if let status = SyntheticTask.perform(words) { exit(status) }
     try LabProgram.start(for: words)
+    words = CommandAliases.expanded(words)
     EarlyConnection.begin(for: words)
   }
 
   /// Runs a command to its end.
   /// - Parameters:
-  ///   - prepare: gets the words first, on the main thread.
+  ///   - root: the root of all commands, for help and errors.
+  ///   - prepare: gets the words first, on the main thread, and may change them.
   ///   - parse: makes a command of the words.
   package static func run(
-    prepare: ([String]) throws -> Void = { _ in },
+    _ root: any ParsableCommand.Type,
+    prepare: (inout [String]) throws -> Void = { _ in },
     parse: @escaping @Sendable ([String]) throws -> any ParsableCommand
   ) async -> Never {
     let words = Result<[String], any Error> {
-      let words = try CommandWords.read()
-      try prepare(words)
+      var words = try CommandWords.read()
+      try prepare(&words)
       return words
     }
-    let status = await perform(words, parse: parse)
+    let status = await perform(words, root: root, parse: parse)
     StandardOutput.close()
     // Exits without cleanup, because open connections and running threads have nothing left to do.
     _exit(status)
@@ -56,6 +59,7 @@ package enum CommandProcess {
 
   @concurrent private static func perform(
     _ words: Result<[String], any Error>,
+    root: any ParsableCommand.Type,
     parse: @Sendable ([String]) throws -> any ParsableCommand
   ) async -> Int32 {
     // Writes to a closed pipe then fail with `EPIPE` instead of ending the process.
@@ -63,6 +67,10 @@ package enum CommandProcess {
     do {
       let words = try words.get()
       try ProcessEnvironment.check(for: words.first)
+      if words.isEmpty || words[0] == "help" {
+        StandardOutput.write(try HelpText.asked(Array(words.dropFirst()), root: root))
+        return ExitStatus.done
+      }
       var command = try parse(words)
       if let verb = command as? any Verb {
         return try await verb.yields ? performYielding(verb) : verb.perform()
@@ -71,7 +79,8 @@ package enum CommandProcess {
       return ExitStatus.done
     } catch {
       StandardOutput.flush()
-      return ErrorReport(error).report(asJSON: ErrorReport.wantsJSON(CommandLine.arguments))
+      let report = ErrorReport(error, root: root, words: (try? words.get()) ?? [])
+      return report.report(asJSON: ErrorReport.wantsJSON(CommandLine.arguments))
     }
   }
 
@@ -107,6 +116,7 @@ package enum CommandProcess {
       default: nil
       }
     if let command { return command }
+    try CommandPath(Reeve.self, words).checkSubcommand(in: words)
     try ForeignWords.check(words)
     let suspects = LongCommandLine.withoutCommand(words)
     if suspects.count < words.count { _ = try Reeve.parseAsRoot(suspects) }

@@ -17,6 +17,8 @@ enum EarlyConnection {
   static func begin(for words: [String]) {
     guard let verb = words.first, verbs.contains(verb), !words.contains(where: offlineOptions.contains)
     else { return }
+    // Only the parser can tell which cluster this option names.
+    if words.contains(where: { $0.utf8.starts(with: "--cluster".utf8) }) { return }
     let task = Task<ReeveClient?, Never> {
       guard let cluster = try? ClusterAddress.find() else { return nil }
       let client = ReeveClient(cluster)

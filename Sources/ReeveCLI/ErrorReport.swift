@@ -1,65 +1,104 @@
 import ArgumentParser
+import Glibc
 import ReeveModel
 import ReeveOutput
 import ReeveRuntime
 
-/// A command line that cannot be understood, or a file that cannot be read.
+/// A command line that can't be understood, or a file that can't be read.
 package struct UsageError: Error, CustomStringConvertible {
+  /// The problem with its value, in lower case and without a final period.
   var message: String
-  package init(_ message: String) { self.message = message }
+  /// The next step, in the same form. Empty: there is none.
+  var hint: String
+  /// The option with the wrong value. Empty: the message names it.
+  var field: String
 
-  /// The argument parser prints this text if the value of an option causes the error.
-  package var description: String { message }
+  package init(_ message: String, hint: String = "", field: String = "") {
+    (self.message, self.hint, self.field) = (message, hint, field)
+  }
+
+  package var description: String {
+    (field.isEmpty ? "" : "\(field): ") + message + (hint.isEmpty ? "" : "; \(hint)")
+  }
+
+  /// The error for a file that can't be read. `errno` has the reason.
+  static func unreadable(_ name: String) -> UsageError {
+    UsageError(
+      "can't read \(name): \(String(cString: strerror(errno)))",
+      hint: "check the path and its permissions"
+    )
+  }
+
+  /// The error for two options that exclude each other.
+  static func conflict(_ first: String, _ second: String, hint: String = "use only one of them") -> UsageError
+  {
+    UsageError("\(first) and \(second) can't be combined", hint: hint)
+  }
+
+  /// The error for a number outside of its range.
+  static func outOfRange(_ option: String, _ value: some CustomStringConvertible, use range: String)
+    -> UsageError
+  {
+    UsageError("\(option) \(value) is out of range", hint: "use \(range)")
+  }
+}
+
+/// An error with its own next step, for the exit status `reeveFailed`.
+protocol HintedError: Error {
+  var message: String { get }
+  var hint: String { get }
 }
 
 /// The message and the exit status for an error.
 struct ErrorReport {
-  private var status: Int32
-  private var code: String
+  private var status = ExitStatus.reeveFailed
+  private var code = "internal"
   private var field = ""
   private var message: String
   private var hint = ""
 
-  init(_ error: any Error) {
-    if let error = error as? UsageError {
-      (status, code, message) = (ExitStatus.usage, "usage", error.message)
-    } else if let refusal = Refusal(error) {
+  /// - Parameters:
+  ///   - error: the reason why the command has ended. The parser also throws if help is requested.
+  ///   - root: the root of all commands.
+  ///   - words: the command line without the program's name.
+  init(_ error: any Error, root: any ParsableCommand.Type, words: [String]) {
+    let path = CommandPath(root, words)
+    if let refusal = Refusal(error) {
       (status, code) = (ExitStatus.of(refusal), refusal.code.rawValue)
       (field, message, hint) = (refusal.field, refusal.message, refusal.hint)
-    } else if Self.isFromParser(error) {
-      // The parser's own codes follow sysexits.h. Only requested output, such as help, is a success.
-      let succeeded = Reeve.exitCode(for: error).isSuccess
-      (status, code) = (succeeded ? ExitStatus.done : ExitStatus.usage, "usage")
-      message = Reeve.fullMessage(for: error)
+    } else if Reeve.exitCode(for: error).isSuccess {
+      let text = root.fullMessage(for: error)
+      let isShort = words.contains("-h") && !words.contains("--help")
+      status = ExitStatus.done
+      message = text.hasPrefix("OVERVIEW:") ? HelpText(path, isShort: isShort).text : text + "\n"
+    } else if let error = error as? UsageError ?? UsageError(fromParser: error, in: path) {
+      (status, code) = (ExitStatus.usage, "usage")
+      (field, message, hint) = (error.field, error.message, error.hint)
+    } else if let error = error as? any HintedError {
+      (message, hint) = (error.message, error.hint)
     } else {
-      (status, code, message) = (ExitStatus.reeveFailed, "internal", "\(error)")
+      message = "\(error)"
     }
   }
 
   func report(asJSON: Bool) -> Int32 {
     if status == ExitStatus.done {
-      StandardOutput.write(message + "\n")
+      StandardOutput.write(message)
       StandardOutput.flush()
     } else if asJSON {
       let fields = [
-        Field("code", .text(code)), Field("field", .text(field)), Field("message", .text(plainMessage)),
+        Field("code", .text(code)), Field("field", .text(field)), Field("message", .text(message)),
         Field("hint", .text(hint)),
       ]
       StandardError.write(JSON.line(.object(fields)) + "\n")
     } else {
       let prefix = field.isEmpty || message.hasPrefix(field) ? "" : "\(field): "
-      StandardError.write("reeve: \(prefix)\(Self.shown(plainMessage))\n")
-      if !hint.isEmpty { StandardError.write("hint: \(Self.shown(hint))\n") }
+      StandardError.notice(Self.shown(prefix + message), hint: Self.shown(hint))
     }
     return status
   }
 
-  /// The message without the parser's prefix.
-  private var plainMessage: String {
-    message.hasPrefix("Error: ") ? String(message.dropFirst("Error: ".count)) : message
-  }
-
-  /// Escapes control characters, because the parser repeats words as they were typed. Otherwise they could
+  /// Escapes control characters, because messages may repeat words as they were typed. Otherwise they could
   /// move the terminal's cursor.
   private static func shown(_ message: String) -> String {
     message.unicodeScalars.reduce(into: "") { text, scalar in
@@ -73,10 +112,5 @@ struct ErrorReport {
     let own = arguments.prefix { $0 != "--" }
     if own.contains("--json") || own.contains("-o=json") { return true }
     return zip(own, own.dropFirst()).contains { $0 == "-o" && $1.hasPrefix("json") }
-  }
-
-  private static func isFromParser(_ error: any Error) -> Bool {
-    let code = Reeve.exitCode(for: error)
-    return code.isSuccess || code == .validationFailure
   }
 }

@@ -23,16 +23,17 @@ enum LabProgram {
 }
 
 /// A part of Reeve that isn't installed.
-struct MissingProgram: Error, CustomStringConvertible {
+struct MissingProgram: HintedError {
   let path: String
   let verb: String
   /// The value of `errno`.
   let reason: Int32
 
-  var description: String {
-    """
-    `reeve \(verb)` needs the program \(path.quoted), which can't be started: \(String(cString: strerror(reason))). \
-    Build it with `swift build -c release --product reeve-lab`, and put it next to `reeve`.
-    """
+  var message: String {
+    "can't start \(path.quoted), which `reeve \(verb)` needs: \(String(cString: strerror(reason)))"
+  }
+
+  var hint: String {
+    "build it with `swift build -c release --product reeve-lab`, and put it next to `reeve`"
   }
 }

@@ -24,10 +24,11 @@ package struct ClusterAddress: Sendable {
   /// Finds the cluster of this user. The first of these sources counts:
   ///
   /// 1. `REEVE_TOKEN_FILE`, with a login or the cluster's token.
-  /// 2. Inside a task, the login socket of its node.
-  /// 3. The login that `reeve login` has installed, unless `REEVE_DATA` is set.
-  /// 4. The data directory: its token, or else its login socket.
-  /// 5. The login socket of the system's service, if no cluster is up in the default data directory.
+  /// 2. The stored login that `REEVE_CLUSTER` names, unless the name is `local`.
+  /// 3. Inside a task, the login socket of its node.
+  /// 4. The default login, unless `REEVE_DATA` or `REEVE_CLUSTER` is set.
+  /// 5. The data directory: its token, or else its login socket.
+  /// 6. The login socket of the system's service, if no cluster is up in the default data directory.
   ///
   /// `REEVE_ADDRESS` replaces the addresses of each source.
   /// - Throws: `unavailable` if no cluster is found, `denied` if the user gets no credentials.
@@ -35,11 +36,15 @@ package struct ClusterAddress: Sendable {
     environment: (String) -> String? = ClusterAddress.variable
   ) throws(Refusal) -> ClusterAddress {
     if let path = environment("REEVE_TOKEN_FILE") { return try read(file: path, environment) }
+    let named = environment("REEVE_CLUSTER")
+    if let named, named != localName {
+      return try read(file: try loginFile(of: named, environment: environment), environment)
+    }
     if let path = environment("REEVE_LOGIN_SOCKET") { return try read(socket: path, environment) }
     let data = dataDirectory(environment: environment)
     if environment("REEVE_DATA") == nil {
       let installed = loginFile(environment: environment)
-      if exists(installed) { return try read(file: installed, environment) }
+      if named == nil, exists(installed) { return try read(file: installed, environment) }
       let service = "\(LoginSocket.serviceDirectory)/\(LoginSocket.name)"
       if !exists("\(data)/address"), exists(service) { return try read(socket: service, environment) }
     }
@@ -97,7 +102,39 @@ package struct ClusterAddress: Sendable {
     self.credentials = credentials
   }
 
-  /// The file in which `reeve login` installs a login.
+  /// The name that stands for the cluster on this machine.
+  package static let localName = "local"
+
+  /// Whether a login can be stored under this name.
+  package static func isClusterName(_ name: String) -> Bool {
+    (1...64).contains(name.utf8.count) && name != localName && name.first != "." && name.first != "-"
+      && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) }
+  }
+
+  /// The directory in which `reeve login` stores a file for each cluster.
+  package static func clustersDirectory(environment: (String) -> String? = ClusterAddress.variable) -> String
+  {
+    loginFile(environment: environment).dropLast("login".count) + "clusters"
+  }
+
+  /// The file with the login of a named cluster.
+  /// - Throws: `notFound` if no login is stored under this name.
+  package static func loginFile(
+    of name: String,
+    environment: (String) -> String? = ClusterAddress.variable
+  ) throws(Refusal) -> String {
+    let path = "\(clustersDirectory(environment: environment))/\(name)"
+    guard isClusterName(name), exists(path) else {
+      throw Refusal(
+        .notFound,
+        "cluster \(name.quoted) not found",
+        hint: "list your clusters with `reeve clusters`"
+      )
+    }
+    return path
+  }
+
+  /// The login of the default cluster, usually a link into `clustersDirectory`.
   package static func loginFile(environment: (String) -> String? = ClusterAddress.variable) -> String {
     "\(environment("XDG_CONFIG_HOME") ?? "\(environment("HOME") ?? "")/.config")/reeve/login"
   }

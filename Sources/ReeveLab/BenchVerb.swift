@@ -11,7 +11,11 @@ struct BenchVerb: Verb {
     var configuration = Bench.configuration
     configuration.commandName = "bench"
     configuration.discussion +=
-      "\n\n" + scenarios.map { "  \($0.name)\n      \($0.summary)" }.joined(separator: "\n")
+      "\n\nScenarios:\n"
+      + scenarios.map {
+        "  \($0.name)\(String(repeating: " ", count: max(1, 12 - $0.name.count)))\($0.summary)"
+      }
+      .joined(separator: "\n")
     return configuration
   }
 
@@ -55,7 +59,7 @@ extension Bench {
     for name in scenario {
       guard let known = scenarios.first(where: { $0.name == name }) else {
         let names = scenarios.map(\.name).joined(separator: ", ")
-        throw UsageError("there is no scenario \(name.quoted). There are: \(names).")
+        throw UsageError("unknown scenario \(name.quoted)", hint: "use one of: \(names)")
       }
       wanted.append(known)
     }

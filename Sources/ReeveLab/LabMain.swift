@@ -3,14 +3,14 @@ import ReeveCLI
 
 /// The program `reeve-lab`. `reeve` starts it with its own words for commands that few users need.
 @main enum LabMain {
-  static func main() async { await CommandProcess.run { try Lab.parseAsRoot($0) } }
+  static func main() async { await CommandProcess.run(Lab.self) { try Lab.parseAsRoot($0) } }
 }
 
 /// The commands of `reeve-lab`. Its help and its errors speak of `reeve`.
 private struct Lab: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: Reeve.configuration.commandName,
-    abstract: "Measures and simulates clusters.",
+    abstract: "Measure and simulate clusters",
     version: Reeve.configuration.version,
     subcommands: [BenchVerb.self, Simulate.self]
   )

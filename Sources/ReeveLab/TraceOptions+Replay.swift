@@ -19,13 +19,14 @@ extension TraceOptions {
       throw Refusal(
         .invalid,
         field: "cores",
-        "the header of \(log.quoted) names no processors. Say how many: --cores 128"
+        "the header of \(log.quoted) has no number of processors",
+        hint: "give it, such as --cores 128"
       )
     }
     let rooms = try nodes.map { try self.rooms($0, cores: cores, racks: racks ?? 1) }
     trace.fit(cores: cores, nodes: rooms)
     guard !trace.jobs.isEmpty else {
-      throw Refusal(.invalid, "\(log.quoted) has no job that could run on \(cores) cores.")
+      throw Refusal(.invalid, "no job of \(log.quoted) fits on \(cores) cores", hint: "use a larger --cores")
     }
     let replay = TraceReplay(
       trace,
@@ -52,7 +53,8 @@ extension TraceOptions {
       throw Refusal(
         .invalid,
         field: "nodes",
-        "\(cores) cores cannot be spread evenly over \(nodes) nodes. Give a number of nodes that divides them."
+        "\(cores) cores can't be spread evenly over \(nodes) nodes",
+        hint: "use a number of nodes that divides the cores"
       )
     }
     let node = Resources(cpuMillis: Int64(cores / nodes) * 1_000, memory: memory ?? 0)
@@ -75,11 +77,11 @@ extension TraceOptions {
       text += "\(job.number),\(times[0]),\(times[1]),\(times[2]),\(job.cores),\(times[3])\n"
     }
     guard let stream = fopen(file, "we") else {
-      throw UsageError("\(file.quoted) cannot be written: \(String(cString: strerror(errno)))")
+      throw UsageError("can't write \(file.quoted): \(String(cString: strerror(errno)))")
     }
     let isWritten = fputs(text, stream) >= 0
     guard fclose(stream) == 0, isWritten else {
-      throw UsageError("\(file.quoted) cannot be written: \(String(cString: strerror(errno)))")
+      throw UsageError("can't write \(file.quoted): \(String(cString: strerror(errno)))")
     }
   }
 }

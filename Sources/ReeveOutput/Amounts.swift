@@ -18,6 +18,19 @@ package enum Amounts {
   /// Formats thousandths of cores: `2`, `0.5`.
   package static func cpus(_ millis: Int64) -> String { JSON.decimal(thousandths: millis) }
 
+  /// Formats thousandths of cores with their noun: `1 CPU`, `0.5 CPUs`.
+  package static func cpuCount(_ millis: Int64) -> String {
+    "\(cpus(millis)) CPU\(millis == 1_000 ? "" : "s")"
+  }
+
+  /// Formats a part of a size. A common unit is written once: `3.1/5.9GiB`, `512MiB/2GiB`.
+  package static func size(_ part: Int64, of whole: Int64) -> String {
+    let (first, second) = (size(part), size(whole))
+    let number = first.prefix { !$0.isLetter }
+    let hasSameUnit = first[number.endIndex...] == second.drop { !$0.isLetter }
+    return "\(hasSameUnit ? String(number) : first)/\(second)"
+  }
+
   /// Formats priority points: `12.346`.
   package static func points(_ amount: Double) -> String {
     JSON.decimal(thousandths: Int64((max(-1e15, min(1e15, amount)) * 1_000).rounded()))

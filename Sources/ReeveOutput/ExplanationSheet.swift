@@ -64,7 +64,7 @@ package struct ExplanationSheet: Sendable {
     if let most = explanation.task.memoryMax {
       let memory = explanation.task.resources.memory
       lines.append(
-        "It asks for \(Amounts.size(memory)) of memory, and may come to have \(Amounts.size(most))."
+        "It requests \(Amounts.size(memory)) of memory, and can get up to \(Amounts.size(most))."
       )
     }
     for ancestor in explanation.waitsFor {
@@ -99,8 +99,8 @@ package struct ExplanationSheet: Sendable {
   private static let columns = [
     Table.Column("RACK"), Table.Column("NODES", isNumber: true), Table.Column("MATCHING", isNumber: true),
     Table.Column("LARGE ENOUGH", isNumber: true),
-    Table.Column("FITS NOW", isNumber: true), Table.Column("FREE CPUS", isNumber: true),
-    Table.Column("FREE MEMORY", isNumber: true),
+    Table.Column("FITS NOW", isNumber: true), Table.Column("CPUS FREE", isNumber: true),
+    Table.Column("MEMORY FREE", isNumber: true),
   ]
 
   private var rows: [[String]] {

@@ -49,11 +49,15 @@ package enum TailText {
   private static let charactersMax = 200
 
   /// The last line that isn't blank, without escape sequences. Empty: there is none.
-  package static func lastLine(of tail: [UInt8]) -> String {
+  package static func lastLine(of tail: [UInt8]) -> String { lastLines(1, of: tail).first ?? "" }
+
+  /// The last lines that aren't blank, without escape sequences.
+  static func lastLines(_ count: Int, of tail: [UInt8]) -> [String] {
     // Progress bars separate their lines by carriage returns.
     let lines = String(decoding: tail, as: UTF8.self).split(whereSeparator: \.isNewline)
-    let shown = lines.reversed().lazy.map(plain).first { !$0.isEmpty } ?? ""
-    return shown.count > charactersMax ? shown.prefix(charactersMax) + "…" : shown
+    return lines.map(plain).filter { !$0.isEmpty }.suffix(count).map {
+      $0.count > charactersMax ? $0.prefix(charactersMax) + "…" : $0
+    }
   }
 
   /// Drops colours and other characters that would control the terminal.

@@ -23,7 +23,7 @@ package enum LocalClusterNotice {
     stopsTasks: Bool = false
   ) -> [String] {
     let place = Amounts.count(nodes, "node") + (racks > 1 ? " in \(Amounts.count(racks, "rack"))" : "")
-    let cpus = "\(Amounts.cpus(resources.cpuMillis)) CPU\(resources.cpuMillis == 1_000 ? "" : "s")"
+    let cpus = Amounts.cpuCount(resources.cpuMillis)
     let memory = "\(Amounts.size(resources.memory)) memory"
     let disk = "\(Amounts.size(resources.disk)) disk"
     let tasks = isVirtual ? "" : stopsTasks ? " (running tasks stop, too)" : " (running tasks continue)"

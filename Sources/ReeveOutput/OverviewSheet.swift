@@ -31,9 +31,9 @@ package struct OverviewSheet: Sendable {
     let (total, free) = (overview.total, overview.free)
     let used = Amounts.cpus(total.cpuMillis - free.cpuMillis)
     return """
-      nodes   \(overview.nodesUp) up of \(overview.nodes)
-      in use  \(used) of \(Amounts.cpus(total.cpuMillis)) cpus, \(Amounts.size(total.memory - free.memory)) of \
-      \(Amounts.size(total.memory)) of memory
+      nodes   \(overview.nodesUp) of \(overview.nodes) up
+      in use  \(used) of \(Amounts.cpus(total.cpuMillis)) CPUs, \(Amounts.size(total.memory - free.memory)) of \
+      \(Amounts.size(total.memory)) memory
       tasks   \(overview.tasks.running) running, \(overview.tasks.pending) pending in \
       \(Amounts.count(overview.openJobs, "job")), policy \(overview.policy.word)
 

@@ -48,7 +48,7 @@ package struct PolicySheet: Sendable {
       }
     }
     if setting.order == .priority || setting.order == .fair {
-      lines += setting.criteria.shares.map { "  user \($0.user) is due \(Amounts.points($0.share))" }
+      lines += setting.criteria.shares.map { "  user \($0.user) has a share of \(Amounts.points($0.share))" }
     }
     return lines.joined(separator: "\n")
   }
@@ -58,7 +58,7 @@ package struct PolicySheet: Sendable {
   private static func unit(of term: PriorityCriteria.Term) -> String {
     switch term.factor {
     case .age, .deadline: Amounts.span(TimeSpan(microseconds: Int64(term.per * 1e6)))
-    case .size: "\(Amounts.points(term.per)) cpus"
+    case .size: "\(Amounts.points(term.per)) CPUs"
     case .priority, .fairShare, .label: Amounts.points(term.per)
     }
   }

@@ -34,12 +34,13 @@ package struct Progress: Sendable {
     // The most important parts come first, because narrow terminals cut off the end.
     var parts = ["\(Amounts.count(ended))/\(Amounts.count(total))"]
     if let pace = pace(at: now) { parts.append(pace) }
-    parts.append(states.joined(separator: ", "))
+    parts.append(Self.states(of: jobs.values).joined(separator: ", "))
     return parts.filter { !$0.isEmpty }.joined(separator: "  ")
   }
 
-  private var states: [String] {
-    func sum(_ count: (JobProgress) -> Int) -> Int { jobs.values.reduce(0) { $0 + count($1) } }
+  /// The number of tasks in each state that occurs, such as `3 failed`.
+  static func states(of jobs: some Collection<JobProgress>) -> [String] {
+    func sum(_ count: (JobProgress) -> Int) -> Int { jobs.reduce(0) { $0 + count($1) } }
     let words: [(Int, String)] = [
       (sum(\.counts.running), "running"), (sum(\.counts.pending), "pending"),
       (sum { $0.counts[.succeeded] }, "completed"), (sum(\.ownFailures), "failed"),

@@ -10,7 +10,7 @@ package enum RunNotice {
   /// Says that the task is queued, and how to find out why. `nil`: it has started.
   package static func queue(_ task: TaskView) -> String? {
     guard !task.hasRun, !task.state.isTerminal else { return nil }
-    return "job \(task.job) is queued. To see why: reeve explain \(task.job.text.shellWord)"
+    return "job \(task.job) is queued\nhint: see why with `reeve explain \(task.job.text.shellWord)`"
   }
 
   /// The program that couldn't be started. `nil`: the task has another problem.
@@ -23,26 +23,27 @@ package enum RunNotice {
   /// - Parameters:
   ///   - task: the ended task, with details.
   ///   - file: the file with the program's name in the task's directory. `nil`: none, or unknown.
-  /// - Returns: one line without its end.
+  /// - Returns: the message, and a line with a hint if there is one.
   package static func end(of task: TaskView, file: ProgramFile? = nil) -> String {
     var parts = ["job \(task.job)", task.reason.code]
-    var message = task.messageOfEnd
-    if let program = failedProgram(of: task), let file, let advice = hint(program, file) {
-      message += " \(advice)"
-    }
+    let message = task.messageOfEnd
     if !message.isEmpty { parts.append(message) }
-    return parts.joined(separator: ": ")
+    let text = parts.joined(separator: ": ")
+    guard let program = failedProgram(of: task), let file, let advice = hint(program, file) else {
+      return text
+    }
+    return "\(text)\nhint: \(advice)"
   }
 
   private static func hint(_ program: String, _ file: ProgramFile) -> String? {
     let isPath = program.contains("/")
     let name = program.shellWord
     switch file {
-    case .executable: return isPath ? nil : "A file of that name is in its directory: use ./\(name)"
+    case .executable: return isPath ? nil : "to run the file in the task's directory, use ./\(name)"
     case .notExecutable:
       return isPath
-        ? "To make the file executable: chmod +x \(name)"
-        : "A file of that name is in its directory: use chmod +x \(name), and then ./\(name)"
+        ? "make the file executable with `chmod +x \(name)`"
+        : "to run the file in the task's directory, use `chmod +x \(name)`, and then ./\(name)"
     }
   }
 }

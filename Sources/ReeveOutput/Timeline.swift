@@ -37,7 +37,7 @@ package struct Timeline: Sendable {
   /// A table for people, with the time since the previous step.
   package var text: String {
     var table = Table([
-      Table.Column("STEP"), Table.Column("AT"), Table.Column("AFTER", isNumber: true),
+      Table.Column("STEP"), Table.Column("TIME"), Table.Column("DELAY", isNumber: true),
       Table.Column("ATTEMPT"),
     ])
     var (last, rows) = (steps.first?.at ?? .none, [[String]]())

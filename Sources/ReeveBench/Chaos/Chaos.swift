@@ -5,9 +5,7 @@ import ReeveModel
 /// Runs the loads of `throughput` and `mixed` while parts of the cluster fail.
 struct ChaosScenario: Scenario {
   let name = "chaos"
-  let summary =
-    "what throughput and mixed do, while each second a master, a quarter of the racks' schedulers or of the nodes is killed, or "
-    + "connections between them get other delays: tasks/s, and what part that is of a calm run"
+  let summary = "Tasks/s while a process is killed or slowed every second"
 
   @concurrent func run(_ setting: BenchSetting, report: @escaping @Sendable (Figure) -> Void) async throws {
     try await BenchCluster.audited(name, report) {

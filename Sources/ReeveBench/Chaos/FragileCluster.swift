@@ -90,7 +90,7 @@ struct FragileCluster: Sendable {
     let end = ContinuousClock.now + Self.timeout
     while (try? await client.overview().nodesUp) ?? 0 < count {
       guard ContinuousClock.now < end else {
-        throw Refusal(.unavailable, "Not all of \(count) nodes were there within \(Self.timeout)")
+        throw Refusal(.unavailable, "not all \(count) nodes were up within \(Self.timeout)")
       }
       try await Task.sleep(for: .milliseconds(50))
     }

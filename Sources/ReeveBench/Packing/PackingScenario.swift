@@ -4,8 +4,7 @@ import ReeveModel
 /// Compares packing rules with recorded tasks and nodes, and measures placements per second.
 struct PackingScenario: Scenario {
   let name = "packing"
-  let summary =
-    "how much of recorded mixes fits by which rule of placing (with --traces), and placements a second of a rack's core"
+  let summary = "Quality and speed of placement rules (recorded mixes: --traces)"
 
   @concurrent func run(_ setting: BenchSetting, report: @Sendable (Figure) -> Void) async throws {
     if let folder = setting.traces {

@@ -108,7 +108,7 @@ extension TaskMix {
 
 private func read(_ path: String) throws -> Data {
   guard let data = FileManager.default.contents(atPath: path) else {
-    throw Refusal(.notFound, field: "traces", "\(path.quoted) cannot be read.")
+    throw Refusal(.notFound, field: "traces", "can't read \(path.quoted)")
   }
   return data
 }
@@ -129,7 +129,7 @@ private struct TraceTable {
 
   func text(_ name: String, _ line: [Substring]) throws -> String {
     guard let column = names.firstIndex(where: { $0 == name }), column < line.count else {
-      throw Refusal(.syntax, field: name, "\(path.quoted) has a line without a column \(name).")
+      throw Refusal(.syntax, field: name, "\(path.quoted) has a line without the column \(name)")
     }
     return String(line[column])
   }
@@ -137,7 +137,7 @@ private struct TraceTable {
   func whole(_ name: String, _ line: [Substring]) throws -> Int64 {
     let text = try text(name, line)
     guard let value = Int64(text) else {
-      throw Refusal(.syntax, field: name, "\(path.quoted): \(text.quoted) is no whole number.")
+      throw Refusal(.syntax, field: name, "\(path.quoted): invalid whole number \(text.quoted)")
     }
     return value
   }

@@ -23,8 +23,8 @@ enum CommandWords {
   private static func notUTF8(_ word: ForeignText) -> UsageError {
     let shown = word.quoted.dropFirst().dropLast()
     return UsageError(
-      "the word \(word.quoted) isn't UTF-8, and Reeve passes on only that. Rename the file, or have the task's shell "
-        + "write the word: bash -c \"… $'\(shown)' …\""
+      "the argument \(word.quoted) isn't UTF-8",
+      hint: "rename the file, or let the task's shell write it: bash -c \"… $'\(shown)' …\""
     )
   }
 }

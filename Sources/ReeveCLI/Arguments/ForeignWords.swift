@@ -2,38 +2,53 @@ import ReeveModel
 
 /// Advice for words that users of other schedulers type, and for commands without `--`.
 enum ForeignWords {
-  private static let verbs = [
-    "jobs": "reeve ps", "kill": "reeve cancel", "queue": "reeve ps", "status": "reeve ps",
+  /// Commands of other programs, with the command here.
+  static let commands = [
+    "sbatch": "reeve submit", "srun": "reeve run", "squeue": "reeve ps", "sacct": "reeve ps --all",
+    "scancel": "reeve cancel", "sinfo": "reeve nodes", "exec": "reeve run", "cat": "reeve logs",
+    "rm": "reeve delete", "start": "reeve up", "workers": "reeve nodes", "dashboard": "reeve ui",
   ]
 
-  /// Options of Slurm with an example of the option here.
+  /// Options of other programs, with an example of the task option here.
   private static let options = [
-    "--mem": "--memory 4GiB", "--cpus-per-task": "--cpus 4", "-c": "--cpus 4", "--job-name": "--name NAME",
-    "-J": "--name NAME", "-o": "--stdout FILE", "--error": "--stderr FILE", "-e": "--stderr FILE",
-    "--dependency": "--after JOB", "-d": "--after JOB", "--partition": "--constraint gpu=a100",
-    "-p": "--constraint gpu=a100", "-t": "--time 10m", "--chdir": "--directory DIRECTORY",
-    "--gres": "--resource gpu=1", "--gpus": "--resource gpu=1",
+    "--mem": "--memory 4GiB", "--mem-per-cpu": "--memory 4GiB", "--ram": "--memory 4GiB",
+    "--cpus-per-task": "--cpus 4", "--cores": "--cpus 4", "--threads": "--cpus 4",
+    "--job-name": "--name NAME", "-n": "--name NAME for a name, or --array 1-4 for several tasks",
+    "--ntasks": "--cpus 4 for one task, or `reeve submit --array 1-4` for several",
+    "-o": "--stdout FILE", "--error": "--stderr FILE", "--dependency": "--after JOB", "-d": "--after JOB",
+    "--partition": "--constraint gpu=a100", "-p": "--constraint gpu=a100",
+    "--nodelist": "--constraint node=NAME", "--node": "--constraint node=NAME",
+    "--chdir": "--directory DIR", "--cwd": "--directory DIR", "--workdir": "--directory DIR",
+    "-D": "--directory DIR", "--gres": "--resource gpu=1", "--gpus": "--resource gpu=1",
+    "--gpu": "--resource gpu=1", "-G": "--resource gpu=1", "--export": "--env NAME, or --env-all",
+    "--time-limit": "--time 10m", "--timeout": "--time 10m", "--walltime": "--time 10m",
   ]
 
   /// Checks a command line that the parser hasn't accepted.
-  /// - Throws: `UsageError` if there is better advice than the parser's.
+  /// - Throws: `UsageError` if `reeve run` has no `--` before its command.
   static func check(_ words: [String]) throws(UsageError) {
-    guard let verb = words.first else { return }
-    if let own = verbs[verb] { throw UsageError("no such command: \(verb). Use: \(own)") }
-    guard verb == "run" else { return }
     let rest = Array(words.dropFirst())
-    if let end = rest.firstIndex(of: "--") {
-      for word in rest[..<end] { if let problem = Self.error(for: word) { throw problem } }
-    } else if let first = rest.first, first.first != "-" {
-      throw UsageError("-- is missing before the command. Use: \(line("run", rest))")
+    guard words.first == "run", !rest.contains("--"), let first = rest.first, first.first != "-" else {
+      return
     }
+    throw UsageError("missing -- before the command", hint: "use `\(line("run", rest))`")
   }
 
-  /// Names the option to use in place of one of Slurm's. `nil`: the word is no such option.
-  static func error(for word: String) -> UsageError? {
-    // The value can follow at once, as in --mem=4G and -c4.
-    let name = word.hasPrefix("--") ? word.prefix(while: { $0 != "=" }) : word.prefix(2)
-    return options[String(name)].map { UsageError("\(name) is an option of Slurm. Use: \($0)") }
+  /// The error for an option that a command doesn't have, with the option that the user probably meant.
+  static func unknownOption(_ word: String, of path: CommandPath) -> UsageError {
+    let name = String(word.prefix { $0 != "=" })
+    let known = CommandPage(path).optionNames
+    let bare = String(name.drop { $0 == "-" })
+    // The value can follow a short option at once, as in -pgpu.
+    let foreign =
+      options[name] ?? (name.hasPrefix("--") || known.contains(bare) ? nil : options[String(name.prefix(2))])
+    var hint = path.helpHint
+    if ["run", "submit"].contains(path.names.last), let foreign {
+      hint = "use \(foreign)"
+    } else if let near = likelyWord(for: bare, among: known) {
+      hint = "did you mean --\(near)?"
+    }
+    return UsageError("unknown option \(name.quoted)", hint: hint)
   }
 
   /// The command line that runs a command.

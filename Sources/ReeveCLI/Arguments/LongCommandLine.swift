@@ -106,13 +106,15 @@ private struct TaskWords {
       if word.isValue { lists[option, default: []].append(word) } else { others += [option, word] }
       return
     }
-    let name = word.prefix { $0 != "=" }
+    let typed = word.prefix { $0 != "=" }
+    // Both spellings share a list, because the order of the values counts.
+    let name = typed == "-e" ? "--env" : typed
     guard isPacking, Self.repeated.contains(name) else {
       others.append(word)
       endsWithValue = word.isValue
       return
     }
-    let value = word[name.endIndex...].dropFirst()
+    let value = word[typed.endIndex...].dropFirst()
     if value.isEmpty { open = String(name) } else { lists[String(name), default: []].append(String(value)) }
   }
 

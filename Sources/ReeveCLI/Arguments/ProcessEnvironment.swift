@@ -6,7 +6,7 @@ enum ProcessEnvironment {
   /// - Returns: `nil` if the variable isn't set.
   static func value(of name: String) throws(UsageError) -> String? {
     guard let value = getenv(name) else { return nil }
-    return try text(of: value, name: name, advice: "Write \(name)=VALUE with a value in UTF-8.")
+    return try text(of: value, name: name, advice: "write \(name)=VALUE with a value in UTF-8")
   }
 
   /// All variables whose names `isWanted` accepts, by name.
@@ -24,7 +24,7 @@ enum ProcessEnvironment {
       all[name] = try text(
         of: equals + 1,
         name: name,
-        advice: "Run `unset \(name)`, or set it with --env \(name)=VALUE."
+        advice: "run `unset \(name)`, or set it with --env \(name)=VALUE"
       )
     }
     return all
@@ -33,14 +33,15 @@ enum ProcessEnvironment {
   /// Checks the variables that Reeve reads itself, most of them paths. An agent also gives some to its tasks.
   static func check(for verb: String?) throws(UsageError) {
     var names = [
-      "REEVE_ADDRESS", "REEVE_DATA", "REEVE_LOGIN_SOCKET", "REEVE_SPAWN", "REEVE_STORE", "REEVE_TOKEN_FILE",
+      "REEVE_ADDRESS", "REEVE_CLUSTER", "REEVE_DATA", "REEVE_LOGIN_SOCKET", "REEVE_SPAWN", "REEVE_STORE",
+      "REEVE_TOKEN_FILE",
       "XDG_STATE_HOME",
     ]
     if ["agent", "up"].contains(verb) { names += ["HOME", "USER", "LOGNAME", "LANG", "TZ"] }
     if getenv("REEVE_DATA") == nil, getenv("XDG_STATE_HOME") == nil { names.append("HOME") }
     for name in names {
       guard let value = getenv(name) else { continue }
-      _ = try text(of: value, name: name, advice: "Set it to one that is.")
+      _ = try text(of: value, name: name, advice: "set it to a value in UTF-8")
     }
   }
 
@@ -51,6 +52,9 @@ enum ProcessEnvironment {
   ) throws(UsageError) -> String {
     let bytes = UnsafeRawBufferPointer(start: value, count: strlen(value))
     if let text = String(validating: bytes, as: UTF8.self) { return text }
-    throw UsageError("the value \(ForeignText(bytes).quoted) of the variable \(name) isn't UTF-8. \(advice)")
+    throw UsageError(
+      "the value \(ForeignText(bytes).quoted) of the variable \(name) isn't UTF-8",
+      hint: advice
+    )
   }
 }

@@ -52,8 +52,10 @@ enum StandardInput {
       var state = pollfd(fd: file, events: Int16(POLLIN), revents: 0)
       if !isAnnounced, poll(&state, 1, isatty(file) == 1 ? 0 : 5_000) == 0 {
         isAnnounced = true
-        StandardError.write("reeve: waiting for the end of \(name(of: path))")
-        StandardError.write(isatty(file) == 1 ? "; press Ctrl-D after the last line\n" : "\n")
+        StandardError.notice(
+          "waiting for the end of \(name(of: path))",
+          hint: isatty(file) == 1 ? "press Ctrl-D after the last line" : ""
+        )
       }
       guard let chunk = try chunk(of: file, named: path), !chunk.isEmpty else { return bytes }
       bytes += chunk
@@ -61,8 +63,8 @@ enum StandardInput {
         throw Refusal(
           .tooLarge,
           field: "--stdin",
-          "\(name(of: path)) has more than \(Quantity.text(bytes: Int64(Limits.inputBytes))). Put it where "
-            + "the nodes can read it, and submit: sh -c 'COMMAND < FILE'"
+          "\(name(of: path)) has more than \(Quantity.text(bytes: Int64(Limits.inputBytes)))",
+          hint: "put the data where the nodes can read it, and submit sh -c 'COMMAND < FILE'"
         )
       }
     }
@@ -87,10 +89,7 @@ enum StandardInput {
     }
   }
 
-  private static func unreadable(_ path: String) -> UsageError {
-    let reason = String(cString: strerror(errno))
-    return UsageError("\(name(of: path)) can't be read: \(reason)")
-  }
+  private static func unreadable(_ path: String) -> UsageError { .unreadable(name(of: path)) }
 
   private static func name(of path: String) -> String { path == "-" ? "standard input" : path.quoted }
 }

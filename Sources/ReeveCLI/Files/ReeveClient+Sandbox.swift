@@ -31,7 +31,8 @@ extension AttemptChoice {
     throw Refusal(
       .notFound,
       field: "--attempt",
-      "attempt not found: \(all)\(known). `reeve retry` starts the count again."
+      "attempt not found: \(all)\(known)",
+      hint: "use a lower number. After `reeve retry`, attempts are counted from 1 again"
     )
   }
 }
@@ -39,17 +40,25 @@ extension AttemptChoice {
 extension TaskView {
   fileprivate var reasonForNoFiles: Refusal {
     guard state.isTerminal else {
-      return Refusal(.unavailable, "\(fullName) hasn't started yet, so it has no files. Wait for it first.")
+      return Refusal(
+        .unavailable,
+        "\(fullName) hasn't started yet, so it has no files",
+        hint: "wait for it with `reeve wait \(job)`"
+      )
     }
-    return Refusal(.notFound, "\(fullName) never ran, so it has no files. `reeve explain` says why.")
+    return Refusal(
+      .notFound,
+      "\(fullName) never ran, so it has no files",
+      hint: "see why with `reeve explain \(fullName.shellWord)`"
+    )
   }
 
   /// The error if the task has written nothing to its sandbox.
   var emptySandbox: Refusal {
     Refusal(
       .notFound,
-      "\(fullName) has no files in its sandbox. Tasks start there with --sandbox, and others can write to "
-        + "$REEVE_SANDBOX."
+      "\(fullName) has no files in its sandbox",
+      hint: "start tasks there with --sandbox, or let them write to $REEVE_SANDBOX"
     )
   }
 }

@@ -88,7 +88,8 @@ final class SandboxFetch: Sendable {
       let others = count > 0 ? " and \(Amounts.count(count, "other file"))" : ""
       throw Refusal(
         .conflict,
-        "\(path)\(others) would be replaced. Use --overwrite, or --to for another directory."
+        "\(path)\(others) would be replaced",
+        hint: "use --overwrite, or --to for another directory"
       )
     }
     notice(plan.omitted.filter { !$0.isFailure }, of: task)
@@ -124,16 +125,20 @@ final class SandboxFetch: Sendable {
     let state = state.withLock { $0 }
     if var failure = state.failure {
       if state.failures > 1 {
-        failure.message += " The same is true of \(Amounts.count(state.failures - 1, "other task"))."
+        failure.message += " (likewise for \(Amounts.count(state.failures - 1, "other task")))"
       }
       if state.result.files > 0 {
-        failure.message += " \(Amounts.count(state.result.files, "file")) of other tasks were fetched."
+        failure.message += "; copied \(Amounts.count(state.result.files, "file")) of other tasks"
       }
       throw failure
     }
     guard state.result.files + state.result.unchanged + state.result.unreadable.count > 0 else {
       throw state.result.empty?.reason
-        ?? Refusal(.notFound, "the selected tasks have no files that can be fetched.")
+        ?? Refusal(
+          .notFound,
+          "the selected tasks have no files to copy",
+          hint: "list the files of a task with `reeve ls JOB/TASK`"
+        )
     }
     return state.result
   }

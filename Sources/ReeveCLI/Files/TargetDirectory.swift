@@ -190,15 +190,13 @@ final class TargetDirectory: Sendable {
 }
 
 /// A file that can't be written, for example because the disk is full.
-struct UnwritableFile: Error, CustomStringConvertible {
+struct UnwritableFile: HintedError {
   let path: String
   let reason: String
 
   init(path: String, reason: String) { (self.path, self.reason) = (path, reason) }
   init(path: String, errno: Int32) { self.init(path: path, reason: String(cString: strerror(errno))) }
 
-  var description: String {
-    "can't write \(path.quoted): \(reason). Solve that and repeat the command, which keeps complete files. "
-      + "Or choose another directory with --to."
-  }
+  var message: String { "can't write \(path.quoted): \(reason)" }
+  var hint: String { "fix that and repeat the command, which keeps complete files, or choose another --to" }
 }

@@ -57,7 +57,10 @@ struct Upload: Sendable {
 
   private static func read(_ path: String, in directory: UploadDirectory) throws -> [UInt8] {
     do { return try readFile("\(directory.path)/\(path)") } catch let error as UsageError {
-      throw UsageError("--upload: \(error.message). \(directory.advice), or change the file's rights.")
+      throw UsageError(
+        "--upload: \(error.message)",
+        hint: "\(directory.advice), or change the file's permissions"
+      )
     }
   }
 

@@ -16,20 +16,24 @@ struct UploadDirectory {
   /// - Throws: `UsageError` if it isn't a directory, or contains a home directory.
   init(_ text: String) throws {
     guard let real = realpath(text, nil) else {
-      throw UsageError("--upload \(text.quoted): \(String(cString: strerror(errno)))")
+      throw UsageError(
+        "--upload: can't read \(text.quoted): \(String(cString: strerror(errno)))",
+        hint: "name a directory, such as --upload ."
+      )
     }
     defer { free(real) }
     let path = try pathText(real)
     guard Self.status(of: path).map({ $0.st_mode & S_IFMT == S_IFDIR }) == true else {
       throw UsageError(
-        "\(text.quoted) is no directory. To send the current one, write: --upload . \(text.shellWord)"
+        "--upload: \(text.quoted) isn't a directory",
+        hint: "to send the current directory, write --upload . \(text.shellWord)"
       )
     }
     let inside = path == "/" ? "/" : "\(path)/"
     if path == "/" || Self.homes.contains(where: { $0 == path || $0.hasPrefix(inside) }) {
       throw UsageError(
-        "--upload would send \(path.quoted), which contains your home directory. Change to the directory of "
-          + "your project, or name it: --upload DIR"
+        "--upload would send \(path.quoted), which contains your home directory",
+        hint: "change to the directory of your project, or name it with --upload DIR"
       )
     }
     var parent = path[...]
@@ -64,17 +68,24 @@ struct UploadDirectory {
     try collect("", into: &files)
     let largest = files.values.max { ($0.size, $1.path) < ($1.size, $0.path) }
     guard let largest else {
-      throw UsageError("--upload: \(path.quoted) has no files\(hasGit ? " that Git doesn't ignore" : "").")
+      throw UsageError(
+        "--upload: \(path.quoted) has no files\(hasGit ? " that Git doesn't ignore" : "")",
+        hint: "name another directory with --upload DIR"
+      )
     }
     if files[Array(UploadedInput.path.utf8)] != nil {
-      throw UsageError("--upload: tasks can't have a file named \(UploadedInput.path.quoted). Rename it.")
+      throw UsageError(
+        "--upload: tasks can't have a file named \(UploadedInput.path.quoted)",
+        hint: "rename the file"
+      )
     }
     let bytes = files.values.reduce(0) { $0 + $1.size }
     if bytes > Limits.uploadBytes {
       throw UsageError(
         "--upload: the files of \(path.quoted) have \(Amounts.size(bytes)), and at most "
           + "\(Amounts.size(Limits.uploadBytes)) can be sent. The largest is \(largest.path.quoted) "
-          + "(\(Amounts.size(largest.size))). \(advice), and keep large data where all nodes can read it."
+          + "(\(Amounts.size(largest.size)))",
+        hint: "\(advice), and keep large data where all nodes can read it"
       )
     }
     return files.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(\.value)
@@ -82,7 +93,7 @@ struct UploadDirectory {
 
   /// How to leave a file out, as the start of a sentence.
   var advice: String {
-    hasGit ? "Add it to .gitignore" : "Choose a smaller directory with --upload DIR"
+    hasGit ? "add it to .gitignore" : "choose a smaller directory with --upload DIR"
   }
 
   /// Adds the files below a directory. Repositories in it have their own rules.
@@ -93,7 +104,8 @@ struct UploadDirectory {
         // Git also names files that were deleted.
         if errno == ENOENT || errno == ENOTDIR { continue }
         throw UsageError(
-          "--upload: can't read \(name.quoted): \(String(cString: strerror(errno))). \(advice)."
+          "--upload: can't read \(name.quoted): \(String(cString: strerror(errno)))",
+          hint: advice
         )
       }
       let modified = Int64(found.st_mtim.tv_sec)
@@ -116,8 +128,8 @@ struct UploadDirectory {
       }
       guard files.count <= Self.filesMax else {
         throw UsageError(
-          "--upload: \(path.quoted) has more than \(Amounts.count(Self.filesMax)) files. Choose a smaller "
-            + "directory with --upload DIR."
+          "--upload: \(path.quoted) has more than \(Amounts.count(Self.filesMax)) files",
+          hint: "choose a smaller directory with --upload DIR"
         )
       }
     }
@@ -126,7 +138,10 @@ struct UploadDirectory {
   private func names(in directory: String) throws -> [String] {
     guard let stream = opendir("\(path)/\(directory)") else {
       let name = "\(path)/\(directory)".quoted
-      throw UsageError("--upload: can't read the directory \(name). Change its rights, or choose another.")
+      throw UsageError(
+        "--upload: can't read the directory \(name)",
+        hint: "change its permissions, or choose another directory"
+      )
     }
     defer { closedir(stream) }
     var names: [String] = []
@@ -139,7 +154,7 @@ struct UploadDirectory {
 
   private func text(of name: ForeignText) throws -> String {
     if let text = name.text { return text }
-    throw UsageError("--upload: the name \(name.quoted) isn't UTF-8. \(advice), or rename the file.")
+    throw UsageError("--upload: the name \(name.quoted) isn't UTF-8", hint: "\(advice), or rename the file")
   }
 
   /// Lists the tracked files, and the new ones that aren't ignored.
@@ -157,7 +172,10 @@ struct UploadDirectory {
       bytes += chunk[..<count]
     }
     guard pclose(output) == 0 else {
-      throw UsageError("--upload: git can't list the files of \(path.quoted), which belong to a repository.")
+      throw UsageError(
+        "--upload: git can't list the files of \(path.quoted)",
+        hint: "check the repository with `git status`"
+      )
     }
     return try bytes.split(separator: 0).map { try text(of: ForeignText($0)) }
   }

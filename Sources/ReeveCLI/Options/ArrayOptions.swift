@@ -5,11 +5,13 @@ import ReeveModel
 /// Options that turn a command into an array of tasks.
 struct ArrayOptions: ParsableArguments {
   @Option(
+    name: [.customShort("a"), .long],
     help: ArgumentHelp(
-      """
-      One task for each index, which is %{index} in the command: 0-999, 1-100:7 or 1,3,10-20. With \
-      0-999%50, at most 50 run at the same time
-      """,
+      "Run one task for each index, such as 0-999",
+      discussion: """
+        %{index} in the command is the index. Other forms: 1,3,10-20 for a list, 1-100:7 for a step, and \
+        0-999%50 to run at most 50 at a time.
+        """,
       valueName: "indices"
     )
   )
@@ -17,7 +19,8 @@ struct ArrayOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "One task for each line of a file, which is %{value} in the command; - reads standard input",
+      "Run one task for each line of a file",
+      discussion: "%{value} in the command is the line. Use - for standard input.",
       valueName: "file"
     )
   )
@@ -25,19 +28,15 @@ struct ArrayOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      """
-      One task for each element of a JSON list, which is %{value} in the command; - reads standard input
-      """,
+      "Run one task for each element of a JSON list",
+      discussion: "%{value} in the command is the element. Use - for standard input.",
       valueName: "file"
     )
   )
   var fromJson: String?
 
   @Option(
-    help: ArgumentHelp(
-      "Stop the job when this number of tasks have failed (default: never)",
-      valueName: "n"
-    )
+    help: ArgumentHelp("Stop the job after this many failed tasks (default: never)", valueName: "n")
   )
   var maxFailures: UInt32?
 
@@ -53,23 +52,27 @@ struct ArrayOptions: ParsableArguments {
   func apply(to job: inout JobSpec) throws {
     if let maxFailures {
       guard maxFailures > 0 else {
-        throw UsageError("--max-failures 0 would never start anything: use 1 or more.")
+        throw UsageError.outOfRange("--max-failures", 0, use: "1 or more")
       }
       job.failuresMax = maxFailures
     }
-    if eachLine != nil, fromJson != nil { throw UsageError("either --each-line or --from-json, not both.") }
+    if eachLine != nil, fromJson != nil { throw UsageError.conflict("--each-line", "--from-json") }
     let values = try self.values()
     guard array != nil || values != nil else { return }
     var made = TaskArray(entry: 0, runs: [])
     if let array { (made.runs, made.parallel) = try TaskArray.parse(array, field: "--array") }
     if let values {
       guard !values.isEmpty else {
-        throw UsageError("there is nothing in \((eachLine ?? fromJson ?? "").quoted): no task.")
+        throw UsageError(
+          "\((eachLine ?? fromJson ?? "").quoted) has no values",
+          hint: "an array needs at least one value"
+        )
       }
       if made.runs.isEmpty { made.runs = [TaskArray.IndexRun(first: 0, count: UInt32(values.count))] }
       guard made.count == values.count else {
         throw UsageError(
-          "--array \(array ?? "") is \(made.count) tasks, and there are \(values.count) values: give one a task."
+          "--array \(array ?? "") has \(made.count) indices for \(values.count) values",
+          hint: "give one value for each index, or leave out --array"
         )
       }
       made.values = values
@@ -93,8 +96,8 @@ extension PackedStrings {
       let line = whole.last == UInt8(ascii: "\r") ? whole.dropLast() : whole
       guard let text = String(validating: line, as: UTF8.self) else {
         throw UsageError(
-          "line \(i + 1) of \(file.quoted), \(ForeignText(line).quoted), isn't UTF-8. Rename the files that it lists, or "
-            + "convert the text, such as with: iconv -f latin1 -t utf-8"
+          "line \(i + 1) of \(file.quoted), \(ForeignText(line).quoted), isn't UTF-8",
+          hint: "rename the files that it lists, or convert it with `iconv -f latin1 -t utf-8`"
         )
       }
       append(text)

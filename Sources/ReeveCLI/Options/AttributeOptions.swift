@@ -7,9 +7,8 @@ struct AttributeOptions: ParsableArguments {
   @Option(
     name: .customLong("attribute"),
     help: ArgumentHelp(
-      """
-      Attribute for --constraint, such as gpu=a100 (repeatable). With zone=a,b, several nodes take turns
-      """,
+      "Attribute for --constraint, such as gpu=a100 (repeatable)",
+      discussion: "With zone=a,b, the nodes get the values in turn.",
       valueName: "name=value"
     )
   )
@@ -22,7 +21,10 @@ struct AttributeOptions: ParsableArguments {
   func ofNodes(_ count: Int) throws -> [[TaskTemplate.Variable]] {
     let attributes = try texts.map { text in
       guard let attribute = TaskTemplate.Variable(parsing: text) else {
-        throw UsageError("--attribute \(text.quoted) is not NAME=VALUE, such as gpu=a100.")
+        throw UsageError(
+          "invalid attribute \(text.quoted) for --attribute",
+          hint: "write NAME=VALUE, such as gpu=a100"
+        )
       }
       return attribute
     }.sorted { $0.name < $1.name }

@@ -5,50 +5,39 @@ import ReeveModel
 /// Options for the connection to the cluster.
 struct ConnectionOptions: ParsableArguments {
   @Option(
-    help: ArgumentHelp(
-      """
-      Time to retry if the cluster doesn't answer; 0 fails at once (default: REEVE_CONNECT_TIMEOUT, or 10s)
-      """,
-      valueName: "time"
-    ),
-    transform: { try Self.timeout($0, field: "") }
+    name: .customLong("cluster"),
+    help: ArgumentHelp("Use this cluster from `reeve clusters` [env: REEVE_CLUSTER]", valueName: "name"),
+    completion: .clusters
   )
+  var clusterName: String?
+
+  // A nested `ConnectTimeoutOption` would make every command start slower.
+  @Option(help: ConnectTimeoutOption.help, transform: ConnectTimeoutOption.parse)
   var connectTimeout: TimeSpan?
 
-  private static let variable = "REEVE_CONNECT_TIMEOUT"
-
-  private static func timeout(_ text: String, field: String) throws(Refusal) -> TimeSpan {
-    text == "0" ? .zero : try Quantity.duration(text, field: field)
-  }
-
   /// The outage policy for calls that are answered at once.
-  var outagePolicy: OutagePolicy {
-    get throws {
-      let limit =
-        try connectTimeout
-        ?? ClusterAddress.variable(Self.variable).map { try Self.timeout($0, field: Self.variable) }
-        ?? .seconds(OutagePolicy.usualLimit.components.seconds)
-      let isQuiet = ErrorReport.wantsJSON(CommandLine.arguments)
-      return OutagePolicy(limit: .microseconds(limit.microseconds)) { failure in
-        // Scripts expect a single JSON object on standard error.
-        guard !isQuiet else { return }
-        StandardError.write(
-          "reeve: \(failure.message); retrying for \(Quantity.text(limit)) (--connect-timeout)\n"
-        )
-      }
-    }
-  }
+  var outagePolicy: OutagePolicy { get throws { try ConnectTimeoutOption.policy(connectTimeout) } }
 
-  /// Finds the cluster that the environment names, and waits for it if it is just starting.
+  /// Finds the cluster that the options or the environment name, and waits for it if it is just starting.
   func cluster() async throws -> ClusterAddress {
     let end = ContinuousClock.now + (try outagePolicy.limit ?? .zero)
     while true {
-      do throws(Refusal) { return try ClusterAddress.find() } catch {
+      do throws(Refusal) { return try ClusterAddress.find(environment: variable) } catch {
         // A login socket doesn't answer while its master or agent restarts.
         let isStarting = error.field == "login" || DataDirectory.isHeld(ClusterAddress.dataDirectory())
         guard error.code == .unavailable, isStarting, .now < end else { throw error }
         try await Task.sleep(for: .milliseconds(20))
       }
+    }
+  }
+
+  /// The environment, in which `--cluster` replaces the variables that lead to another cluster.
+  private func variable(_ name: String) -> String? {
+    guard let clusterName else { return ClusterAddress.variable(name) }
+    return switch name {
+    case "REEVE_CLUSTER": clusterName
+    case "REEVE_TOKEN_FILE", "REEVE_ADDRESS": nil
+    default: ClusterAddress.variable(name)
     }
   }
 
@@ -60,5 +49,41 @@ struct ConnectionOptions: ParsableArguments {
     let client = ReeveClient(continuing: early, outagePolicy: try outagePolicy)
     defer { client.close() }
     return try await body(client)
+  }
+}
+
+/// The option `--connect-timeout`, for commands that can't choose their cluster.
+struct ConnectTimeoutOption: ParsableArguments {
+  @Option(help: Self.help, transform: Self.parse)
+  var connectTimeout: TimeSpan?
+
+  var outagePolicy: OutagePolicy { get throws { try Self.policy(connectTimeout) } }
+
+  private static let variable = "REEVE_CONNECT_TIMEOUT"
+
+  fileprivate static var help: ArgumentHelp {
+    ArgumentHelp(
+      "Time to retry if the cluster doesn't answer (default: 10s)",
+      discussion: "0 fails at once. [env: REEVE_CONNECT_TIMEOUT]",
+      valueName: "time"
+    )
+  }
+
+  fileprivate static func parse(_ text: String) throws -> TimeSpan { try timeout(text, field: "") }
+
+  private static func timeout(_ text: String, field: String) throws(Refusal) -> TimeSpan {
+    text == "0" ? .zero : try Quantity.duration(text, field: field)
+  }
+
+  fileprivate static func policy(_ given: TimeSpan?) throws -> OutagePolicy {
+    let limit =
+      try given ?? ClusterAddress.variable(variable).map { try timeout($0, field: variable) }
+      ?? .seconds(OutagePolicy.usualLimit.components.seconds)
+    let isQuiet = ErrorReport.wantsJSON(CommandLine.arguments)
+    return OutagePolicy(limit: .microseconds(limit.microseconds)) { failure in
+      // Scripts expect a single JSON object on standard error.
+      guard !isQuiet else { return }
+      StandardError.notice("\(failure.message); retrying for \(Quantity.text(limit)) (--connect-timeout)")
+    }
   }
 }

@@ -5,10 +5,7 @@ import ReeveModel
 /// Options for an agent's data, apart from the files that its tasks write.
 struct DataOptions: ParsableArguments {
   @Option(
-    help: ArgumentHelp(
-      "Offer the files of a directory to tasks, as NAME:PATH (repeatable)",
-      valueName: "name=dir"
-    )
+    help: ArgumentHelp("Offer a directory's files to tasks, as NAME:PATH (repeatable)", valueName: "name=dir")
   )
   var share: [String] = []
 
@@ -23,7 +20,8 @@ struct DataOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "Keep checkpoints in this directory, which all nodes share (default: on two nodes)",
+      "Keep checkpoints in this directory, which all nodes share",
+      discussion: "Without this option, two nodes keep a copy of each checkpoint.",
       valueName: "dir"
     )
   )
@@ -34,7 +32,10 @@ struct DataOptions: ParsableArguments {
   func shares() throws -> [AgentOptions.Share] {
     try share.map { text in
       guard let equals = text.firstIndex(of: "="), equals != text.startIndex else {
-        throw ValidationError("--share \(text.quoted) is not NAME=DIR, such as genomes=/data/genomes.")
+        throw UsageError(
+          "invalid value \(text.quoted) for --share",
+          hint: "write NAME=DIR, such as genomes=/data/genomes"
+        )
       }
       let set = String(text[..<equals])
       do throws(Refusal) {
@@ -42,7 +43,7 @@ struct DataOptions: ParsableArguments {
         // The files of a job have its ID as their set.
         try JobID(set).validateChoice()
       } catch {
-        throw ValidationError("--share: \(error.message)")
+        throw UsageError(error.message, hint: error.hint, field: "--share")
       }
       return AgentOptions.Share(set: set, directory: String(text[text.index(after: equals)...]))
     }

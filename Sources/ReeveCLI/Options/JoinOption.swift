@@ -8,7 +8,7 @@ import ReeveRuntime
 /// The option with which an agent joins a cluster.
 struct JoinOption: ParsableArguments {
   @Option(
-    help: ArgumentHelp("Invitation from `reeve nodes invite` (default: REEVE_JOIN)", valueName: "invitation")
+    help: ArgumentHelp("Invitation from `reeve nodes invite` [env: REEVE_JOIN]", valueName: "invitation")
   )
   var join: String?
 
@@ -45,8 +45,8 @@ struct AgentCredentials: Sendable {
     guard isTokenNamed || access(ClusterAddress.tokenFile(), F_OK) == 0 else {
       throw Refusal(
         .denied,
-        "Node \(node.quoted) hasn't joined a cluster, and \"\(ClusterAddress.tokenFile())\" doesn't exist. Run "
-          + "`reeve nodes invite` on the master, and start the agent with the command that it prints."
+        "node \(node.quoted) hasn't joined a cluster, and \"\(ClusterAddress.tokenFile())\" doesn't exist",
+        hint: "run `reeve nodes invite` on the master, and start the agent with the command that it prints"
       )
     }
     let (masters, token) = try locator.find()
@@ -62,7 +62,8 @@ struct AgentCredentials: Sendable {
     guard let host = masters.addresses.lazy.compactMap({ $0.localHost() }).first else {
       throw Refusal(
         .unavailable,
-        "This machine has no route to \(masters.addresses.list). Check the network, or set --address."
+        "this machine has no route to \(masters.addresses.list)",
+        hint: "check the network, or set --address"
       )
     }
     return AgentReach(address: Address(host: host, port: 0))

@@ -8,10 +8,11 @@ extension TaskLimits: ExpressibleByArgument {}
 struct LimitOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
-      """
-      Limits of tasks: soft shares busy CPUs by request, hard never gives a task more, none limits nothing \
-      (default: soft)
-      """,
+      "How strictly tasks are limited (default: soft)",
+      discussion: """
+        With soft, tasks share busy CPUs by their requests. With hard, a task never gets more than it \
+        requested. With none, nothing is limited.
+        """,
       valueName: "kind"
     )
   )
@@ -19,9 +20,8 @@ struct LimitOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      """
-      Output to keep of each stream, from its beginning and its end; 0B keeps everything (default: 1GiB)
-      """,
+      "Output to keep of each stream of a task (default: 1GiB)",
+      discussion: "The beginning and the end are kept. 0B keeps everything.",
       valueName: "size"
     ),
     transform: { try Quantity.bytes($0, field: "") }
@@ -30,7 +30,8 @@ struct LimitOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "Run all tasks as this user (default: the owner of the job, if the agent is root)",
+      "Run all tasks as this user",
+      discussion: "Without this option, an agent with root runs each task as the owner of its job.",
       valueName: "user"
     )
   )
@@ -43,7 +44,11 @@ struct LimitOptions: ParsableArguments {
 
   func validate() throws {
     if let keepOutput, keepOutput != 0, keepOutput < Self.leastOutput {
-      throw ValidationError("--keep-output \(keepOutput)B is too little: give 64KiB or more, or 0B for all.")
+      throw UsageError.outOfRange(
+        "--keep-output",
+        "\(keepOutput)B",
+        use: "64KiB or more, or 0B to keep everything"
+      )
     }
   }
 

@@ -13,7 +13,8 @@ struct LocalAccessOption: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "Access of other users of this machine (default: user for root and services, otherwise none)",
+      "Access level of the other users of this machine",
+      discussion: "The default is user if root or a service runs the cluster, and otherwise none.",
       valueName: "level"
     )
   )

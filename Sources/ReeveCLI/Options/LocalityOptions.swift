@@ -4,15 +4,18 @@ import ReeveModel
 /// Options for data locality in rack schedulers.
 struct LocalityOptions: ParsableArguments {
   @Option(
-    help: """
-      Nodes for tasks with inputs: prefer those that have them; blind and random are for comparisons \
-      (default: prefer)
-      """
+    help: ArgumentHelp(
+      "Placement of tasks that have inputs (default: prefer)",
+      discussion: """
+        With prefer, tasks go to nodes that have their inputs. The other rules are for comparisons.
+        """,
+      valueName: "rule"
+    )
   )
   var locality: LocalityPolicy?
 
   @Option(
-    help: "The longest that a task waits for a node with its inputs (default: 3s)",
+    help: ArgumentHelp("Longest wait for a node that has the inputs (default: 3s)", valueName: "time"),
     transform: { try Quantity.duration($0, field: "") }
   )
   var localityWait: TimeSpan?

@@ -14,7 +14,8 @@ extension Resources {
     ]
     for (option, value, most, text) in wanted where value > most {
       throw UsageError(
-        "\(option): \(text(value)) is more than a node of this machine may offer (\(text(most)))."
+        "\(option): \(text(value)) is more than a node of this machine can offer",
+        hint: "use at most \(text(most))"
       )
     }
   }

@@ -7,7 +7,8 @@ struct NodeHealthOptions: ParsableArguments {
   @Option(
     name: .customLong("health-check"),
     help: ArgumentHelp(
-      "Shell command that checks the node. If it fails, its last line of output is the reason",
+      "Shell command that checks the node",
+      discussion: "If it fails, the node gets no tasks. Its last line of output is the reason.",
       valueName: "command"
     )
   )
@@ -33,10 +34,8 @@ struct NodeHealthOptions: ParsableArguments {
   @Option(
     name: .customLong("min-free-disk"),
     help: ArgumentHelp(
-      """
-      Free disk space without which a node gets no tasks; 0B disables this (default: 1GiB, or 5 % of a \
-      small disk)
-      """,
+      "Free disk space that a node needs to get tasks",
+      discussion: "The default is 1GiB, or 5 % of a small disk. 0B turns the check off.",
       valueName: "size"
     ),
     transform: { try Quantity.bytes($0, field: "") }
@@ -45,11 +44,11 @@ struct NodeHealthOptions: ParsableArguments {
 
   func validate() throws {
     if let probe, probe.allSatisfy(\.isWhitespace) {
-      throw ValidationError("--health-check is empty: give a shell line, such as \"test -d /scratch\".")
+      throw UsageError("--health-check is empty", hint: "give a shell command, such as 'test -d /scratch'")
     }
     for (name, time) in [("interval", interval), ("timeout", timeout)] {
       guard let time, time < .milliseconds(100) else { continue }
-      throw ValidationError("--health-\(name) \(time) is too short: it is 100ms at least.")
+      throw UsageError.outOfRange("--health-\(name)", Quantity.text(time), use: "100ms or more")
     }
   }
 

@@ -5,7 +5,8 @@ import ReeveModel
 struct NodeLossOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
-      "Requeue the tasks of a node after this silence (default: 30s)",
+      "Silence after which a node is lost (default: 30s)",
+      discussion: "The tasks of a lost node are requeued.",
       valueName: "time"
     ),
     transform: { try Quantity.duration($0, field: "") }
@@ -14,7 +15,8 @@ struct NodeLossOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "Fail a task when it loses its node for the n-th time; before that, it runs alone",
+      "Fail a task after it has lost this many nodes",
+      discussion: "The task runs alone on its node in the last attempt.",
       valueName: "n"
     )
   )
@@ -22,12 +24,10 @@ struct NodeLossOptions: ParsableArguments {
 
   func validate() throws {
     guard Limits.nodeTimeout.contains(nodeTimeout) else {
-      throw ValidationError(
-        "--node-timeout: \(Quantity.text(nodeTimeout)) is out of range. Use 1s to 1d, such as 30s."
-      )
+      throw UsageError.outOfRange("--node-timeout", Quantity.text(nodeTimeout), use: "1s to 1d, such as 30s")
     }
     guard Limits.nodeLosses.contains(nodeLosses) else {
-      throw ValidationError("--node-losses: \(nodeLosses) is out of range. Use 1 to 100, such as 3.")
+      throw UsageError.outOfRange("--node-losses", nodeLosses, use: "1 to 100, such as 3")
     }
   }
 

@@ -6,14 +6,17 @@ import ReeveRuntime
 /// Options for open jobs, to which tasks can be added.
 struct OpenOptions: ParsableArguments {
   @Flag(
-    help:
-      "Keep the job open for more tasks until `reeve close`. It can start without a command"
+    help: ArgumentHelp(
+      "Keep the job open for more tasks until `reeve close`",
+      discussion: "An open job can start without a command."
+    )
   )
   var open = false
 
   @Option(
     help: ArgumentHelp(
-      "Add the tasks to this open job; `last` is your newest job. --wait waits for the whole job",
+      "Add the tasks to this open job",
+      discussion: "`last` is your newest job. --wait waits for the whole job.",
       valueName: "job"
     )
   )
@@ -29,7 +32,7 @@ struct OpenOptions: ParsableArguments {
   func addition(named id: String?, _ connection: ConnectionOptions) async throws -> Addition? {
     guard let job else { return nil }
     if open {
-      throw UsageError("either --open or --job, not both: the job that is added to is open already.")
+      throw UsageError.conflict("--open", "--job", hint: "leave out --open: the job of --job is open already")
     }
     try job.checkWholeJob("--job")
     if let id { try JobID(id).validate() }

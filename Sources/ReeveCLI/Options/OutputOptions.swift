@@ -7,14 +7,11 @@ extension Format: ExpressibleByArgument {}
 struct ListOptions: ParsableArguments {
   @Option(
     name: [.customShort("o"), .customLong("output")],
-    help: ArgumentHelp(
-      "Output format",
-      valueName: "format"
-    )
+    help: ArgumentHelp("Output format (default: table)", valueName: "format")
   )
   var output: Format?
 
-  @Flag(help: "The same as -o json")
+  @Flag(help: "Same as -o json")
   var json = false
 
   var format: Format { json ? .json : output ?? .table }
@@ -22,7 +19,7 @@ struct ListOptions: ParsableArguments {
 
 /// The option `--json`.
 package struct JSONOption: ParsableArguments, Sendable {
-  @Flag(help: "Print a JSON object, and errors as objects on standard error")
+  @Flag(help: "Print the result and errors as JSON")
   var json = false
 
   package init() {}

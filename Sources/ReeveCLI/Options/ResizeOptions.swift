@@ -12,7 +12,7 @@ struct ResizeOptions: ParsableArguments {
 
   @Option(
     parsing: .unconditional,
-    help: ArgumentHelp("New CPUs, such as 2, or a change, such as +0.5", valueName: "cores"),
+    help: ArgumentHelp("New CPUs, such as 2, or a change, such as +0.5", valueName: "n"),
     transform: {
       try ResourceChange.Amount(parsing: $0) { text throws(Refusal) in try Quantity.cpuMillis(text, field: "")
       }
@@ -31,7 +31,7 @@ struct ResizeOptions: ParsableArguments {
 
   func validate() throws {
     guard memory == nil, cpus == nil, disk == nil else { return }
-    throw ValidationError("nothing is to change. Give --memory, --cpus or --disk, such as --memory +2GiB.")
+    throw UsageError("missing new resources", hint: "give --memory, --cpus or --disk, such as --memory +2GiB")
   }
 
   var change: ResourceChange { ResourceChange(cpuMillis: cpus, memory: memory, disk: disk) }
@@ -40,7 +40,7 @@ struct ResizeOptions: ParsableArguments {
 extension Resources {
   /// The resources as a line of text.
   var line: String {
-    "\(Quantity.text(cpuMillis: cpuMillis)) cpus, \(Quantity.text(bytes: memory)) memory, "
+    "\(Quantity.text(cpuMillis: cpuMillis)) CPUs,  \(Quantity.text(bytes: memory)) memory, "
       + "\(Quantity.text(bytes: disk)) disk\n"
   }
 }

@@ -5,19 +5,14 @@ import ReeveModel
 struct RetentionOptions: ParsableArguments {
   @Option(
     name: .customLong("keep-finished"),
-    help: ArgumentHelp(
-      "Keep output and files for this long after the end of a job (default: 30d)",
-      valueName: "time"
-    ),
+    help: ArgumentHelp("Time to keep output and files of ended jobs (default: 30d)", valueName: "time"),
     transform: { try Quantity.duration($0, field: "") }
   )
   var keptFor: TimeSpan?
 
   func validate() throws {
     guard let keptFor, !Limits.fileRetention.contains(keptFor) else { return }
-    throw ValidationError(
-      "--keep-finished: \(Quantity.text(keptFor)) is out of range. Use 1s to 3650d, such as 30d."
-    )
+    throw UsageError.outOfRange("--keep-finished", Quantity.text(keptFor), use: "1s to 3650d, such as 30d")
   }
 
   var time: TimeSpan { keptFor ?? Limits.defaultFileRetention }

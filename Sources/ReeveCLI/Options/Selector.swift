@@ -12,7 +12,17 @@ struct Selector: ExpressibleByArgument, Sendable {
   private let label: TaskTemplate.Variable?
   let text: String
 
-  static let help = "JOB, JOB/TASK, JOB.1-100 of its array, or @label=value; `last` is your newest job"
+  static let help = ArgumentHelp(
+    "JOB, JOB/TASK, JOB.1-100 (of an array) or @label=value",
+    discussion: "`last` is your newest job.",
+    valueName: "tasks"
+  )
+
+  static let taskHelp = ArgumentHelp(
+    "JOB/TASK, JOB.17 (of an array), or a job with one task",
+    discussion: "`last` is your newest job.",
+    valueName: "task"
+  )
 
   /// Accepts any text. `check` finds the errors.
   init(argument: String) {
@@ -34,14 +44,14 @@ struct Selector: ExpressibleByArgument, Sendable {
   func check() throws {
     if let label {
       guard label.name.isEmpty || !text.contains("=") else { return }
-      throw ValidationError("\(text.quoted) is no label. Write @NAME=VALUE, such as @team=imaging.")
+      throw UsageError("invalid label \(text.quoted)", hint: "write @NAME=VALUE, such as @team=imaging")
     }
     do throws(Refusal) {
       // Array indices may contain commas, which aren't allowed in job names.
       let name = JobID(job)
       if job != "last", TaskSelector.indexed(job) == nil { try name.validate() }
       if let task { try TaskName.validate(task, of: "task", field: "") }
-    } catch { throw ValidationError(error.message) }
+    } catch { throw UsageError(error.message, hint: error.hint) }
   }
 
   var isWholeJob: Bool { label == nil && task == nil && TaskSelector.indexed(job) == nil }
@@ -51,12 +61,15 @@ struct Selector: ExpressibleByArgument, Sendable {
     try check()
     if label != nil { throw noJob }
     if task != nil {
-      throw UsageError("\(taker) takes whole jobs; \(text.quoted) is a task of one.")
+      throw UsageError(
+        "\(taker) takes whole jobs, not the task \(text.quoted)",
+        hint: "name only the job: \(job)"
+      )
     }
   }
 
   private var noJob: UsageError {
-    UsageError("\(text.quoted) is no job: name one here, such as nightly.")
+    UsageError("expected a job, not the label \(text.quoted)", hint: "name a job by its ID, such as nightly")
   }
 
   static var defaultCompletionKind: CompletionKind { .jobs }
@@ -89,7 +102,11 @@ struct Selector: ExpressibleByArgument, Sendable {
     guard Self.isLast(job) else { return job }
     let filter = Query.JobFilter(user: client.user, all: true, limit: 1)
     guard let newest = try await client.jobs(filter).first else {
-      throw Refusal(.notFound, "You have no job yet, so none is \"last\".")
+      throw Refusal(
+        .notFound,
+        "job \"last\" not found: you haven't submitted a job yet",
+        hint: "list the jobs of all users with `reeve ps --all`"
+      )
     }
     return newest.id.text + job.dropFirst("last".count)
   }

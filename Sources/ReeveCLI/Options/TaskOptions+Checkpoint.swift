@@ -6,7 +6,8 @@ extension TaskOptions {
     guard let checkpoint else {
       guard checkpointEvery == nil, checkpointWarn == nil else {
         throw UsageError(
-          "--checkpoint-every and --checkpoint-warn need --checkpoint: which directory is saved?"
+          "--checkpoint-every and --checkpoint-warn need --checkpoint",
+          hint: "name the directory to save, such as --checkpoint state"
         )
       }
       return nil

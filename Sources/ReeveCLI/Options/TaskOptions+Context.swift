@@ -30,7 +30,7 @@ extension TaskOptions {
   ///
   /// `choice` applies unless `--env-all` is given.
   func submitterContext(_ choice: VariableChoice = .usual) throws -> SubmitterContext {
-    if sandbox, directory != nil { throw UsageError("either --sandbox or --directory, not both.") }
+    if sandbox, directory != nil { throw UsageError.conflict("--sandbox", "--directory") }
     let choice = envAll ? .all : choice
     let own = Set(environment.map { String($0.prefix { $0 != "=" }) })
     let variables = try ProcessEnvironment.all { choice.includes($0) && !own.contains($0) }
@@ -49,7 +49,8 @@ extension TaskOptions {
   static func currentDirectory() throws -> String {
     guard let path = getcwd(nil, 0) else {
       throw UsageError(
-        "the current directory can't be used: \(String(cString: strerror(errno))). Change to another one."
+        "can't use the current directory: \(String(cString: strerror(errno)))",
+        hint: "change to another directory"
       )
     }
     defer { free(path) }

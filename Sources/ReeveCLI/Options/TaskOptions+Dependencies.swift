@@ -21,8 +21,9 @@ extension TaskOptions {
     let kind = parts.count < 2 ? DependencyKind() : DependencyKind(words: parts[1])
     guard let kind, !parts[0].isEmpty else {
       throw UsageError(
-        "--after \(text.quoted) is no dependency. Write a job or JOB/TASK, and behind it :succeeded, :failed or :ended "
-          + "where that is meant, and :each from array to array."
+        "invalid dependency \(text.quoted) for --after",
+        hint:
+          "write JOB or JOB/TASK. You can add :succeeded, :failed or :ended, and then :each for two arrays"
       )
     }
     let names = parts[0].split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)

@@ -12,12 +12,16 @@ extension TaskOptions {
       } else {
         let known = FailureReason.allCases.filter(\.mayBeRetried).map(\.code).joined(separator: ", ")
         throw UsageError(
-          "--retry-on \(String(word).quoted) is neither an exit code from 1 to 255 nor a reason. Reasons: \(known)."
+          "invalid value \(String(word).quoted) for --retry-on",
+          hint: "use an exit code from 1 to 255, or one of: \(known)"
         )
       }
     }
     if retries == nil, retryDelay != nil || retryOn != nil {
-      throw UsageError("--retry-delay and --retry-on need --retries: how many times?")
+      throw UsageError(
+        "--retry-delay and --retry-on need --retries",
+        hint: "add the number of retries, such as --retries 3"
+      )
     }
     return rule
   }

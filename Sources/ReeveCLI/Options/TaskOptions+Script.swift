@@ -19,14 +19,12 @@ extension SubmitOptions {
     let command = ForeignWords.line("submit", path == "-" ? ["COMMAND"] : [path] + arguments)
     let bytes: [UInt8]
     do { bytes = try readFile(path) } catch let error as UsageError {
-      throw UsageError("\(error.message). If it is a command, use: \(command)")
+      throw UsageError(error.message, hint: "to run a command, use `\(command)`")
     }
     guard Script.isScript(bytes) else {
       throw UsageError(
-        """
-        \(path.quoted) is no script, for it does not begin with #!. Submit a job file with -f. If it is a \
-        command, use: \(command)
-        """
+        "\(path.quoted) isn't a script: its first line must start with #!",
+        hint: "to run a command, use `\(command)`. For a job file, use -f"
       )
     }
     let script = try Script.read(bytes)
@@ -47,7 +45,7 @@ extension SubmitOptions {
     var notices = directives.notices.map { "line \($0.line): \($0.value)" }
     if let warning = directives.warning, task.warn == warning.value, task.time == nil {
       task.warn = nil
-      notices.append("line \(warning.line): --signal is ignored: there is no --time")
+      notices.append("line \(warning.line): --signal is ignored without --time")
     }
     // The signal would end the shell, and with it the steps that save their state.
     let stepSignal = task.warn != nil && task.warn == directives.warning?.value ? directives.stepSignal : nil
@@ -77,10 +75,11 @@ extension SubmitOptions {
     do {
       return try LineOptions.parse(line.value)
     } catch {
-      let said =
-        LineOptions.exitCode(for: error).isSuccess
-        ? "help is for the command line." : LineOptions.message(for: error)
-      throw Refusal(.invalid, "line \(line.line): #REEVE: \(said)")
+      let problem =
+        UsageError(fromParser: error, in: CommandPath(Reeve.self, ["submit"]))
+        ?? UsageError("--help works only on the command line", hint: "remove it from the script")
+      let option = problem.field.isEmpty ? "" : "\(problem.field): "
+      throw Refusal(.invalid, "line \(line.line): #REEVE: \(option)\(problem.message)", hint: problem.hint)
     }
   }
 }

@@ -8,51 +8,68 @@ import ReeveRuntime
 
 /// Options of a task on the command line.
 struct TaskOptions: ParsableArguments {
-  @Option(help: "Name of the job, or with --job of the new task (default: the name of the command)")
+  @Option(
+    name: [.customShort("J"), .long],
+    help: ArgumentHelp(
+      "Name of the job (default: the name of the command)",
+      discussion: "With --job, the name of the new task."
+    )
+  )
   var name: String?
 
   @Option(
-    help:
-      """
-      Job ID, under which a job is submitted only once (default: a number). With --job, the ID of the \
-      addition
-      """
+    help: ArgumentHelp(
+      "Job ID (default: a number)",
+      discussion: """
+        Submitting the same job again under the same ID has no effect. With --job, the ID of the addition.
+        """
+    )
   )
   var id: String?
 
-  @Option(help: "CPUs, such as 2 or 0.5 (default: 1)", transform: Self.cpuMillis)
+  @Option(
+    name: [.customShort("c", allowingJoined: true), .long],
+    help: ArgumentHelp("CPUs for each task, such as 2 or 0.5 (default: 1)", valueName: "n"),
+    transform: Self.cpuMillis
+  )
   var cpus: Int64?
 
   @Option(
-    help: "Memory, which is also the limit, such as 512MiB (default: 64MiB, and no limit)",
+    name: [.customShort("m"), .long],
+    help: ArgumentHelp(
+      "Memory for each task, and its limit, such as 512MiB",
+      discussion: "Without this option, 64MiB are reserved, and the task has no limit.",
+      valueName: "size"
+    ),
     transform: Self.bytes
   )
   var memory: Int64?
 
   @Option(
-    help: "The most memory that the task can get if it needs more (default: --memory)",
+    help: ArgumentHelp("Let the memory grow up to this size if the task needs more", valueName: "size"),
     transform: Self.bytes
   )
   var memoryMax: Int64?
 
-  @Option(help: "Disk space, which is also the limit, such as 10GiB (default: none)", transform: Self.bytes)
+  @Option(
+    help: ArgumentHelp("Disk space for each task, and its limit, such as 10GiB", valueName: "size"),
+    transform: Self.bytes
+  )
   var disk: Int64?
 
   @Option(
     name: .customLong("constraint"),
     help: ArgumentHelp(
-      "Use only nodes with this attribute, such as gpu=a100, zone=a,b or zone!=c (repeatable)",
-      valueName: "attribute=values"
+      "Use only nodes with this attribute (repeatable)",
+      discussion: "For example: gpu=a100, zone=a,b or zone!=c.",
+      valueName: "rule"
     )
   )
   var constraints: [String] = []
 
   @Option(
     name: .customLong("resource"),
-    help: ArgumentHelp(
-      "GPUs and other custom resources, such as gpu=2 or licence=1 (repeatable)",
-      valueName: "name=count"
-    )
+    help: ArgumentHelp("GPUs and other custom resources, such as gpu=2 (repeatable)", valueName: "name=count")
   )
   var units: [String] = []
 
@@ -60,30 +77,35 @@ struct TaskOptions: ParsableArguments {
   var exclusive = false
 
   @Option(
-    help: ArgumentHelp(
-      "Run no two tasks with the same name here on one node",
-      valueName: "name"
-    )
+    help: ArgumentHelp("Run at most one task of this group on each node", valueName: "group")
   )
   var apart: String?
 
-  @Option(help: "Keep these tasks on different nodes or racks (default: node)")
+  @Option(help: ArgumentHelp("Keep the group apart by node or by rack (default: node)", valueName: "domain"))
   var apartBy: FailureDomain?
 
-  @Option(help: "Choice of the node (default: as `reeve policy` says)")
+  @Option(help: ArgumentHelp("Rule for choosing the node (default: see `reeve policy`)", valueName: "rule"))
   var placement: PlacementRule?
 
-  @Option(parsing: .unconditional, help: "A whole number; larger is more urgent (default: 0)")
+  @Option(
+    parsing: .unconditional,
+    help: ArgumentHelp("Priority; a larger number is more urgent (default: 0)", valueName: "n")
+  )
   var priority: Int32?
 
   @Option(
+    name: [.customShort("t"), .long],
     help: "Time limit, such as 90s, 10m or 1:00:00 (default: unlimited)",
     transform: Self.span
   )
   var time: TimeSpan?
 
   @Option(
-    help: "Time from the submission to the desired end, for the policy priority",
+    help: ArgumentHelp(
+      "Desired end, as a time after the submission",
+      discussion: "It counts if the criteria of the policy `priority` have the term `deadline`.",
+      valueName: "time"
+    ),
     transform: Self.span
   )
   var deadline: TimeSpan?
@@ -94,32 +116,33 @@ struct TaskOptions: ParsableArguments {
   )
   var begin: WallTime?
 
-  @Option(help: "Grace period between SIGTERM and SIGKILL (default: 5s)", transform: Self.span)
+  @Option(
+    help: ArgumentHelp("Grace period between SIGTERM and SIGKILL (default: 5s)", valueName: "time"),
+    transform: Self.span
+  )
   var grace: TimeSpan?
 
   @Option(
-    help: ArgumentHelp(
-      "If the node is lost, requeue the task, wait for the node, or fail (default: requeue)",
-      valueName: "choice"
-    )
+    help: ArgumentHelp("Action if the task's node is lost (default: requeue)", valueName: "action")
   )
   var onNodeLoss: NodeLossChoice?
 
   @Option(
-    name: .customLong("env"),
+    name: [.customShort("e"), .customLong("env")],
     help: ArgumentHelp(
-      "Set a variable, or pass on the one of this shell (repeatable)",
+      "Set a variable, or pass on your shell's value (repeatable)",
       valueName: "name[=value]"
     )
   )
   var environment: [String] = []
 
   @Flag(
-    help:
-      """
-      Pass on all variables and exported functions (default: PATH, the locale, and those of Python and \
-      Conda)
-      """
+    help: ArgumentHelp(
+      "Pass on all variables and exported functions",
+      discussion: """
+        Without this option, tasks get PATH, the locale, and the variables of Python and Conda.
+        """
+    )
   )
   var envAll = false
 
@@ -130,11 +153,12 @@ struct TaskOptions: ParsableArguments {
   var labels: [String] = []
 
   @Option(
-    help:
-      """
-      Start in this directory (default: the current one; with --input, --output or --checkpoint an empty \
-      one)
-      """
+    name: [.customShort("C"), .long],
+    help: ArgumentHelp(
+      "Start in this directory (default: the current one)",
+      discussion: "With --input, --output or --checkpoint, the default is an empty directory.",
+      valueName: "dir"
+    )
   )
   var directory: String?
 
@@ -143,7 +167,8 @@ struct TaskOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "Write standard output to this file on the node, such as logs/%{index}.txt",
+      "Write standard output to this file on the node",
+      discussion: "For example: logs/%{index}.txt.",
       valueName: "file"
     )
   )
@@ -152,61 +177,60 @@ struct TaskOptions: ParsableArguments {
   @Option(help: ArgumentHelp("Write standard error to this file on the node", valueName: "file"))
   var stderr: String?
 
-  @Flag(help: "Append to these files instead of emptying them first")
+  @Flag(help: "Append to the files of --stdout and --stderr")
   var appendOutput = false
 
   @Option(
     help: ArgumentHelp(
-      """
-      Start when JOB or JOB/TASK has completed. Add :failed or :ended for another condition, and :each to \
-      connect two arrays task by task (repeatable)
-      """,
-      valueName: "job[:condition][:each]"
+      "Start after JOB or JOB/TASK has completed (repeatable)",
+      discussion: """
+        Add :failed or :ended for another condition. Add :each to connect two arrays task by task.
+        """,
+      valueName: "job"
     )
   )
   var after: [String] = []
 
-  @Option(help: "Number of retries if the task fails (default: 0)")
+  @Option(help: ArgumentHelp("Number of retries if the task fails (default: 0)", valueName: "n"))
   var retries: UInt16?
 
   @Option(
-    help: "Time before the first retry. It doubles before each further one, up to 5m (default: 1s)",
+    help: ArgumentHelp(
+      "Time before the first retry (default: 1s)",
+      discussion: "It doubles with each retry, up to 5m.",
+      valueName: "time"
+    ),
     transform: Self.span
   )
   var retryDelay: TimeSpan?
 
   @Option(
     help: ArgumentHelp(
-      "Retry only after these exit codes or reasons, such as 75,out-of-memory (default: any)",
+      "Retry only after these exit codes or reasons (default: any)",
+      discussion: "For example: 75,out-of-memory.",
       valueName: "codes"
     )
   )
   var retryOn: String?
 
   @Option(
-    help: ArgumentHelp(
-      "Signal before the time limit, such as USR1@60s",
-      valueName: "signal@time"
-    )
+    help: ArgumentHelp("Send a signal before the time limit, such as USR1@60s", valueName: "signal@time")
   )
   var warn: String?
 
   @Option(
-    help: ArgumentHelp(
-      "Save this directory of the sandbox, so that the next attempt continues from there",
-      valueName: "path"
-    )
+    help: ArgumentHelp("Save this directory of the sandbox for the next attempt", valueName: "path")
   )
   var checkpoint: String?
 
-  @Option(help: "Time between two checkpoints (default: 10m)", transform: Self.span)
+  @Option(
+    help: ArgumentHelp("Time between two checkpoints (default: 10m)", valueName: "time"),
+    transform: Self.span
+  )
   var checkpointEvery: TimeSpan?
 
   @Option(
-    help: ArgumentHelp(
-      "Signal before each checkpoint, such as USR1@10s",
-      valueName: "signal@time"
-    )
+    help: ArgumentHelp("Send a signal before each checkpoint, such as USR1@10s", valueName: "signal@time")
   )
   var checkpointWarn: String?
 
@@ -220,19 +244,13 @@ struct TaskOptions: ParsableArguments {
 
   @Option(
     name: .customLong("input"),
-    help: ArgumentHelp(
-      "File that the task reads in its sandbox, as JOB:PATH (repeatable)",
-      valueName: "name"
-    )
+    help: ArgumentHelp("Put a file of another job into the sandbox (repeatable)", valueName: "job:path")
   )
   var inputs: [String] = []
 
   @Option(
     name: .customLong("output"),
-    help: ArgumentHelp(
-      "File that the task leaves in its sandbox for other tasks, such as '*.png' (repeatable)",
-      valueName: "path"
-    )
+    help: ArgumentHelp("Keep files for other tasks, such as '*.png' (repeatable)", valueName: "path")
   )
   var outputs: [String] = []
 
@@ -272,7 +290,7 @@ extension TaskOptions {
   /// Creates a job with one entry from the command line. The job isn't validated yet.
   func job(command: [String]) throws -> JobSpec {
     guard let program = command.first else {
-      throw UsageError("no command. Write it after `--`, such as: reeve submit -- echo hello")
+      throw UsageError("missing command", hint: "write it after --, such as `reeve submit -- echo hello`")
     }
     return try job(command: command, called: Self.lastPart(of: program))
   }
@@ -307,7 +325,10 @@ extension TaskOptions {
     Self.sorted(
       try labels.map { text in
         guard let label = TaskTemplate.Variable(parsing: text) else {
-          throw UsageError("--label \(text.quoted) is not NAME=VALUE, such as team=imaging.")
+          throw UsageError(
+            "invalid label \(text.quoted) for --label",
+            hint: "write NAME=VALUE, such as team=imaging"
+          )
         }
         return label
       }
@@ -320,7 +341,10 @@ extension TaskOptions {
     if let memory { resources.memory = memory }
     if let disk { resources.disk = disk }
     if memory == nil, memoryMax != nil {
-      throw UsageError("--memory-max needs --memory: how much does it start with?")
+      throw UsageError(
+        "--memory-max needs --memory",
+        hint: "add the memory that the task starts with, such as --memory 1GiB"
+      )
     }
     var template = TaskTemplate(
       command: command,
@@ -366,7 +390,10 @@ extension TaskOptions {
       try environment.map { text in
         if let variable = TaskTemplate.Variable(parsing: text) { return variable }
         guard let value = try ProcessEnvironment.value(of: text) else {
-          throw UsageError("--env \(text.quoted): there is no such variable here. Write \(text)=VALUE.")
+          throw UsageError(
+            "--env: the variable \(text.quoted) isn't set in this shell",
+            hint: "write NAME=VALUE, or export the variable first"
+          )
         }
         return TaskTemplate.Variable(name: text, value: value)
       }

@@ -6,33 +6,44 @@ import ReeveModel
 package struct TraceOptions: ParsableArguments, Sendable {
   @Argument(
     help: ArgumentHelp(
-      "Job logs in the Standard Workload Format, which may be gzipped; - reads standard input.",
+      "Job logs in the Standard Workload Format",
+      discussion: "They can be gzipped. Use - for standard input.",
       valueName: "log"
     ),
     completion: .file(extensions: ["swf", "gz"])
   )
   package var logs: [String] = []
 
-  @Option(help: "Of the machine that a log's jobs run on; if left out, as the log's header says.") package
+  @Option(help: ArgumentHelp("Cores of the machine (default: from the log's header)", valueName: "n")) package
     var cores: Int?
-  @Option(help: "One of: \(QueueOrder.words). The first job that does not fit keeps all others waiting.")
+  @Option(
+    help: ArgumentHelp(
+      "Order of the queue: \(QueueOrder.words)",
+      discussion: """
+        If the first job doesn't fit, all others wait, unless you use --backfill or --first-fit.
+        """
+    )
+  )
   package var policy = QueueOrder.fcfs.word
   @Option(
-    help: "What a priority is made of, and what users are due, as for `reeve policy set`.",
+    help: ArgumentHelp("Priority terms and user shares, as for `reeve policy set`", valueName: "file"),
     completion: .file()
   )
   package var criteria: String?
   @Flag(
-    help:
-      "Others pass the first that does not fit where that does not delay it (EASY), by the times their users gave."
+    help: "Let jobs overtake the first one if they don't delay it (EASY)"
   )
   package var backfill = false
-  @Flag(help: "Others pass the first that does not fit wherever they fit, as in a cluster.")
+  @Flag(help: "Let jobs overtake the first one whenever they fit")
   package var firstFit = false
-  @Option(help: "What each node has, with --nodes; jobs take what their log says.", transform: Self.bytes)
+  @Option(help: ArgumentHelp("Memory of each node, with --nodes", valueName: "size"), transform: Self.bytes)
   package var memory: Int64?
-  @Option(help: "Reads so many jobs of a log at most.") package var maxJobs: Int?
-  @Option(help: "Writes when each job starts, as comma-separated values.", completion: .file()) package
+  @Option(help: ArgumentHelp("Read at most this many jobs of a log", valueName: "n")) package var maxJobs:
+    Int?
+  @Option(
+    help: ArgumentHelp("Write the start time of each job to this CSV file", valueName: "file"),
+    completion: .file()
+  ) package
     var starts: String?
   @OptionGroup package var output: JSONOption
 
@@ -52,36 +63,44 @@ package struct TraceOptions: ParsableArguments, Sendable {
   ///   - isOfWorlds: whether there are options that only apply to simulated clusters.
   ///   - nodes: the number of nodes that share a log's cores.
   ///   - racks: the number of racks that share the nodes.
-  /// - Throws: `ValidationError` if they don't.
+  /// - Throws: `UsageError` if they don't.
   func check(isOfWorlds: Bool, nodes: Int?, racks: Int?) throws {
     if logs.isEmpty, isGiven {
-      throw ValidationError(
-        "these options are for job logs. Name one: reeve simulate machine.swf.gz --policy fcfs"
+      throw UsageError(
+        "these options need a job log",
+        hint: "name one, such as `reeve simulate machine.swf.gz --policy fcfs`"
       )
     }
     if !logs.isEmpty, isOfWorlds {
-      throw ValidationError(
-        "a job log has no seeds, and no jobs or events of such worlds. Leave one out."
+      throw UsageError(
+        "--seed, --seeds, --jobs and --trace can't be used with a job log",
+        hint: "leave out these options or the log"
       )
     }
     if !logs.isEmpty {
       guard nodes != nil || (memory == nil && racks == nil) else {
-        throw ValidationError("--memory and --racks are of nodes. Say how many: --nodes 1024")
+        throw UsageError(
+          "--memory and --racks need --nodes",
+          hint: "add the number of nodes, such as --nodes 1024"
+        )
       }
       if let racks, let nodes, racks > nodes {
-        throw ValidationError("--racks \(racks) is more than there are nodes: at most \(nodes).")
+        throw UsageError.outOfRange("--racks", racks, use: "at most \(nodes), the number of nodes")
       }
     }
-    if backfill, firstFit { throw ValidationError("--backfill and --first-fit: not both.") }
+    if backfill, firstFit { throw UsageError.conflict("--backfill", "--first-fit") }
     for (name, value) in [("cores", cores), ("max-jobs", maxJobs)] {
       guard let value, value < 1 else { continue }
-      throw ValidationError("--\(name) \(value) is too few: at least 1.")
+      throw UsageError.outOfRange("--\(name)", value, use: "1 or more")
     }
     if let cores, cores > Limits.cpuMillis / 1_000 {
-      throw ValidationError("--cores \(cores) is too many: at most \(Limits.cpuMillis / 1_000).")
+      throw UsageError.outOfRange("--cores", cores, use: "at most \(Limits.cpuMillis / 1_000)")
     }
     if starts != nil, logs.count > 1 {
-      throw ValidationError("--starts takes the jobs of one log; here are \(logs.count).")
+      throw UsageError(
+        "--starts takes one log, not \(logs.count)",
+        hint: "replay each log with a command of its own"
+      )
     }
   }
 
@@ -103,6 +122,6 @@ func readLog<Content>(_ path: String, as parse: ([UInt8]) throws(Refusal) -> Con
   do throws(Refusal) {
     return try parse(try unzipped(bytes))
   } catch {
-    throw Refusal(error.code, field: error.field, "\(path.quoted): \(error.message)")
+    throw Refusal(error.code, field: error.field, "\(path.quoted): \(error.message)", hint: error.hint)
   }
 }

@@ -7,10 +7,11 @@ struct UnitOptions: ParsableArguments {
   @Option(
     name: .customLong("resource"),
     help: ArgumentHelp(
-      """
-      Custom resource of each node, such as licence=2, or port=[20000-20099] with IDs (repeatable). Agents \
-      find GPUs themselves, and gpu=0 offers none
-      """,
+      "Custom resource of each node, such as licence=2 (repeatable)",
+      discussion: """
+        Resources can have IDs, as in port=[20000-20099]. Agents find GPUs by themselves, and gpu=0 offers \
+        none.
+        """,
       valueName: "name=count"
     )
   )

@@ -7,7 +7,10 @@ struct UploadOptions: ParsableArguments {
     defaultAsFlag: ".",
     parsing: .next,
     help: ArgumentHelp(
-      "Start in a copy of this directory, without files that Git ignores (at most 100 MiB)",
+      "Start in a copy of this directory (default: the current one)",
+      discussion: """
+        You can leave out <dir>. Files that Git ignores aren't copied, and the limit is 100MiB.
+        """,
       valueName: "dir"
     ),
     completion: .directory
@@ -22,7 +25,11 @@ struct UploadOptions: ParsableArguments {
   func read(for task: inout TaskOptions) throws -> Upload? {
     guard let upload else { return nil }
     if task.directory != nil {
-      throw UsageError("either --upload or --directory, not both. The command starts in the copy.")
+      throw UsageError.conflict(
+        "--upload",
+        "--directory",
+        hint: "leave out --directory: the command starts in the copy"
+      )
     }
     task.sandbox = true
     return try Upload(of: try UploadDirectory(upload))

@@ -7,19 +7,17 @@ import ReeveModel
 struct VirtualOptions: ParsableArguments {
   @Option(
     name: .customLong("virtual"),
-    help: ArgumentHelp(
-      "Simulate this number of nodes, which accept tasks but run nothing",
-      valueName: "nodes"
-    )
+    help: ArgumentHelp("Simulate this many nodes, which accept tasks but run nothing", valueName: "nodes")
   )
   var count: Int?
 
   @Option(
     help: ArgumentHelp(
-      """
-      Run time of simulated tasks: 100ms, uniform:1s-5s, exponential:2s, or trace:FILE with a job log \
-      (SWF) or one time per line (default: 0s)
-      """,
+      "Run time of simulated tasks (default: 0s)",
+      discussion: """
+        Forms: 100ms, uniform:1s-5s, exponential:2s, or trace:FILE with a job log (SWF) or one time per \
+        line.
+        """,
       valueName: "time"
     ),
     transform: RunTimeChoice.init(parsing:)
@@ -27,18 +25,12 @@ struct VirtualOptions: ParsableArguments {
   var runTime: RunTimeChoice?
 
   @Option(
-    help: ArgumentHelp(
-      "Part of the simulated tasks that fail, from 0 to 1 (default: 0)",
-      valueName: "part"
-    )
+    help: ArgumentHelp("Fraction of simulated tasks that fail (default: 0)", valueName: "fraction")
   )
   var fail: Double?
 
   @Option(
-    help: ArgumentHelp(
-      "Mean time between failures of a virtual node, which loses its tasks (default: no failures)",
-      valueName: "time"
-    ),
+    help: ArgumentHelp("Mean time between failures of a node (default: no failures)", valueName: "time"),
     transform: { try Quantity.duration($0, field: "") }
   )
   var mtbf: TimeSpan?
@@ -52,7 +44,7 @@ struct VirtualOptions: ParsableArguments {
   )
   var repair: TimeSpan?
 
-  @Option(help: "Seed for random run times and failures (default: 1)")
+  @Option(help: ArgumentHelp("Seed for random run times and failures (default: 1)", valueName: "n"))
   var seed: UInt64?
 
   static let most = 10_000
@@ -61,19 +53,25 @@ struct VirtualOptions: ParsableArguments {
 
   func validate() throws {
     if let count, !(1...Self.most).contains(count) {
-      throw ValidationError("--virtual \(count): it is from 1 to \(Self.most).")
+      throw UsageError.outOfRange("--virtual", count, use: "1 to \(Self.most)")
     }
     if let fail, !(0...1).contains(fail) {
-      throw ValidationError("--fail \(fail) is no part of all tasks: it is from 0 to 1, such as 0.01.")
+      throw UsageError.outOfRange("--fail", fail, use: "0 to 1, such as 0.01")
     }
     if let mtbf, mtbf < Self.leastUpTime {
-      throw ValidationError("--mtbf \(Quantity.text(mtbf)) is too short: it is 1s at least, such as 10m.")
+      throw UsageError.outOfRange("--mtbf", Quantity.text(mtbf), use: "1s or more, such as 10m")
     }
     if count == nil, let option = arguments.first {
-      throw ValidationError("\(option) is about virtual nodes only: say how many with --virtual.")
+      throw UsageError(
+        "\(option) needs --virtual",
+        hint: "add the number of virtual nodes, such as --virtual 100"
+      )
     }
     if repair != nil, mtbf == nil {
-      throw ValidationError("--repair is about nodes that go down: say how often with --mtbf, such as 10m.")
+      throw UsageError(
+        "--repair needs --mtbf",
+        hint: "add the mean time between failures, such as --mtbf 10m"
+      )
     }
   }
 

@@ -9,7 +9,8 @@ import ReeveRuntime
 struct WebOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
-      "Address of the web page and the HTTP API (default: on loopback, ten ports above --address)",
+      "Address of the web page and the HTTP API",
+      discussion: "The default is on loopback, ten ports above --address.",
       valueName: "host:port"
     ),
     transform: { try Address(parsing: $0) }
@@ -26,11 +27,11 @@ struct WebOptions: ParsableArguments {
   var names: [String] = []
 
   @Option(
-    help: ArgumentHelp("Serve the web page over HTTPS, with this certificate chain (PEM)", valueName: "file")
+    help: ArgumentHelp("Serve the web page over HTTPS with this certificate chain (PEM)", valueName: "file")
   )
   var httpCert: String?
 
-  @Option(help: ArgumentHelp("The private key of --http-cert (PEM)", valueName: "file"))
+  @Option(help: ArgumentHelp("Private key of --http-cert (PEM)", valueName: "file"))
   var httpKey: String?
 
   /// Reads the certificate, if there is one.
@@ -41,14 +42,16 @@ struct WebOptions: ParsableArguments {
 
   func validate() throws {
     guard (httpCert == nil) == (httpKey == nil) else {
-      throw ValidationError(
-        "\(httpCert == nil ? "--http-cert" : "--http-key") is missing. HTTPS needs a certificate and its key."
+      throw UsageError(
+        "\(httpCert == nil ? "--http-cert" : "--http-key") is missing",
+        hint: "for HTTPS, give both --http-cert and --http-key"
       )
     }
-    do throws(Refusal) { try settings().check(http) } catch { throw ValidationError(error.description) }
+    try settings().check(http)
     for name in names where !Self.isHostName(name) {
-      throw ValidationError(
-        "--http-name: invalid host name \(name.quoted). Omit scheme, port and path, as in reeve.example.org."
+      throw UsageError(
+        "invalid host name \(name.quoted) for --http-name",
+        hint: "leave out scheme, port and path, as in reeve.example.org"
       )
     }
   }

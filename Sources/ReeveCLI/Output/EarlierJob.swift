@@ -6,18 +6,18 @@ import ReeveOutput
 struct EarlierJob: Sendable {
   fileprivate let job: JobProgress
 
-  var line: String { "nothing submitted: job \(job.id) exists already (\(job.shown))" }
+  var line: String { "nothing submitted: job \(job.id) already exists (\(job.shown))" }
 
   /// The error if the job has ended, with the way to run it again. `nil`: it hasn't ended.
   fileprivate var refusal: Refusal? {
     let advice: String
     switch job.shown {
-    case "completed": advice = "To run it again, submit it with another ID or without one."
-    case "failed": advice = "Run its failed tasks again with `reeve retry --failed \(job.id)`."
-    case "cancelled": advice = "Run it again with `reeve retry --cancelled \(job.id)`."
+    case "completed": advice = "to run it again, submit it with another ID or without one"
+    case "failed": advice = "run its failed tasks again with `reeve retry \(job.id)`"
+    case "cancelled": advice = "run it again with `reeve retry --cancelled \(job.id)`"
     default: return nil
     }
-    return Refusal(.conflict, "\(line). \(advice)")
+    return Refusal(.conflict, line, hint: advice)
   }
 }
 

@@ -7,9 +7,9 @@ enum Interruption {
   nonisolated(unsafe) private static var text: UnsafeMutablePointer<CChar>?
   nonisolated(unsafe) private static var length = 0
 
-  /// Installs the signal handler. `advice` tells the user how to follow the job again.
-  static func explain(_ advice: String) {
-    let message = "\nreeve: interrupted; \(advice)\n"
+  /// Installs the signal handler. `hint` tells the user how to follow the job again.
+  static func explain(_ outcome: String, hint: String) {
+    let message = "\nreeve: interrupted, but \(outcome)\nhint: \(hint)\n"
     text = strdup(message)
     length = message.utf8.count
     signal(SIGINT) { _ in

@@ -43,7 +43,10 @@ struct LogReader: Sendable {
     let canGrow = follows ? try await isOpen : false
     let hasSeveral = first.count > 1 || canGrow
     if hasSeveral, case .id(let id) = attempt {
-      throw UsageError("--attempt \(id) is an attempt of one task. Select that task, or use a number like 1.")
+      throw UsageError(
+        "--attempt \(id) belongs to one task, but several are selected",
+        hint: "select that task, or use a number such as 1"
+      )
     }
     var reader = self
     reader.withNames = withNames && hasSeveral

@@ -41,7 +41,7 @@ final class LogSummary: Sendable {
       return state.isLimitKnown
     }
     guard !isKnown else { return }
-    StandardError.write("reeve: following \(most) tasks at a time; others are shown when these have ended\n")
+    StandardError.write("reeve: following \(most) tasks at a time. Others are shown when these have ended\n")
   }
 
   /// - Returns: Whether a line matched the pattern.
@@ -50,20 +50,32 @@ final class LogSummary: Sendable {
     let state = state.withLock { $0 }
     if let (first, count) = state.missing {
       var reason = first
-      if count > 1 { reason.message += " The same is true of \(Amounts.count(count - 1, "other task"))." }
+      if count > 1 { reason.message += " (likewise for \(Amounts.count(count - 1, "other task")))" }
       throw reason
     }
     guard state.shown == 0 else { return state.matches > 0 }
     if let reason = state.skipped { throw reason }
-    throw Refusal(.notFound, "no \(wanted) of \(what.description.quoted) has output.")
+    throw Refusal(
+      .notFound,
+      "no \(wanted) of \(what.description.quoted) has output",
+      hint: "see the states of the tasks with `reeve ps JOB`"
+    )
   }
 }
 
 extension TaskView {
   fileprivate var reasonForNoOutput: Refusal {
     guard state.isTerminal else {
-      return Refusal(.unavailable, "\(fullName) hasn't started yet. `reeve logs -f` waits for its output.")
+      return Refusal(
+        .unavailable,
+        "\(fullName) hasn't started yet",
+        hint: "wait for its output with `reeve logs -f \(fullName.shellWord)`"
+      )
     }
-    return Refusal(.notFound, "\(fullName) never ran, so it has no output. `reeve explain` says why.")
+    return Refusal(
+      .notFound,
+      "\(fullName) never ran, so it has no output",
+      hint: "see why with `reeve explain \(fullName.shellWord)`"
+    )
   }
 }

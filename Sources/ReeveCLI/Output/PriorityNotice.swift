@@ -6,12 +6,9 @@ extension ReeveClient {
   @concurrent func noticeIgnoredPriorities() async {
     // Errors are ignored, because the command itself has succeeded.
     guard let policy = try? await policy(), !policy.looksAtPriorities else { return }
-    StandardError.write(
-      """
-      reeve: the priority has no effect under the policy \(policy.order.word)
-      hint: make it count with `reeve policy set priority --backfill`
-
-      """
+    StandardError.notice(
+      "the priority has no effect under the policy \(policy.order.word)",
+      hint: "make it count with `reeve policy set priority --backfill`"
     )
   }
 }

@@ -52,7 +52,7 @@ struct LostOutput: Error, CustomStringConvertible {
   /// The value of `errno`.
   let reason: Int32
 
-  var description: String { "\(stream) can't be written: \(String(cString: strerror(reason)))" }
+  var description: String { "can't write \(stream): \(String(cString: strerror(reason)))" }
 
   /// The exit status of this process. A pipe without a reader ends programs by a signal.
   var status: Int32 { reason == EPIPE ? 128 + SIGPIPE : ExitStatus.reeveFailed }
@@ -72,6 +72,11 @@ enum TaskOutput {
 enum StandardError {
   /// Writes a message of Reeve. Errors are ignored, because the exit code says the same.
   static func write(_ text: String) { _ = writeAll(Array(text.utf8), to: STDERR_FILENO) }
+
+  /// Writes `reeve: MESSAGE`, and the next step as `hint: HINT` unless that is empty.
+  static func notice(_ message: String, hint: String = "") {
+    write("reeve: \(message)\n" + (hint.isEmpty ? "" : "hint: \(hint)\n"))
+  }
 
   /// Writes output of a task. If that fails, the process ends with an error.
   static func write(output bytes: [UInt8]) {

@@ -106,6 +106,6 @@ extension LogsPiece {
   func cutNotice(of task: String) -> String? {
     guard cut > 0 else { return nil }
     let size = Amounts.size(Int64(clamping: cut))
-    return "reeve: \(task): \(size) of output were too much to keep: left out here\n"
+    return "reeve: \(task): \(size) of output left out here, because it exceeded --keep-output\n"
   }
 }

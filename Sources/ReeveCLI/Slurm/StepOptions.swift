@@ -61,11 +61,12 @@ struct StepOptions {
     command = Array(rest)
     if processes == 0 { processes = processesPerNode ?? variable("SLURM_NTASKS").flatMap { Int($0) } ?? 1 }
     guard !command.isEmpty else {
-      throw UsageError("no command. Write it after the options, such as: srun -n 4 ./simulate")
+      throw UsageError("missing command", hint: "write it after the options, such as `srun -n 4 ./simulate`")
     }
     guard mpi == "none" || processes == 1 else {
       throw UsageError(
-        "--mpi=\(mpi): Reeve's srun doesn't connect MPI processes. Use mpirun instead of srun."
+        "--mpi=\(mpi): Reeve's srun doesn't connect MPI processes",
+        hint: "use mpirun instead of srun"
       )
     }
   }
@@ -99,9 +100,9 @@ struct StepOptions {
     case "cpus-per-task": cpusPerProcess = try Self.count(name, value)
     case "nodes":
       guard let nodes = value, nodes == "1" || nodes.hasPrefix("1-") else {
-        throw UsageError("--nodes=\(value ?? ""): the job has one node. Use --nodes=1.")
+        throw UsageError("--nodes=\(value ?? ""): the job has one node", hint: "use --nodes=1")
       }
-    case "input": throw UsageError("--input: use < FILE instead.")
+    case "input": throw UsageError("--input isn't supported", hint: "use < FILE instead")
     case "output": stdout = value
     case "error": stderr = value
     case "open-mode": appends = value?.first == "a"
@@ -114,14 +115,15 @@ struct StepOptions {
     case "kill-on-bad-exit": endsTogether = value != "0"
     case "overlap", "overcommit", "oversubscribe": overlaps = true
     case "mpi": mpi = value ?? "none"
-    case "multi-prog": throw UsageError("--multi-prog: use an srun for each program instead.")
+    case "multi-prog":
+      throw UsageError("--multi-prog isn't supported", hint: "use an srun for each program instead")
     default: break
     }
   }
 
   private static func count(_ name: String, _ value: String?) throws(UsageError) -> Int {
     guard let value, let count = Int(value), (1...10_000).contains(count) else {
-      throw UsageError("--\(name)=\(value ?? ""): use a whole number from 1 to 10000.")
+      throw UsageError("--\(name)=\(value ?? "") is invalid", hint: "use a whole number from 1 to 10000")
     }
     return count
   }

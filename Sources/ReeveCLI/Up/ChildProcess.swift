@@ -36,6 +36,6 @@ enum ChildProcess {
           hasOwnGroup: true
         )
       }
-    } catch { throw Refusal(.unavailable, "\(arguments[0]) cannot be started: \(error)") }
+    } catch { throw Refusal(.unavailable, "can't start \(arguments[0]): \(error)") }
   }
 }

@@ -1,3 +1,4 @@
+import ArgumentParser
 import Foundation
 import Glibc
 import ReeveClient
@@ -29,7 +30,8 @@ struct DataDirectory {
       throw Refusal(
         .conflict,
         field: "data",
-        "A cluster is up in \"\(path)\" already. End it first, or choose another directory with --data."
+        "a cluster is already running in \"\(path)\"",
+        hint: "stop it first, or choose another directory with --data"
       )
     }
   }
@@ -113,7 +115,10 @@ struct DataDirectory {
 /// The absolute path without links. Roles get it as an argument, and may have another working directory.
 func wholePath(_ path: String) throws -> String {
   guard let whole = realpath(path, nil) else {
-    throw UsageError("\(path.quoted) cannot be found: \(String(cString: strerror(errno)))")
+    throw UsageError(
+      "can't find \(path.quoted): \(String(cString: strerror(errno)))",
+      hint: "check the path and its permissions"
+    )
   }
   defer { free(whole) }
   return try pathText(whole)
@@ -124,7 +129,8 @@ func pathText(_ path: UnsafePointer<CChar>) throws(UsageError) -> String {
   let bytes = UnsafeRawBufferPointer(start: path, count: strlen(path))
   if let text = String(validating: bytes, as: UTF8.self) { return text }
   throw UsageError(
-    "the path \(ForeignText(bytes).quoted) isn't UTF-8. Rename the directory, or choose another."
+    "the path \(ForeignText(bytes).quoted) isn't UTF-8",
+    hint: "rename the directory, or choose another one"
   )
 }
 
@@ -137,6 +143,16 @@ func makeDirectory(_ path: String) throws {
       attributes: [.posixPermissions: 0o700]
     )
   } catch {
-    throw UsageError("\(path.quoted) cannot be made: \(error.localizedDescription)")
+    throw UsageError(
+      "can't create \(path.quoted): \(error.localizedDescription)",
+      hint: "check the path and its permissions"
+    )
+  }
+}
+
+extension DataDirectory {
+  /// The help of the option `--data`.
+  static var help: ArgumentHelp {
+    ArgumentHelp("Data directory (default: ~/.local/state/reeve) [env: REEVE_DATA]", valueName: "dir")
   }
 }

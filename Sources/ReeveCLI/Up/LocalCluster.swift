@@ -92,13 +92,13 @@ struct LocalCluster: Sendable {
       guard roles.deaths(of: name) < Self.startsMax else {
         throw Refusal(
           .unavailable,
-          "The master does not start. Its log ends with:\n\(directory.tail(ofLog: name))"
+          "the master doesn't start. Its log ends with:\n\(directory.tail(ofLog: name))"
         )
       }
       notice.tell("the master. Its log ends with:\n\(directory.tail(ofLog: name))")
       try await Task.sleep(for: .milliseconds(10))
     }
-    throw Refusal(.unavailable, "Ended before the master was up.")
+    throw Refusal(.unavailable, "stopped before the master was up")
   }
 
   private func startRest(_ roles: RoleSupervisor, _ masters: [Address]) {

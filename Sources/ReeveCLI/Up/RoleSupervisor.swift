@@ -121,13 +121,13 @@ final class RoleSupervisor: Sendable {
     let left = state.roles.filter { $0.pid > 0 }.map(\.name)
     guard state.killsAtDeadline || left.isEmpty else {
       let names = left.joined(separator: ", ")
-      StandardError.write("reeve: waiting for the end of \(names). To kill them, press Ctrl-C again\n")
+      StandardError.notice("waiting for the end of \(names)", hint: "to kill them, press Ctrl-C again")
       (state.deadline, state.killsAtDeadline) = (deadline + Self.patience, true)
       return
     }
     state.deadline = nil
     for role in state.roles where role.pid > 0 {
-      StandardError.write("reeve: \(role.name) does not end; killing it\n")
+      StandardError.write("reeve: killing \(role.name), which hasn't stopped in time\n")
       kill(role.pid, SIGKILL)
     }
   }
@@ -150,7 +150,7 @@ final class RoleSupervisor: Sendable {
         )
       let name = state.roles[i].name
       let log = log(name).map { " (log: \($0))" } ?? ""
-      StandardError.write("reeve: \(name) \(Self.describe(status)); starting it again\(log)\n")
+      StandardError.write("reeve: \(name) \(Self.describe(status)), restarting it\(log)\n")
     }
   }
 
@@ -181,6 +181,6 @@ final class RoleSupervisor: Sendable {
   /// Describes a status that `waitpid` returned.
   private static func describe(_ status: Int32) -> String {
     let signal = status & 0x7f
-    return signal == 0 ? "ended with \(status >> 8 & 0xff)" : "was ended by signal \(signal)"
+    return signal == 0 ? "exited with \(status >> 8 & 0xff)" : "was killed by signal \(signal)"
   }
 }

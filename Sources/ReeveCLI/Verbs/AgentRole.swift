@@ -10,11 +10,16 @@ struct AgentRole: Verb {
     commandName: "agent",
     abstract: "Run the agent of a node",
     discussion: """
-      To add this machine to a cluster, run the command that `reeve nodes invite` prints there. The agent \
-      keeps its certificate in the data directory, so later starts don't need --join.
+      Examples:
+        reeve agent --join INVITATION        Add this machine to a cluster
+        reeve agent                          Start again after the first join
+        reeve agent --cpus 8 --memory 32GiB  Offer only a part of the machine
 
-      With --virtual N, one process simulates N nodes, called NAME-0001 and so on. They accept tasks but \
-      run nothing. When the process ends, their tasks are lost.
+      `reeve nodes invite` on the master prints the command with the invitation. The agent keeps its \
+      certificate in the data directory, so later starts don't need --join.
+
+      With --virtual N, one process simulates N nodes, called NAME-0001 and so on. When the process ends, \
+      their tasks are lost.
       """
   )
 
@@ -29,7 +34,11 @@ struct AgentRole: Verb {
   private var name: String { chosenName ?? Address.machineName }
 
   @Option(
-    help: "Rack of the node (default: the master chooses). Repeat it to spread virtual nodes over several"
+    help: ArgumentHelp(
+      "Rack of the node (default: the master chooses)",
+      discussion: "Repeat it to spread virtual nodes over several racks.",
+      valueName: "name"
+    )
   )
   var rack: [String] = []
 
@@ -41,34 +50,37 @@ struct AgentRole: Verb {
     )
     for one in rack { try check(one, of: "rack", as: "--rack") }
     guard rack.count <= 1 || virtual.count != nil else {
-      throw ValidationError(
-        "--rack is there \(rack.count) times: a node stands in one rack. Only --virtual nodes are several."
+      throw UsageError(
+        "--rack is given \(rack.count) times, but a node belongs to one rack",
+        hint: "keep one --rack. Only --virtual nodes can have several"
       )
     }
     if virtual.count != nil, joining.join != nil {
-      throw ValidationError(
-        "--virtual nodes can't use --join. Give them the cluster's token with --token-file."
+      throw UsageError.conflict(
+        "--virtual",
+        "--join",
+        hint: "give virtual nodes the cluster's token with --token-file"
       )
     }
     if virtual.count != nil, let name = (health.names + limits.names).first {
-      throw ValidationError("\(name) is about real nodes: what --virtual ones are given only seems to run.")
+      throw UsageError.conflict(name, "--virtual", hint: "leave out \(name): virtual nodes run no processes")
     }
   }
 
   @Option(
-    help: "CPUs to offer (default: all)",
+    help: ArgumentHelp("CPUs to offer (default: all)", valueName: "n"),
     transform: { try Quantity.cpuMillis($0, field: "") }
   )
   var cpus: Int64?
 
   @Option(
-    help: "Memory to offer. All tasks together can't use more (default: all)",
+    help: ArgumentHelp("Memory to offer, and the limit for all tasks (default: all)", valueName: "size"),
     transform: { try Quantity.bytes($0, field: "") }
   )
   var memory: Int64?
 
   @Option(
-    help: "Disk space to offer (default: all that is free)",
+    help: ArgumentHelp("Disk space to offer (default: all that is free)", valueName: "size"),
     transform: { try Quantity.bytes($0, field: "") }
   )
   var disk: Int64?
@@ -76,22 +88,23 @@ struct AgentRole: Verb {
   @OptionGroup var attributes: AttributeOptions
   @OptionGroup var units: UnitOptions
 
-  @Option(help: "Data directory (default: REEVE_DATA, or ~/.local/state/reeve)")
+  @Option(help: DataDirectory.help)
   var data: String?
 
   @Option(
     help: ArgumentHelp(
-      "Path of reeve-spawn (default: REEVE_SPAWN, or next to this program)",
+      "Path of reeve-spawn (default: next to this program)",
+      discussion: "[env: REEVE_SPAWN]",
       valueName: "file"
     )
   )
   var supervisor: String?
 
-  @OptionGroup(title: "Data") var ownData: DataOptions
+  @OptionGroup var ownData: DataOptions
   @OptionGroup var limits: LimitOptions
-  @Flag(help: "Run the tasks of root, too. No effect without root") var allowRoot = false
-  @OptionGroup(title: "Health of the node") var health: NodeHealthOptions
-  @OptionGroup(title: "Virtual nodes") var virtual: VirtualOptions
+  @Flag(help: "Also run the tasks of root, if the agent runs as root") var allowRoot = false
+  @OptionGroup var health: NodeHealthOptions
+  @OptionGroup var virtual: VirtualOptions
   @OptionGroup var locator: MasterLocator
   @OptionGroup var role: RoleOptions
   @OptionGroup var reach: AdvertiseOption

@@ -3,44 +3,53 @@ package import ArgumentParser
 /// The options of `reeve bench`. `reeve-lab` runs the command and adds the scenarios to its help.
 package struct Bench: ParsableCommand, Sendable {
   package static let configuration = CommandConfiguration(
-    abstract: "Measure Reeve on clusters that the command starts itself",
+    abstract: "Measure Reeve on temporary clusters",
     discussion: """
-      Prints a line `name value unit` a figure. Ratios are to what this machine does without any scheduler, measured \
-      right before and after. Where `audited` is among the figures, all that the masters have written down was held \
-      against what clients were told at the end: each task has ended once, or the scenario fails and names it. \
-      Scenarios, all of them if none is named:
+      Examples:
+        reeve bench spawn                      Run one scenario
+        reeve bench throughput --tasks 100000  Run a scenario with fewer tasks
+
+      Each result is a line `name value unit`. Ratios compare Reeve with this machine without any \
+      scheduler, measured right before and after.
+
+      Scenarios with the result `audited` compare the journal with the answers that clients got. If a task \
+      hasn't ended exactly once, the scenario fails and names it.
       """
   )
 
-  @Argument(help: "What to measure.") package var scenario: [String] = []
-  @Option(help: "Nodes of each cluster.") package var nodes = 4
-  @Option(help: "Racks, over which the nodes are spread.") package var racks = 2
-  @Option(help: "Cores that each node offers (default: as for `reeve up`).") package var cpus: String?
+  @Argument(help: "Scenarios to run (default: all)") package var scenario: [String] = []
+  @Option(help: ArgumentHelp("Number of nodes in each cluster", valueName: "n")) package var nodes = 4
+  @Option(help: ArgumentHelp("Number of racks in each cluster", valueName: "n")) package var racks = 2
+  @Option(help: ArgumentHelp("CPUs of each node (default: as for `reeve up`)", valueName: "n")) package
+    var cpus: String?
   @Option(
-    help: "A folder with recorded tasks and nodes, for packing: inventory/nodes-1000.csv and traces/.",
+    help: ArgumentHelp(
+      "Directory with recorded tasks and nodes, for packing",
+      discussion: "It contains inventory/nodes-1000.csv and traces/.",
+      valueName: "dir"
+    ),
     completion: .directory
   )
   package var traces: String?
-  @Option(help: "How often what takes seconds is measured.") package var repeats = 3
+  @Option(help: ArgumentHelp("Number of repetitions of short measurements", valueName: "n")) package
+    var repeats = 3
   @Option(
-    help: ArgumentHelp(
-      "Virtual nodes where they are spoken of above, of 64 cores and 25 to a rack.",
-      valueName: "nodes"
-    )
+    help: ArgumentHelp("Number of virtual nodes, with 64 CPUs each and 25 per rack", valueName: "n")
   )
   package var virtual = 1_000
-  @Option(help: "Tasks where --tasks are spoken of above.") package var tasks = 1_000_000
-  @Flag(help: "Prints each figure as a JSON object on a line of its own.") package var json = false
+  @Option(help: ArgumentHelp("Number of tasks in the large scenarios", valueName: "n")) package var tasks =
+    1_000_000
+  @Flag(help: "Print each result as a line of JSON") package var json = false
 
   package init() {}
 
   package func validate() throws {
-    guard repeats >= 1 else { throw ValidationError("--repeats is at least 1.") }
+    guard repeats >= 1 else { throw UsageError.outOfRange("--repeats", repeats, use: "1 or more") }
     guard (1...VirtualOptions.most).contains(virtual) else {
-      throw ValidationError("--virtual \(virtual): it is from 1 to \(VirtualOptions.most).")
+      throw UsageError.outOfRange("--virtual", virtual, use: "1 to \(VirtualOptions.most)")
     }
     guard (1...1_000).contains(tasks / 10_000), tasks % 10_000 == 0 else {
-      throw ValidationError("--tasks \(tasks): it is a multiple of 10000, and 10000000 at most.")
+      throw UsageError.outOfRange("--tasks", tasks, use: "a multiple of 10000, up to 10000000")
     }
   }
 }

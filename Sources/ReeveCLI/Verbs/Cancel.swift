@@ -8,8 +8,12 @@ struct Cancel: Verb {
     commandName: "cancel",
     abstract: "Cancel jobs or tasks",
     discussion: """
-      Running tasks get SIGTERM, and SIGKILL after their grace period. Tasks that have ended stay as they \
-      are.
+      Examples:
+        reeve cancel last                     Cancel your newest job
+        reeve cancel nightly.10-20            Cancel some tasks of an array
+        reeve cancel nightly --state pending  Let running tasks finish
+
+      Running tasks get SIGTERM, and SIGKILL after their grace period. Tasks that have ended don't change.
       """
   )
 
@@ -17,7 +21,7 @@ struct Cancel: Verb {
   @OptionGroup var output: JSONOption
 
   @concurrent func perform() async throws -> Int32 {
-    try await selection.order(.cancel, output, nothing: "nothing to cancel: nothing of it was left to run") {
+    try await selection.order(.cancel, output, nothing: "nothing to cancel: all selected tasks have ended") {
       "cancelling \($0)"
     }
   }
@@ -27,14 +31,19 @@ struct Hold: Verb {
   static let configuration = CommandConfiguration(
     commandName: "hold",
     abstract: "Keep tasks from starting until you release them",
-    discussion: "Running tasks continue, and also tasks that a rack is already starting."
+    discussion: """
+      Example:
+        reeve hold nightly  Start no more tasks of this job
+
+      Running tasks continue, and so do tasks that are already starting. `reeve release` ends the hold.
+      """
   )
 
   @OptionGroup var selection: SelectionOptions
   @OptionGroup var output: JSONOption
 
   @concurrent func perform() async throws -> Int32 {
-    try await selection.order(.hold, output, nothing: "nothing to hold: nothing of it waits") {
+    try await selection.order(.hold, output, nothing: "nothing to hold: no selected task is pending") {
       "holding \($0)"
     }
   }
@@ -43,42 +52,19 @@ struct Hold: Verb {
 struct Release: Verb {
   static let configuration = CommandConfiguration(
     commandName: "release",
-    abstract: "Let held tasks start"
-  )
-
-  @OptionGroup var selection: SelectionOptions
-  @OptionGroup var output: JSONOption
-
-  @concurrent func perform() async throws -> Int32 {
-    try await selection.order(.release, output, nothing: "nothing to release: nothing of it is held") {
-      "released \($0)"
-    }
-  }
-}
-
-struct Priority: Verb {
-  static let configuration = CommandConfiguration(
-    commandName: "priority",
-    abstract: "Change the priority of tasks",
-    usage: "reeve priority <priority> <tasks> ...",
+    abstract: "Let held tasks start",
     discussion: """
-      A larger value is more urgent. A task is as urgent as the most urgent task that waits for it. \
-      Priorities have an effect only under the policy `priority`, which new clusters have.
+      Example:
+        reeve release nightly  Let all held tasks of this job start
       """
   )
 
-  @Argument(help: "From -1000000 to 1000000. Write `--` before a negative one")
-  var priority: Int32
-
   @OptionGroup var selection: SelectionOptions
   @OptionGroup var output: JSONOption
 
   @concurrent func perform() async throws -> Int32 {
-    // Both arguments can be numbers. The names show whether they were swapped.
-    let names = selection.names
-    let nothing = "nothing to change: all tasks of \(names) had ended"
-    return try await selection.order(.priority(priority), output, nothing: nothing) {
-      "priority \(priority) now applies to \(names) (\($0))"
+    try await selection.order(.release, output, nothing: "nothing to release: no selected task is held") {
+      "released \($0)"
     }
   }
 }
@@ -86,14 +72,21 @@ struct Priority: Verb {
 struct Retry: Verb {
   static let configuration = CommandConfiguration(
     commandName: "retry",
-    abstract: "Run failed tasks again, and tasks that never ran because of them",
-    discussion: "Completed tasks stay as they are. Retried tasks wait for their dependencies again."
+    abstract: "Run failed tasks again",
+    discussion: """
+      Examples:
+        reeve retry nightly              Run the failed tasks of a job again
+        reeve retry --cancelled nightly  Also run its cancelled tasks
+
+      Tasks that never ran because of the failures run, too. Completed tasks don't run again. A retried \
+      task keeps its ID, waits for its dependencies again, and gets its full number of retries.
+      """
   )
 
-  @Flag(help: "Failed tasks (the default)")
+  @Flag(help: "Retry failed tasks (the default)")
   var failed = false
 
-  @Flag(help: "Also cancelled tasks, and those of a stopped job")
+  @Flag(help: "Also retry cancelled tasks, and those of a stopped job")
   var cancelled = false
 
   @OptionGroup var selection: SelectionOptions
@@ -104,7 +97,7 @@ struct Retry: Verb {
     return try await selection.order(
       order,
       output,
-      nothing: "nothing to run again: no selected task has failed by itself"
+      nothing: "nothing to retry: no selected task has failed"
     ) {
       "running again: \($0)"
     }
@@ -115,10 +108,21 @@ struct Close: Verb {
   static let configuration = CommandConfiguration(
     commandName: "close",
     abstract: "Close open jobs, so that no more tasks can be added",
-    discussion: "The job ends with its last task. If you cancel an open job, it is closed, too."
+    discussion: """
+      Example:
+        reeve close nightly  Accept no more tasks for this job
+
+      The job ends with its last task. If you cancel an open job, it is closed, too.
+      """
   )
 
-  @Argument(help: "Jobs that were submitted with --open; `last` is your newest job")
+  @Argument(
+    help: ArgumentHelp(
+      "Jobs that were submitted with --open",
+      discussion: "`last` is your newest job.",
+      valueName: "job"
+    )
+  )
   var jobs: [Selector]
 
   @OptionGroup var output: JSONOption
@@ -133,7 +137,7 @@ struct Close: Verb {
     }
     output.report(
       [Field("ordered", .integer(count))],
-      line: "closed \(Amounts.count(jobs.unpacked.count, "job")) of \(Amounts.count(count, "task"))"
+      line: "closed \(Amounts.count(jobs.unpacked.count, "job")) with \(Amounts.count(count, "task"))"
     )
     return ExitStatus.done
   }
@@ -141,7 +145,7 @@ struct Close: Verb {
 
 /// Options that select the tasks for a command.
 struct SelectionOptions: ParsableArguments {
-  @Argument(help: ArgumentHelp(Selector.help, valueName: "tasks"))
+  @Argument(help: Selector.help)
   var what: [Selector]
 
   @Option(help: "Only tasks in this state")

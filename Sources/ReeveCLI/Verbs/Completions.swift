@@ -1,15 +1,17 @@
 import ArgumentParser
+import ReeveModel
 
 struct Completions: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "completions",
-    abstract: "Print a completion script for your shell",
+    abstract: "Print a shell completion script",
     discussion: """
-      bash: source <(reeve completions bash)
-      zsh:  reeve completions zsh > "${fpath[1]}/_reeve"
-      fish: reeve completions fish > ~/.config/fish/completions/reeve.fish
+      Examples:
+        source <(reeve completions bash)
+        reeve completions zsh > "${fpath[1]}/_reeve"
+        reeve completions fish > ~/.config/fish/completions/reeve.fish
 
-      Names of jobs and nodes come from the cluster that this shell finds.
+      The script also completes the names of jobs, nodes and clusters.
       """
   )
 
@@ -19,7 +21,7 @@ struct Completions: ParsableCommand {
 
   func run() throws {
     guard let shell = CompletionShell(rawValue: shell.rawValue) else {
-      throw UsageError("the completions of \(shell.rawValue) are not known.")
+      throw UsageError("unknown shell \(shell.rawValue.quoted)", hint: "use bash, zsh or fish")
     }
     StandardOutput.write(Reeve.completionScript(for: shell) + "\n")
   }
@@ -30,5 +32,6 @@ extension CompletionKind {
   static let jobs = CompletionKind.shellCommand(
     "echo last; timeout 2 reeve ps --all --limit 200 -o name 2>/dev/null"
   )
+  static let clusters = CompletionKind.shellCommand("reeve clusters -o name 2>/dev/null")
   static let nodes = CompletionKind.shellCommand("timeout 2 reeve nodes -o name 2>/dev/null")
 }

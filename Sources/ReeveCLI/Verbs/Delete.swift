@@ -8,13 +8,20 @@ struct Delete: Verb {
     commandName: "delete",
     abstract: "Delete the output and the files of finished jobs",
     discussion: """
-      Reeve does this by itself 30 days after the end of a job, see --keep-finished of `reeve up` and `reeve server`. \
-      Data that the job has published is deleted, too. Files of --stdout and --stderr stay, and so does \
-      the job in `reeve ps`. The master keeps the last lines of failed tasks, which `reeve logs` still prints.
+      Example:
+        reeve delete nightly  Free the disk space of this job
+
+      Reeve does this by itself 30 days after the end of a job. See --keep-finished of `reeve up` and \
+      `reeve server`.
+
+      Published files are deleted, too. The files of --stdout and --stderr stay, and so does the job in \
+      `reeve ps`. `reeve logs` still prints the last lines of failed tasks.
       """
   )
 
-  @Argument(help: "Finished jobs; `last` is your newest job")
+  @Argument(
+    help: ArgumentHelp("Jobs that have ended", discussion: "`last` is your newest job.", valueName: "job")
+  )
   var jobs: [Selector]
 
   @OptionGroup var output: JSONOption

@@ -8,13 +8,17 @@ struct Explain: Verb {
     commandName: "explain",
     abstract: "Say why a task is waiting, or why it failed",
     discussion: """
-      The first line has a code for scripts. For a task in the queue, you also see how many tasks are \
-      ahead of it. For each rack, you see how many nodes match its constraints, how many of these are \
-      large enough, and how many such tasks could start now.
+      Examples:
+        reeve explain last          Explain your newest job, if it has one task
+        reeve explain nightly/join  Explain one task of a workflow
+
+      The first line has a code for scripts. For a queued task, you also see how many tasks are ahead of \
+      it. A table shows for each rack how many nodes match, how many are large enough, and how many such \
+      tasks fit now.
       """
   )
 
-  @Argument(help: ArgumentHelp("JOB/TASK, JOB.17 of its array, or a job with one task", valueName: "task"))
+  @Argument(help: Selector.taskHelp)
   var what: Selector
 
   @OptionGroup var output: JSONOption

@@ -8,15 +8,16 @@ struct GetFiles: Verb {
     commandName: "get",
     abstract: "Copy files from the sandboxes of tasks to this machine",
     discussion: """
-      reeve get JOB/TASK              all files, to the current directory
-      reeve get JOB/TASK results.csv  one file, directory or pattern
-      reeve get JOB --to DIR          all tasks of a job, each in a directory with its name
+      Examples:
+        reeve get JOB/TASK              Copy all files to the current directory
+        reeve get JOB/TASK results.csv  Copy one file, directory or pattern
+        reeve get JOB --to DIR          Copy each task into its own directory
 
-      Files that you have already aren't copied again.
+      Files that you already have aren't copied again.
       """
   )
 
-  @Argument(help: ArgumentHelp(Selector.help, valueName: "tasks"))
+  @Argument(help: Selector.help)
   var what: Selector
 
   @Argument(help: SandboxPath.help, transform: SandboxPath.init(parsing:))
@@ -44,7 +45,7 @@ struct GetFiles: Verb {
 
   func validate() throws {
     try what.check()
-    if to.isEmpty { throw ValidationError("--to \"\" is no directory. Use --to results, for example.") }
+    if to.isEmpty { throw UsageError("--to is empty", hint: "name a directory, such as --to results") }
   }
 
   @concurrent func perform() async throws -> Int32 {

@@ -7,7 +7,12 @@ import ReeveOutput
 struct InsideTask: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "task",
-    abstract: "Report progress, publish files or request memory, from inside a task",
+    abstract: "Report progress or publish files from inside a task",
+    discussion: """
+      Examples:
+        reeve task progress 40% 'reading input'  Report progress
+        reeve task output rows=1042              Pass a value to later tasks
+      """,
     subcommands: [
       ReportProgress.self, SetOutputs.self, PublishFiles.self, SaveCheckpoint.self, AwaitWarning.self,
       ResizeItself.self,
@@ -15,7 +20,7 @@ struct InsideTask: ParsableCommand {
   )
 }
 
-extension ConnectionOptions {
+extension ConnectTimeoutOption {
   /// Connects to the agent of the task that this process belongs to.
   fileprivate func line() throws -> TaskSocketClient {
     try TaskSocketClient(ProcessInfo.processInfo.environment, outagePolicy: try outagePolicy)
@@ -25,15 +30,17 @@ extension ConnectionOptions {
 struct ReportProgress: Verb {
   static let configuration = CommandConfiguration(
     commandName: "progress",
-    abstract: "Report the progress of this task to `reeve show`"
+    abstract: "Report the progress of this task to `reeve show`",
+    discussion: """
+      Example:
+        reeve task progress 40% 'reading input'
+      """
   )
 
   @Argument(help: "Progress from 0 to 1, or as 40%") var fraction: String
   @Argument(help: "A message of one line") var message: String = ""
 
-  func validate() throws {
-    do throws(Refusal) { _ = try progress() } catch { throw ValidationError("\(error)") }
-  }
+  func validate() throws { _ = try progress() }
 
   private func progress() throws(Refusal) -> TaskProgress {
     let isPercentage = fraction.hasSuffix("%")
@@ -41,7 +48,7 @@ struct ReportProgress: Verb {
     return try TaskProgress(fraction: isPercentage ? number / 100 : number, message: message)
   }
 
-  @OptionGroup var connection: ConnectionOptions
+  @OptionGroup var connection: ConnectTimeoutOption
 
   @concurrent func perform() async throws -> Int32 {
     try connection.line().tell(try progress())
@@ -52,31 +59,34 @@ struct ReportProgress: Verb {
 struct SetOutputs: Verb {
   static let configuration = CommandConfiguration(
     commandName: "output",
-    abstract: "Set values that other tasks get when this one has completed",
+    abstract: "Set values for tasks that depend on this one",
     discussion: """
-      With `reeve task output rows=1042` in the task `fetch`, `%{fetch.rows}` is 1042 in later tasks.
+      Example:
+        reeve task output rows=1042
+
+      If this task is called `fetch` and completes, `%{fetch.rows}` is 1042 in later tasks.
       """
   )
 
-  @Argument(help: ArgumentHelp("If you repeat a key, the last value counts", valueName: "key=value"))
+  @Argument(
+    help: ArgumentHelp("Values to set. If you repeat a key, the last value counts", valueName: "key=value")
+  )
   var values: [String]
 
-  func validate() throws {
-    do throws(Refusal) { _ = try outputs() } catch { throw ValidationError("\(error)") }
-  }
+  func validate() throws { _ = try outputs() }
 
   private func outputs() throws(Refusal) -> TaskOutputs {
     var outputs = TaskOutputs()
     for text in values {
       guard let value = TaskTemplate.Variable(parsing: text) else {
-        throw Refusal(.invalid, "\(text.quoted) is not KEY=VALUE, such as rows=1042.")
+        throw Refusal(.invalid, "invalid value \(text.quoted)", hint: "write KEY=VALUE, such as rows=1042")
       }
       try outputs.set([value])
     }
     return outputs
   }
 
-  @OptionGroup var connection: ConnectionOptions
+  @OptionGroup var connection: ConnectTimeoutOption
 
   @concurrent func perform() async throws -> Int32 {
     try connection.line().set(try outputs())
@@ -87,12 +97,18 @@ struct SetOutputs: Verb {
 struct PublishFiles: Verb {
   static let configuration = CommandConfiguration(
     commandName: "publish",
-    abstract: "Let other tasks read files of this one before it has ended"
+    abstract: "Let other tasks read files before this task has ended",
+    discussion: """
+      Example:
+        reeve task publish part-1.csv
+
+      A published file stays available even if the task fails later.
+      """
   )
 
-  @Argument(help: "Paths in the sandbox") var paths: [String]
+  @Argument(help: ArgumentHelp("Paths in the sandbox", valueName: "path")) var paths: [String]
 
-  @OptionGroup var connection: ConnectionOptions
+  @OptionGroup var connection: ConnectTimeoutOption
 
   @concurrent func perform() async throws -> Int32 {
     try connection.line().publish(paths)
@@ -103,10 +119,16 @@ struct PublishFiles: Verb {
 struct SaveCheckpoint: Verb {
   static let configuration = CommandConfiguration(
     commandName: "checkpoint",
-    abstract: "Save the checkpoint of this task now"
+    abstract: "Save the checkpoint of this task now",
+    discussion: """
+      Example:
+        reeve task checkpoint
+
+      The task must have been submitted with --checkpoint.
+      """
   )
 
-  @OptionGroup var connection: ConnectionOptions
+  @OptionGroup var connection: ConnectTimeoutOption
 
   @concurrent func perform() async throws -> Int32 {
     try connection.line().saveCheckpoint()
@@ -117,12 +139,16 @@ struct SaveCheckpoint: Verb {
 struct ResizeItself: Verb {
   static let configuration = CommandConfiguration(
     commandName: "resize",
-    abstract: "Change the resources of this task, and print them"
+    abstract: "Change the resources of this task, and print them",
+    discussion: """
+      Example:
+        reeve task resize --memory +2GiB
+      """
   )
 
   @OptionGroup var size: ResizeOptions
 
-  @OptionGroup var connection: ConnectionOptions
+  @OptionGroup var connection: ConnectTimeoutOption
 
   @concurrent func perform() async throws -> Int32 {
     StandardOutput.write(try connection.line().resize(size.change).line)
@@ -133,11 +159,16 @@ struct ResizeItself: Verb {
 struct AwaitWarning: Verb {
   static let configuration = CommandConfiguration(
     commandName: "warning",
-    abstract: "Wait until this task is asked to end, and print the reason and the remaining time",
-    discussion: "For example, it prints `preempted 5s`."
+    abstract: "Wait until this task is about to be stopped",
+    discussion: """
+      Example:
+        reeve task warning && ./save-state
+
+      The command prints the reason and the remaining time, such as `preempted 5s`.
+      """
   )
 
-  @OptionGroup var connection: ConnectionOptions
+  @OptionGroup var connection: ConnectTimeoutOption
 
   @concurrent func perform() async throws -> Int32 {
     let (reason, left) = try connection.line().awaitWarning()

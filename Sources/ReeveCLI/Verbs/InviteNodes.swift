@@ -9,8 +9,12 @@ struct InviteNodes: Verb {
     commandName: "invite",
     abstract: "Print the command that adds a machine to the cluster",
     discussion: """
-      Run the printed command on the new machine. It contains a secret, which works once and expires. \
-      `reeve token list` shows open invitations, and `reeve token revoke` ends one.
+      Examples:
+        reeve nodes invite                      Invite one machine
+        reeve nodes invite --count 20 --for 1d  Invite 20 machines
+
+      Run the printed command on the new machine. It contains a secret that expires. `reeve token list` \
+      shows open invitations, and `reeve token revoke` ends one.
       """
   )
 
@@ -45,8 +49,12 @@ struct RemoveNode: Verb {
     commandName: "remove",
     abstract: "Remove a node at once, and reject its agent",
     discussion: """
-      The tasks of the node are stopped and requeued, as if it were lost. To let them finish, drain the node \
-      first. A machine can join again with a new invitation. An agent that has the cluster's token is accepted \
+      Example:
+        reeve nodes remove node-1
+
+      The tasks of the node are stopped and requeued. To let them finish, drain the node first.
+
+      The machine can join again with a new invitation. An agent that has the cluster's token is accepted \
       again after `reeve nodes forget`.
       """
   )
@@ -64,7 +72,7 @@ struct RemoveNode: Verb {
     let running = try await connection.with { try await $0.order(.removeNode(node), []) }
     output.report(
       [Field("node", .text(node)), Field("running", .integer(running))],
-      line: "node \(node) removed" + (running > 0 ? ", \(Amounts.count(running, "task")) ran there" : "")
+      line: "removed node \(node)" + (running > 0 ? ", \(Amounts.count(running, "task")) ran there" : "")
     )
     return ExitStatus.done
   }

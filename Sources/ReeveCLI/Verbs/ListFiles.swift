@@ -8,14 +8,15 @@ struct ListFiles: Verb {
     commandName: "ls",
     abstract: "List the files in a task's sandbox",
     discussion: """
-      reeve ls JOB/TASK          all files, also while the task runs
-      reeve ls JOB/TASK results  one directory
-      reeve ls JOB.17 '*.csv'    files that match a pattern
+      Examples:
+        reeve ls JOB/TASK          List all files, also while the task runs
+        reeve ls JOB/TASK results  List one directory
+        reeve ls JOB.17 '*.csv'    List the files that match a pattern
       """
   )
 
   @Argument(
-    help: ArgumentHelp("JOB/TASK, or a job with one task; `last` is your newest job", valueName: "task")
+    help: Selector.taskHelp
   )
   var what: Selector
 
@@ -55,7 +56,10 @@ struct SandboxPath: Sendable {
   init(parsing argument: String) throws {
     let parts = argument.split(separator: "/").filter { $0 != "." }
     guard !argument.isEmpty, !argument.hasPrefix("/"), !parts.contains("..") else {
-      throw UsageError("\(argument.quoted) is no path in a sandbox. Write one such as results/a.csv.")
+      throw UsageError(
+        "invalid sandbox path \(argument.quoted)",
+        hint: "use a relative path without .., such as results/a.csv"
+      )
     }
     text = parts.isEmpty ? nil : parts.joined(separator: "/")
   }

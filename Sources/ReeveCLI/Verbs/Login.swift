@@ -8,21 +8,36 @@ import ReeveRuntime
 struct InstallLogin: Verb {
   static let configuration = CommandConfiguration(
     commandName: "login",
-    abstract: "Use a cluster on another machine",
+    abstract: "Store the login for a remote cluster, and use that cluster",
     discussion: """
-      An operator makes the file with `reeve token create`. This command checks it with the cluster, and \
-      copies it to ~/.config/reeve/login. All commands then use this cluster, until `reeve logout`.
+      Examples:
+        reeve login ada.login --name prod  Store the login as the cluster prod
+        reeve ps                           List the jobs on prod
+
+      An operator makes the file with `reeve token create`. This command checks it with the cluster, and copies it \
+      to ~/.config/reeve/clusters. The cluster becomes your default. A stored login with the same name is replaced.
       """
   )
 
-  @Argument(help: "The login, or - for standard input", completion: .file())
+  @Argument(help: "Login file, or - for standard input", completion: .file())
   var file: String
 
+  @Option(help: "Name for --cluster (default: the host of the master)")
+  var name: String?
+
   @OptionGroup var output: JSONOption
-  @OptionGroup var connection: ConnectionOptions
+  @OptionGroup var connection: ConnectTimeoutOption
 
   /// A login has about 1 KB. The limit protects against a wrong file.
   private static let bytesMax = 64 << 10
+
+  func validate() throws {
+    guard let name, !ClusterAddress.isClusterName(name) else { return }
+    throw UsageError(
+      "invalid cluster name \(name.quoted)",
+      hint: "use letters, digits and ._-, such as prod. The name \(ClusterAddress.localName) is reserved"
+    )
+  }
 
   @concurrent func perform() async throws -> Int32 {
     let login = try ClusterLogin(parsing: try read(), from: file == "-" ? "standard input" : file)
@@ -30,26 +45,20 @@ struct InstallLogin: Verb {
     _ = try await ReeveClient.with(cluster, outagePolicy: try connection.outagePolicy) {
       try await $0.racks()
     }
-    let path = ClusterAddress.loginFile()
-    try makeDirectory(URL(filePath: path).deletingLastPathComponent().path)
-    try writeWhole(login.text, to: path)
+    let (store, name) = (try LoginStore(), name ?? LoginStore.usualName(of: login))
+    try store.store(login, as: name)
+    try store.setDefault(name)
     let caller = UserToken(unverified: login.token)?.caller
     let (user, access) = (caller?.user ?? "", caller?.access.rawValue ?? "")
     output.report(
       [
         Field("user", .text(user)), Field("access", .text(access)),
-        Field("addresses", .strings(login.addresses.map(\.description))), Field("file", .text(path)),
+        Field("addresses", .strings(login.addresses.map(\.description))),
+        Field("file", .text(store.path(of: name))), Field("cluster", .text(name)),
       ],
-      line: "logged in to \(login.addresses.list) as \(user) with the access level \(access)"
+      line: "logged in to cluster \(name) (\(login.addresses.list)) as \(user) with access level \(access)"
     )
-    let overriding = ["REEVE_TOKEN_FILE", "REEVE_DATA", "REEVE_ADDRESS"].filter {
-      ClusterAddress.variable($0) != nil
-    }
-    if !overriding.isEmpty, !output.json {
-      StandardError.write(
-        "reeve: your environment overrides this login\nhint: run `unset \(overriding.joined(separator: " "))`\n"
-      )
-    }
+    if !output.json { warnIfOverridden(name) }
     return ExitStatus.done
   }
 
@@ -58,9 +67,7 @@ struct InstallLogin: Verb {
     var (text, buffer) = ([UInt8](), [UInt8](repeating: 0, count: 4_096))
     while text.count < Self.bytesMax {
       let count = descriptor < 0 ? -1 : Foundation.read(descriptor, &buffer, buffer.count)
-      guard count >= 0 else {
-        throw UsageError("\(file.quoted) can't be read: \(String(cString: strerror(errno))). Check the path.")
-      }
+      guard count >= 0 else { throw UsageError.unreadable(file.quoted) }
       if count == 0 { break }
       text += buffer[..<count]
     }
@@ -68,25 +75,123 @@ struct InstallLogin: Verb {
   }
 }
 
+/// Warns if variables lead commands to another cluster than the default.
+private func warnIfOverridden(_ name: String) {
+  var overriding =
+    ["REEVE_TOKEN_FILE", "REEVE_ADDRESS"] + (name == ClusterAddress.localName ? [] : ["REEVE_DATA"])
+  if ClusterAddress.variable("REEVE_CLUSTER") != name { overriding.append("REEVE_CLUSTER") }
+  overriding.removeAll { ClusterAddress.variable($0) == nil }
+  guard !overriding.isEmpty else { return }
+  StandardError.notice(
+    "your environment overrides the default cluster",
+    hint: "run `unset \(overriding.joined(separator: " "))`, or use --cluster \(name)"
+  )
+}
+
 struct RemoveLogin: Verb {
   static let configuration = CommandConfiguration(
     commandName: "logout",
-    abstract: "Remove the login that `reeve login` has installed",
-    discussion: "Copies of the login stay valid. An operator can revoke them with `reeve token revoke`."
+    abstract: "Remove the login for a remote cluster",
+    discussion: """
+      Examples:
+        reeve logout       Remove the login for your default cluster
+        reeve logout prod  Remove the login for the cluster prod
+
+      Without a default cluster, commands use the cluster on this machine. Copies of the login stay valid until an \
+      operator runs `reeve token revoke`.
+      """
   )
+
+  @Argument(help: "Name of the cluster (default: your default cluster)", completion: .clusters)
+  var cluster: String?
 
   @OptionGroup var output: JSONOption
 
   @concurrent func perform() async throws -> Int32 {
-    let path = ClusterAddress.loginFile()
-    let isRemoved = unlink(path) == 0
-    guard isRemoved || errno == ENOENT else {
-      throw UsageError("\(path.quoted) can't be removed: \(String(cString: strerror(errno))).")
-    }
+    let store = try LoginStore()
+    let name = cluster ?? store.defaultName
+    if let name { try store.remove(name) }
     output.report(
-      [Field("removed", .flag(isRemoved))],
-      line: isRemoved ? "logged out" : "no login is installed"
+      [Field("removed", .flag(name != nil)), Field("cluster", .word(name ?? ""))],
+      line: name.map { "logged out of cluster \($0)" }
+        ?? "nothing to remove: no remote cluster is the default"
     )
+    return ExitStatus.done
+  }
+}
+
+struct Clusters: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "clusters",
+    abstract: "List your clusters, or choose the default",
+    discussion: """
+      Examples:
+        reeve clusters           List the clusters that you have logged in to
+        reeve clusters use prod  Make prod the default
+        reeve ps --cluster test  Use another cluster for one command
+
+      The name `local` stands for the cluster on this machine.
+      """,
+    subcommands: [ListClusters.self, UseCluster.self],
+    defaultSubcommand: ListClusters.self
+  )
+}
+
+struct ListClusters: Verb {
+  static let configuration = CommandConfiguration(
+    commandName: "list",
+    abstract: "List the clusters that you have logged in to"
+  )
+
+  @OptionGroup var list: ListOptions
+
+  @concurrent func perform() async throws -> Int32 {
+    let store = try LoginStore()
+    let chosen = store.defaultName
+    var rows = [ClusterRow(name: ClusterAddress.localName, isDefault: chosen == nil)]
+    for name in store.names {
+      var row = ClusterRow(name: name, isDefault: name == chosen)
+      do {
+        let login = try store.login(named: name)
+        let token = UserToken(unverified: login.token)
+        (row.caller, row.addresses) = (token?.caller, login.addresses.map(\.description))
+        row.expires =
+          token.map { WallTime(microseconds: Int64(UInt32(clamping: $0.expires)) * 1_000_000) } ?? .none
+      } catch {
+        StandardError.notice(
+          "the login of cluster \(name) is damaged",
+          hint: "remove it with `reeve logout \(name)`"
+        )
+      }
+      rows.append(row)
+    }
+    let output = ListOutput<ClusterRow>(list.format)
+    output.page(rows)
+    output.end()
+    return ExitStatus.done
+  }
+}
+
+struct UseCluster: Verb {
+  static let configuration = CommandConfiguration(
+    commandName: "use",
+    abstract: "Choose the cluster that commands use by default",
+    discussion: """
+      Examples:
+        reeve clusters use prod   Use the cluster prod
+        reeve clusters use local  Use the cluster on this machine
+      """
+  )
+
+  @Argument(help: "Name of the cluster, from `reeve clusters`", completion: .clusters)
+  var cluster: String
+
+  @OptionGroup var output: JSONOption
+
+  @concurrent func perform() async throws -> Int32 {
+    try LoginStore().setDefault(cluster == ClusterAddress.localName ? nil : cluster)
+    output.report([Field("cluster", .text(cluster))], line: "the default cluster is now \(cluster)")
+    if !output.json { warnIfOverridden(cluster) }
     return ExitStatus.done
   }
 }

@@ -8,12 +8,13 @@ struct Logs: Verb {
     commandName: "logs",
     abstract: "Print the output of tasks",
     discussion: """
-      reeve logs JOB                  all tasks, each line with its task
-      reeve logs --failed JOB         only failed tasks
-      reeve logs -f --tail 10 JOB.17  the last 10 lines of a task, and new ones
+      Examples:
+        reeve logs JOB              Print the output of all tasks
+        reeve logs --failed JOB     Print the output of failed tasks
+        reeve logs -f -n 10 JOB.17  Print the last 10 lines, and follow new ones
 
-      Standard error goes to standard error, unless you select it alone. The exit code is 1 if no line \
-      matches --grep.
+      If you select several tasks, each line starts with the name of its task. A task's standard error \
+      goes to standard error, unless you use --stderr. The exit code is 1 if no line matches --grep.
       """
   )
 
@@ -29,7 +30,7 @@ struct Logs: Verb {
   @Flag(help: "Only failed tasks")
   var failed = false
 
-  @Option(help: ArgumentHelp("Only lines that match this, as in grep -E", valueName: "pattern"))
+  @Option(help: ArgumentHelp("Only lines that match this pattern, as in grep -E", valueName: "pattern"))
   var grep: String?
 
   @Flag(help: "Only standard output")
@@ -44,7 +45,7 @@ struct Logs: Verb {
   @Flag(help: "Leave out the task names before the lines")
   var noPrefix = false
 
-  @Argument(help: ArgumentHelp(Selector.help, valueName: "tasks"))
+  @Argument(help: Selector.help)
   var what: Selector
 
   @OptionGroup var connection: ConnectionOptions
@@ -52,9 +53,9 @@ struct Logs: Verb {
   func validate() throws {
     try what.check()
     guard let tail else { return }
-    guard tail >= 0 else { throw ValidationError("--tail \(tail) is negative. Use --tail 10, for example.") }
+    guard tail >= 0 else { throw UsageError.outOfRange("--tail", tail, use: "0 or more, such as 10") }
     guard tail > 0 || follow else {
-      throw ValidationError("--tail 0 shows only new lines, so it needs -f.")
+      throw UsageError("--tail 0 shows only new lines", hint: "add -f to follow them")
     }
   }
 

@@ -7,6 +7,11 @@ struct Masters: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "masters",
     abstract: "List masters, or promote one to leader",
+    discussion: """
+      Examples:
+        reeve masters          List the leader and the standbys
+        reeve masters promote  Make a standby the leader
+      """,
     subcommands: [ListMasters.self, PromoteMaster.self],
     defaultSubcommand: ListMasters.self
   )
@@ -35,16 +40,16 @@ struct PromoteMaster: Verb {
     commandName: "promote",
     abstract: "Make another master the leader",
     discussion: """
+      Example:
+        reeve masters promote 10.0.0.2:7070
+
       The leader finishes open requests and exits. When it restarts, it is a standby. Running tasks \
       continue.
       """
   )
 
   @Argument(
-    help: ArgumentHelp(
-      "Address of a standby, as `reeve masters` lists it (default: the one that is least behind)",
-      valueName: "host:port"
-    )
+    help: ArgumentHelp("Address of a standby (default: the most up-to-date one)", valueName: "host:port")
   )
   var address: String?
 
@@ -53,7 +58,7 @@ struct PromoteMaster: Verb {
 
   @concurrent func perform() async throws -> Int32 {
     let leader = try await connection.with { try await $0.promote(address) }
-    output.report([Field("address", .text(leader))], line: "\(leader) leads from now on")
+    output.report([Field("address", .text(leader))], line: "\(leader) is now the leader")
     return ExitStatus.done
   }
 }

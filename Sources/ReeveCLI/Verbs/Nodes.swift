@@ -6,8 +6,13 @@ import ReeveOutput
 struct Nodes: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "nodes",
-    abstract:
-      "List, invite, drain, resume, move or remove nodes",
+    abstract: "List, invite, drain, resume, move or remove nodes",
+    discussion: """
+      Examples:
+        reeve nodes               List nodes and their free resources
+        reeve nodes invite        Add a machine
+        reeve nodes drain node-1  Prepare a node for maintenance
+      """,
     subcommands: [
       ListNodes.self, InviteNodes.self, DrainNodes.self, ResumeNodes.self, MoveNodes.self, RemoveNode.self,
       ForgetNode.self,
@@ -37,11 +42,16 @@ struct ListNodes: Verb {
 struct DrainNodes: Verb {
   static let configuration = CommandConfiguration(
     commandName: "drain",
-    abstract: "Take nodes out of service, so that they get no new tasks",
+    abstract: "Stop placing tasks on nodes",
     discussion: """
+      Examples:
+        reeve nodes drain node-1                 Let running tasks finish
+        reeve nodes drain node-1 --deadline 10m  Requeue them after ten minutes
+
       Tasks with a checkpoint are saved, and continue on another node at once. Other tasks can finish. \
-      With --deadline, they are stopped and requeued after this time. This doesn't use up a retry. `reeve \
-      nodes` shows the node as draining, and then as drained, until `reeve nodes resume`.
+      After --deadline, they are stopped and requeued, which doesn't count as a retry.
+
+      `reeve nodes` shows the node as draining, and then as drained, until you run `reeve nodes resume`.
       """
   )
 
@@ -69,26 +79,28 @@ struct DrainNodes: Verb {
     }
     output.report(
       [Field("nodes", .strings(nodes.unpacked)), Field("running", .integer(running))],
-      line:
-        "\(Amounts.count(nodes.unpacked.count, "node")) out of service, \(Amounts.count(running, "task")) running there"
-        + (running > 0 ? outlook : "")
+      line: line(running: running)
     )
     return ExitStatus.done
   }
-}
 
-extension DrainNodes {
-  /// Describes the effect on running tasks.
-  private var outlook: String {
-    ": those with a checkpoint are saved and go on elsewhere, the others run to their end"
-      + (deadline.map { ", for \(Quantity.text($0)) at most" } ?? "")
+  private func line(running: Int) -> String {
+    let all = nodes.unpacked
+    let names = all.count <= 3 ? all.joined(separator: ", ") : Amounts.count(all.count, "node")
+    guard running > 0 else { return "drained \(names): no tasks running" }
+    return "draining \(names): \(Amounts.count(running, "task")) running"
+      + (deadline.map { ", will be stopped in \(Quantity.text($0))" } ?? "")
   }
 }
 
 struct ResumeNodes: Verb {
   static let configuration = CommandConfiguration(
     commandName: "resume",
-    abstract: "Put nodes back into service"
+    abstract: "Let drained nodes get tasks again",
+    discussion: """
+      Example:
+        reeve nodes resume node-1
+      """
   )
 
   @Argument(
@@ -106,7 +118,7 @@ struct ResumeNodes: Verb {
     }
     output.report(
       [Field("nodes", .strings(nodes.unpacked)), Field("resumed", .integer(resumed))],
-      line: "\(Amounts.count(resumed, "node")) in service again"
+      line: "resumed \(Amounts.count(resumed, "node"))"
     )
     return ExitStatus.done
   }
@@ -117,6 +129,9 @@ struct MoveNodes: Verb {
     commandName: "move",
     abstract: "Move nodes to another rack",
     discussion: """
+      Example:
+        reeve nodes move node-1 node-2 --rack east
+
       Running tasks continue. The nodes stay in that rack, even if their agents name another one with \
       --rack. With --as-labelled, they return to the racks that their agents name.
       """
@@ -128,15 +143,16 @@ struct MoveNodes: Verb {
   )
   var nodes: [String]
 
-  @Option(help: "Name of a rack, which can be new") var rack: String?
+  @Option(help: ArgumentHelp("Name of a rack, which can be new", valueName: "name")) var rack: String?
   @Flag(help: "Use the racks that the agents name") var asLabelled = false
 
   @OptionGroup var output: JSONOption
   @OptionGroup var connection: ConnectionOptions
 
   func validate() throws {
-    guard (rack == nil) == asLabelled else {
-      throw ValidationError("where to? Give --rack with a rack's name, or --as-labelled, and not both.")
+    if rack != nil, asLabelled { throw UsageError.conflict("--rack", "--as-labelled") }
+    if rack == nil, !asLabelled {
+      throw UsageError("missing rack", hint: "add --rack NAME, or --as-labelled")
     }
   }
 
@@ -144,13 +160,13 @@ struct MoveNodes: Verb {
     let moved = try await connection.with {
       try await $0.order(.moveNodes(nodes.unpacked, to: rack), [])
     }
-    let outcome = rack.map { "moved to rack \($0)" } ?? "free to go where their agents say"
+    let target = rack.map { "rack \($0)" } ?? "the racks that their agents name"
     output.report(
       [
         Field("nodes", .strings(nodes.unpacked)), Field("rack", .word(rack ?? "")),
         Field("moved", .integer(moved)),
       ],
-      line: "\(Amounts.count(moved, "node")) \(outcome)"
+      line: "moved \(Amounts.count(moved, "node")) to \(target)"
     )
     return ExitStatus.done
   }
@@ -161,9 +177,13 @@ struct ForgetNode: Verb {
     commandName: "forget",
     abstract: "Forget a lost or removed node",
     discussion: """
-      Tasks that wait for the node are requeued, and start again. If an agent with this name returns, it \
-      is a new node, and the tasks that it still runs are stopped. After `reeve nodes remove`, this command \
-      accepts agents with the cluster's token under this name again.
+      Example:
+        reeve nodes forget node-1
+
+      Tasks that wait for the node are requeued. If an agent with this name returns, it is a new node, and \
+      its old tasks are stopped.
+
+      After `reeve nodes remove`, this command lets an agent with the cluster's token use the name again.
       """
   )
 
@@ -180,8 +200,8 @@ struct ForgetNode: Verb {
     let waited = try await connection.with { try await $0.forget(node: node) }
     output.report(
       [Field("node", .text(node)), Field("waited", .integer(waited))],
-      line: "node \(node) is forgotten"
-        + (waited > 0 ? "; \(Amounts.count(waited, "task")) waited for it" : "")
+      line: "forgot node \(node)"
+        + (waited > 0 ? ", \(Amounts.count(waited, "task")) waited for it" : "")
     )
     return ExitStatus.done
   }
@@ -191,6 +211,10 @@ struct Racks: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "racks",
     abstract: "List racks, or move them to another rack scheduler",
+    discussion: """
+      Example:
+        reeve racks -o wide  List racks with the addresses of their schedulers
+      """,
     subcommands: [ListRacks.self, MoveRack.self],
     defaultSubcommand: ListRacks.self
   )
@@ -201,6 +225,9 @@ struct MoveRack: Verb {
     commandName: "move",
     abstract: "Move a rack to another rack scheduler",
     discussion: """
+      Example:
+        reeve racks move east 10.0.0.2:7071
+
       Running tasks continue. No tasks start on the rack while its nodes connect to the other rack \
       scheduler. The rack stays there for as long as that process runs.
       """
@@ -221,7 +248,7 @@ struct MoveRack: Verb {
     }
     output.report(
       [Field("rack", .text(rack)), Field("address", .text(address)), Field("moved", .flag(moved > 0))],
-      line: moved > 0 ? "rack \(rack) goes to \(address)" : "rack \(rack) is at \(address) already"
+      line: moved > 0 ? "moving rack \(rack) to \(address)" : "rack \(rack) is already at \(address)"
     )
     return ExitStatus.done
   }

@@ -10,47 +10,67 @@ struct Policy: Verb {
     abstract: "Show or set the order in which tasks start",
     usage: """
       reeve policy
-      reeve policy set [<policy>] [--criteria <file>] [--backfill] [--preempt] [--placement <rule>]
+      reeve policy set [<policy>] [options]
       """,
     discussion: """
-      priority  the highest priority first, and among equals as under fcfs
-      fcfs      first come, first served
-      sjf       the shortest first, by time limits or by the run times of similar tasks
-      fair      first the user who has the smallest share of the cluster
+      Examples:
+        reeve policy                         Show the policy
+        reeve policy set fair                Share the cluster among users
+        reeve policy set --placement spread  Prefer the least loaded nodes
 
-      A new cluster has `reeve policy set priority --backfill`. Without --backfill, later tasks can \
-      overtake the first one whenever they fit. A new policy applies at once, also to pending tasks. \
-      Running tasks continue, unless they are preempted. Options that you leave out are off.
+      The policies:
+        priority  Highest priority first, and equal ones as under fcfs
+        fcfs      First come, first served
+        sjf       Shortest first, by time limits or the run times of similar tasks
+        fair      The user with the smallest share of the cluster first
 
-      With --placement pack, a task goes to the node on which it leaves the least room. With spread, it \
-      goes to the least loaded one. A new cluster has pack, and a new policy doesn't change it.
+      A new cluster has `priority --backfill`. A new policy applies at once, also to pending tasks. \
+      Running tasks continue, unless they are preempted. Options that you leave out are off, except \
+      --placement, which keeps its value.
       """
   )
 
-  @Argument(help: "`set` changes the policy (default: show it)") var verb: String?
+  @Argument(help: ArgumentHelp("Change the policy instead of showing it", valueName: "set")) var verb: String?
 
   @Argument(help: "One of: \(QueueOrder.words)")
   var policy: String?
 
   @Option(
-    help: "YAML or JSON file with the terms of priorities and the shares of users; - reads standard input",
+    help: ArgumentHelp(
+      "YAML or JSON file with priority terms and user shares",
+      discussion: "Use - for standard input.",
+      valueName: "file"
+    ),
     completion: .file(extensions: ["yaml", "yml", "json"])
   )
   var criteria: String?
 
   @Flag(
-    help:
-      "Let tasks overtake the first one only if they don't delay it (EASY)"
+    help: ArgumentHelp(
+      "Let tasks overtake the first one only if they don't delay it",
+      discussion: "Without this option, they overtake it whenever they fit."
+    )
   )
   var backfill = false
 
   @Flag(
-    help:
-      "Stop and requeue tasks of a lower priority if the first one has no room (only for priority)"
+    help: ArgumentHelp(
+      "Stop and requeue less urgent tasks to make room",
+      discussion: "This needs the policy priority."
+    )
   )
   var preempt = false
 
-  @Option(help: "Choice of nodes for tasks without their own --placement")
+  @Option(
+    help: ArgumentHelp(
+      "Rule for choosing nodes, unless a task has its own",
+      discussion: """
+        With pack, a task goes to the node that it fills up most. With spread, it goes to the least loaded \
+        node. A new cluster has pack.
+        """,
+      valueName: "rule"
+    )
+  )
   var placement: PlacementRule?
 
   @OptionGroup var output: JSONOption
@@ -70,25 +90,24 @@ struct Policy: Verb {
   private func order() throws -> OperatorCommand? {
     guard verb == nil || verb == "set" else {
       throw UsageError(
-        "\((verb ?? "").quoted) is nothing that can be done with a policy. Write: reeve policy set priority"
+        "unknown command \((verb ?? "").quoted) for `reeve policy`",
+        hint: "use `reeve policy set POLICY`"
       )
     }
     guard let policy else {
       guard criteria == nil, !backfill, !preempt else {
         throw UsageError(
-          """
-          --criteria, --backfill and --preempt are set with a policy. \
-          Write: reeve policy set priority --criteria FILE
-          """
+          "--criteria, --backfill and --preempt need a policy",
+          hint: "name it, as in `reeve policy set priority --backfill`"
         )
       }
       guard verb != nil else {
         guard placement == nil else {
-          throw UsageError("--placement is for setting it. Write: reeve policy set --placement spread")
+          throw UsageError("--placement needs `set`", hint: "use `reeve policy set --placement spread`")
         }
         return nil
       }
-      guard let placement else { throw UsageError("which policy? Use one of: \(QueueOrder.words).") }
+      guard let placement else { throw UsageError("missing policy", hint: "use one of: \(QueueOrder.words)") }
       return .placement(placement)
     }
     var setting = try PolicySetting(
@@ -106,10 +125,13 @@ extension PolicySetting {
   /// Creates a policy from options of the command line.
   package init(word: String, criteria file: String?, backfills: Bool, preempts: Bool = false) throws {
     guard let order = QueueOrder(word: word) else {
-      throw UsageError("\(word.quoted) is no policy. Use one of: \(QueueOrder.words).")
+      throw UsageError("invalid policy \(word.quoted)", hint: "use one of: \(QueueOrder.words)")
     }
     guard order == .priority || !preempts else {
-      throw UsageError("--preempt is for the policy priority; \(order.word) does not look at priorities.")
+      throw UsageError(
+        "--preempt has no effect under the policy \(order.word)",
+        hint: "leave it out, or use the policy priority"
+      )
     }
     guard let file else {
       self.init(order, backfills: backfills, preempts: preempts)
@@ -117,7 +139,8 @@ extension PolicySetting {
     }
     guard order == .priority || order == .fair else {
       throw UsageError(
-        "--criteria are for the policies priority and fair; \(order.word) looks at nothing of them."
+        "--criteria has no effect under the policy \(order.word)",
+        hint: "leave it out, or use the policy priority or fair"
       )
     }
     self.init(order, backfills: backfills, preempts: preempts, criteria: try readCriteria(try readFile(file)))

@@ -8,30 +8,38 @@ struct Ps: Verb {
   static let configuration = CommandConfiguration(
     commandName: "ps",
     abstract: "List jobs, or the tasks of a job",
-    discussion: "Without --all, you see jobs that haven't ended, and jobs that ended within the last hour."
+    discussion: """
+      Examples:
+        reeve ps                         List current jobs
+        reeve ps -a -u ada               List all jobs of a user
+        reeve ps nightly --state failed  List the failed tasks of a job
+
+      Without --all, you see jobs that haven't ended, and jobs that ended within the last hour. DONE \
+      counts the completed tasks. AGE is the time since the submission, and TIME stops at the job's end.
+      """
   )
 
   @Argument(
-    help: ArgumentHelp("Only these tasks: \(Selector.help)", valueName: "tasks")
+    help: Selector.help
   )
   var what: Selector?
 
-  @Option(help: "Only this state")
+  @Option(help: "Only jobs or tasks in this state")
   var state: ShownState?
 
-  @Option(help: "Only this user")
+  @Option(name: [.customShort("u"), .long], help: "Only jobs or tasks of this user")
   var user: String?
 
   @Option(help: "Only tasks with an attempt on this node")
   var node: String?
 
-  @Flag(help: "Also jobs that ended more than an hour ago")
+  @Flag(name: [.customShort("a"), .long], help: "Also list jobs that ended more than an hour ago")
   var all = false
 
-  @Flag(help: "List ready tasks in the order in which they start")
+  @Flag(help: "List queued tasks in the order in which they start")
   var queue = false
 
-  @Option(help: "Number of jobs, the newest first, or of ready tasks")
+  @Option(help: ArgumentHelp("Largest number of jobs or queued tasks to list", valueName: "n"))
   var limit = 1_000
 
   @Flag(name: .shortAndLong, help: "Update the list until you press Ctrl-C")
@@ -42,9 +50,17 @@ struct Ps: Verb {
 
   func validate() throws {
     try what?.check()
-    guard limit > 0 else { throw ValidationError("--limit is 1 or more; \(limit) would list nothing.") }
-    if queue, node != nil { throw ValidationError("--queue lists what is on no node yet: leave --node out.") }
-    if queue, what != nil { throw ValidationError("--queue lists all that waits: name no job with it.") }
+    guard limit > 0 else { throw UsageError.outOfRange("--limit", limit, use: "1 or more") }
+    if queue, node != nil {
+      throw UsageError.conflict("--queue", "--node", hint: "leave out --node: queued tasks have no node yet")
+    }
+    if queue, what != nil {
+      throw UsageError.conflict(
+        "--queue",
+        "a job",
+        hint: "list its waiting tasks with `reeve ps JOB --state pending`"
+      )
+    }
   }
 
   @concurrent func perform() async throws -> Int32 {
@@ -74,7 +90,12 @@ struct Ps: Verb {
     let output = ListOutput<JobRow>(list.format)
     output.page(jobs.map { JobRow($0) })
     output.end()
-    if jobs.count == limit { StandardError.write("reeve: these are the newest \(limit); see --limit\n") }
+    if jobs.count == limit {
+      StandardError.notice(
+        "showing the newest \(Amounts.count(limit, "job"))",
+        hint: "see more with a larger --limit"
+      )
+    }
   }
 
   private func listTasks(_ client: ReeveClient) async throws {

@@ -13,26 +13,28 @@ struct ResetStore: Verb {
     commandName: "reset",
     abstract: "Make a new cluster if the journal of the old one is lost",
     discussion: """
-      A master doesn't start if a part of its journal is missing. If you can, put the latest files back. \
-      If you can't, stop the cluster and run this command on its data directory. It stops the tasks that \
-      still run on this machine's nodes, and keeps all files in DIR/replaced. The next start makes a new \
-      cluster, and the nodes in this directory join it.
+      Examples:
+        reeve store reset         Replace the cluster
+        reeve store reset --keep  Continue with the jobs that are left
 
-      Nodes on other machines belong to the old cluster. Run the command there, too, with the data \
-      directory of the agent.
+      A master doesn't start if a part of its journal is missing. If you can, restore the latest files. \
+      Otherwise stop the cluster, and run this command on its data directory.
 
-      With --keep, the cluster continues with the jobs that are left. Everything that happened later is \
-      lost.
+      The command stops the tasks on this machine, and moves all files to DIR/replaced. The next start \
+      makes a new cluster, and the nodes in this directory join it. On other machines, run the command \
+      with the data directory of the agent.
+
+      With --keep, the cluster continues with the jobs that are left. All later changes are lost.
       """
   )
 
-  @Option(help: "Data directory (default: REEVE_DATA, or ~/.local/state/reeve)")
+  @Option(help: DataDirectory.help)
   var data: String?
 
   @OptionGroup var store: StoreOption
 
   @Flag(help: "Continue with the part of the journal that is left") var keep = false
-  @Flag(name: .shortAndLong, help: "Don't ask") var yes = false
+  @Flag(name: .shortAndLong, help: "Don't ask for confirmation") var yes = false
 
   @OptionGroup var output: JSONOption
 
@@ -46,7 +48,8 @@ struct ResetStore: Verb {
       throw Refusal(
         .notFound,
         field: "data",
-        "There is no directory \(path.quoted). Name another with --data."
+        "directory \(path.quoted) not found",
+        hint: "name the data directory with --data"
       )
     }
     let directory = try DataDirectory(holding: path)
@@ -65,7 +68,7 @@ struct ResetStore: Verb {
     output.report(
       [Field("kept", .flag(false)), Field("ended", .integer(ended)), Field("files", .text(kept))],
       line:
-        "the next start makes a new cluster; \(Amounts.count(ended, "task")) ended, old files are in \(kept)"
+        "the next start makes a new cluster: stopped \(Amounts.count(ended, "task")), old files are in \(kept)"
     )
     return ExitStatus.done
   }
@@ -77,12 +80,12 @@ struct ResetStore: Verb {
     let jobs = loss.jobs.map { "\(Amounts.count($0, "job")) with \(Amounts.count(loss.tasks ?? 0, "task"))" }
     let what =
       keep
-      ? "\(cluster) continues with \(jobs ?? "what can be read"). Everything later is lost."
-      : "\(cluster) is given up: \(jobs ?? "its jobs cannot be read any more")."
+      ? "\(cluster) will continue with \(jobs ?? "the readable jobs"), and lose all later changes"
+      : "\(cluster) will be replaced, and lose \(jobs ?? "all jobs")"
     guard isatty(STDIN_FILENO) == 1 else {
-      throw UsageError("\(what) Say --yes to do that without being asked.")
+      throw UsageError(what, hint: "confirm this with --yes")
     }
-    StandardError.write("reeve: \(what)\nType yes to go on: ")
-    guard readLine() == "yes" else { throw UsageError("Nothing has been changed.") }
+    StandardError.write("reeve: \(what)\nType yes to continue: ")
+    guard readLine() == "yes" else { throw UsageError("nothing was changed") }
   }
 }

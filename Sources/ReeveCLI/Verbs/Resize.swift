@@ -8,12 +8,16 @@ struct Resize: Verb {
     commandName: "resize",
     abstract: "Change the resources of a running task",
     discussion: """
-      The task stays on its node, which can only give free resources. The change applies to this attempt. \
-      The next one starts with the original request.
+      Examples:
+        reeve resize train --memory +2GiB  Give the task more memory
+        reeve resize train --cpus 4        Set its CPUs
+
+      The task stays on its node, so it can get only free resources of that node. The next attempt starts \
+      with the original request.
       """
   )
 
-  @Argument(help: ArgumentHelp("JOB/TASK, or JOB.17 of its array", valueName: "task")) var what: Selector
+  @Argument(help: Selector.taskHelp) var what: Selector
   @OptionGroup var size: ResizeOptions
 
   @OptionGroup var connection: ConnectionOptions
@@ -31,7 +35,7 @@ struct Resize: Verb {
         task = try await client.task(selector, details: false)
       }
       guard task.state == .running else {
-        throw Refusal(.conflict, "\(task.fullName) does not run: only what runs can be resized.")
+        throw Refusal(.conflict, "\(task.fullName) isn't running", hint: "you can resize only running tasks")
       }
       StandardOutput.write(try await client.resize(task, size.change).line)
       return ExitStatus.done

@@ -15,7 +15,7 @@ import ReeveRack
 /// Options of all roles.
 struct RoleOptions: ParsableArguments {
   @Option(
-    help: ArgumentHelp("Own address; port 0 takes a free one", valueName: "host:port"),
+    help: ArgumentHelp("Address to listen on (default: 127.0.0.1, any free port)", valueName: "host:port"),
     transform: { try Address(parsing: $0) }
   )
   var address = RoleOptions.defaultAddress
@@ -37,7 +37,7 @@ struct RoleOptions: ParsableArguments {
 /// The option to end with the parent process. Programs that start clusters use it, because they may die
 /// early.
 struct ParentDeathPipeOption: ParsableArguments {
-  @Flag(help: ArgumentHelp("Ends with the process that started it.", visibility: .hidden))
+  @Flag(help: ArgumentHelp("Exit with the parent process", visibility: .hidden))
   var exitWithParent = false
 
   func follow() { if exitWithParent { ParentDeathPipe.follow() } }
@@ -47,7 +47,8 @@ struct ParentDeathPipeOption: ParsableArguments {
 struct AdvertiseOption: ParsableArguments {
   @Option(
     help: ArgumentHelp(
-      "Address for other machines, if a proxy or NAT changes it (default: --address)",
+      "Address that other machines use (default: --address)",
+      discussion: "Set it if a proxy or NAT changes the address.",
       valueName: "host:port"
     ),
     transform: { try Address(parsing: $0) }
@@ -84,7 +85,8 @@ struct MetricsOption: ParsableArguments {
 struct SnapshotOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
-      "Growth of the journal between two snapshots, but at least half of a snapshot",
+      "Growth of the journal between two snapshots (default: 16MiB)",
+      discussion: "The journal always grows by at least half of a snapshot.",
       valueName: "size"
     ),
     transform: { try Quantity.bytes($0, field: "") }
@@ -99,9 +101,8 @@ struct SnapshotOptions: ParsableArguments {
 struct MasterLocator: ParsableArguments {
   @Option(
     help: ArgumentHelp(
-      """
-      Addresses of the masters, comma-separated (default: REEVE_ADDRESS, or as in the data directory)
-      """,
+      "Addresses of the masters, comma-separated [env: REEVE_ADDRESS]",
+      discussion: "The default comes from the data directory.",
       valueName: "host:port"
     )
   )
@@ -109,7 +110,8 @@ struct MasterLocator: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "The cluster's file `token` (default: REEVE_TOKEN_FILE, or as in the data directory)",
+      "File with the cluster's token [env: REEVE_TOKEN_FILE]",
+      discussion: "The default is `token` in the data directory.",
       valueName: "file"
     )
   )
@@ -128,8 +130,9 @@ struct MasterLocator: ParsableArguments {
 struct StoreOption: ParsableArguments {
   @Option(
     help: ArgumentHelp(
-      "The etcd cluster that masters on several machines share (default: REEVE_STORE, or none)",
-      valueName: "etcd://host:port,…"
+      "Keep the journal in this etcd cluster [env: REEVE_STORE]",
+      discussion: "Write etcd://HOST:PORT,HOST:PORT. Masters on several machines need it.",
+      valueName: "url"
     ),
     transform: { text in
       _ = try EtcdURL(parsing: text)
@@ -162,23 +165,28 @@ struct MasterRole: Verb {
     commandName: "master",
     abstract: "Run a master",
     discussion: """
-      If several masters have the same data directory, one of them leads, and the others are standbys. \
-      They follow its journal and pass requests on to it. If the leader dies or hangs for three seconds, a \
-      standby takes over. With --store, masters can run on several machines and share an etcd cluster.
+      Example:
+        reeve master --address 10.0.0.1:7070
+
+      Most clusters use `reeve server`, which also runs a rack scheduler.
+
+      If several masters have the same data directory, one is the leader and the others are standbys. If \
+      the leader dies or hangs for three seconds, a standby takes over. With --store, masters can run on \
+      several machines.
       """
   )
 
-  @Option(help: "Data directory (default: REEVE_DATA, or ~/.local/state/reeve)")
+  @Option(help: DataDirectory.help)
   var data: String?
 
   @Option(
-    help: ArgumentHelp("Size of racks for nodes that don't name one", valueName: "nodes")
+    help: ArgumentHelp("Nodes per rack, for nodes that don't name a rack", valueName: "n")
   )
   var rackSize = Limits.defaultRackSize
 
   func validate() throws {
     guard Limits.rackSize.contains(rackSize) else {
-      throw ValidationError("--rack-size: \(rackSize) is out of range. Use 1 to 10000, such as 40.")
+      throw UsageError.outOfRange("--rack-size", rackSize, use: "1 to 10000, such as 40")
     }
   }
 
@@ -219,11 +227,9 @@ struct MasterRole: Verb {
   }
 }
 
-/// Throws a `ValidationError` if `name` is no valid name.
+/// Checks a name in the `validate` of a command.
 func check(_ name: String, of what: String, as option: String) throws {
-  do throws(Refusal) {
-    try TaskName.validate(name, of: what, field: option)
-  } catch { throw ValidationError("\(option): \(error.message)") }
+  try TaskName.validate(name, of: what, field: option)
 }
 
 struct RackRole: Verb {
@@ -231,15 +237,21 @@ struct RackRole: Verb {
     commandName: "rack",
     abstract: "Run a rack scheduler",
     discussion: """
-      New racks are assigned to one of the running rack schedulers. If a rack scheduler is away for three \
-      seconds, another one takes over its racks. Running tasks continue. A rack that is reserved with \
-      --name returns to its own process.
+      Example:
+        reeve rack --master 10.0.0.1:7070 --address 10.0.0.2:7071 --token-file token
+
+      The master assigns each rack to a running rack scheduler. If a rack scheduler is away for three \
+      seconds, another one takes over its racks. Running tasks continue.
       """
   )
 
   @Option(
     help: ArgumentHelp(
-      "Reserve this rack for this process (repeatable). The master can assign more racks to it"
+      "Reserve this rack for this process (repeatable)",
+      discussion: """
+        The rack returns to this process after a restart. The master can assign more racks to it.
+        """,
+      valueName: "rack"
     )
   )
   var name: [String] = []
@@ -247,7 +259,7 @@ struct RackRole: Verb {
   func validate() throws {
     for one in name { try check(one, of: "rack", as: "--name") }
     if let twice = name.first(where: { one in name.count { $0 == one } > 1 }) {
-      throw ValidationError("--name \(twice.quoted) is there twice: each rack has one scheduler.")
+      throw UsageError("--name \(twice.quoted) is given twice", hint: "name each rack once")
     }
   }
 

@@ -6,15 +6,17 @@ struct Run: Verb {
   static let configuration = CommandConfiguration(
     commandName: "run",
     abstract: "Run a command and show its output",
-    usage: "reeve run [<options>] -- <command> [<argument> ...]",
+    usage: "reeve run [options] -- <command> [<argument>...]",
     discussion: """
-      reeve run -- python3 job.py                     in the current directory
-      reeve run --memory 4GiB --cpus 2 -- ./simulate  with more memory and CPUs
+      Examples:
+        reeve run -- python3 job.py           Run in the current directory
+        reeve run -c 2 -m 4GiB -- ./simulate  Request CPUs and memory
+        reeve run --upload -- make test       Run in a copy of this directory
 
       Standard input is passed on. Ctrl-C, SIGTERM and SIGHUP cancel the command, unless you use --keep.
 
       The exit code is that of the command, or 128 + n if signal n ended it. It is 127 or 126 if the \
-      command can't be started, and 125 if it never ran to an end of its own.
+      command can't be started, and 125 if it didn't run to its end for another reason.
       """
   )
 
@@ -23,11 +25,11 @@ struct Run: Verb {
 
   @Flag(
     name: [.customShort("n"), .customLong("no-stdin")],
-    help: "Don't read standard input, such as in a loop that reads lines"
+    help: "Don't read standard input, such as in a loop over lines"
   )
   var ignoresInput = false
 
-  @Flag(help: "Keep the command running if this one is interrupted")
+  @Flag(help: "Keep the command running if `reeve run` is interrupted")
   var keep = false
 
   @Argument(parsing: .postTerminator, help: "The command and its arguments, after `--`")

@@ -85,7 +85,9 @@ struct RunSession: Sendable {
             StandardError.write("reeve: \(earlier.line)\n")
           }
           if job.givesPriorities { await client.noticeIgnoredPriorities() }
-          if keeps { Interruption.explain("the job goes on. Follow with: reeve logs -f \(submitted.id)") }
+          if keeps {
+            Interruption.explain("the job continues", hint: "follow it with `reeve logs -f \(submitted.id)`")
+          }
           start { .ended(try await follow(submitted.id)) }
           if StandardError.isTerminal { noticeQueue(submitted.id) }
           // The stored job may expect its input from a client.
@@ -96,7 +98,7 @@ struct RunSession: Sendable {
           interruption = reason
           if let id { cancel(id) } else { limitSubmission() }
           if case .signal = reason {
-            StandardError.write("\nreeve: cancelling the job; interrupt again to stop waiting for its end\n")
+            StandardError.write("\nreeve: cancelling the job. Interrupt again to stop waiting for its end\n")
           }
         case .ended(let end): return try status(of: end, interruption)
         case .failed(let error):
@@ -188,10 +190,9 @@ struct RunSession: Sendable {
     interruption.report()
     if !keeps {
       let name = id ?? job.id
-      StandardError.write(
-        name.text.isEmpty
-          ? "reeve: the job may have been submitted. To find it: reeve ps\n"
-          : "reeve: job \(name) may still run. To end it: reeve cancel \(name)\n"
+      StandardError.notice(
+        name.text.isEmpty ? "the job may have been submitted" : "job \(name) may still run",
+        hint: name.text.isEmpty ? "look for it with `reeve ps`" : "stop it with `reeve cancel \(name)`"
       )
     }
     return interruption.status
@@ -203,7 +204,11 @@ struct RunSession: Sendable {
       StandardError.write("reeve: \(missing)\n")
     }
     guard let task = end.task else {
-      throw Refusal(.unavailable, "The master didn't say how the job ended.")
+      throw Refusal(
+        .unavailable,
+        "the master didn't report how the job ended",
+        hint: "see its state with `reeve show last`"
+      )
     }
     if let interruption, interruption.replaces(task) {
       interruption.report()

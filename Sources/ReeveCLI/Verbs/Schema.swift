@@ -6,7 +6,10 @@ struct Schema: ParsableCommand {
     commandName: "schema",
     abstract: "Print the JSON Schema of job files",
     discussion: """
-      Editors use it to complete and explain the keys (draft 2020-12). `reeve submit --dry-run` also \
+      Example:
+        reeve schema > job.schema.json
+
+      Editors use the schema (draft 2020-12) to complete and explain keys. `reeve submit --dry-run` also \
       checks rules that a schema can't express.
       """
   )

@@ -10,12 +10,11 @@ struct ServerRole: Verb {
     commandName: "server",
     abstract: "Run a master and a rack scheduler for agents on any machine",
     discussion: """
-      Start the server, and invite each node. The invitation is a command for the node:
+      Examples:
+        reeve server --address 10.0.0.1:7070  Start the server
+        reeve nodes invite                    Print the command for a new node
 
-        reeve server --address 10.0.0.1:7070
-        reeve nodes invite
-
-      Both processes restart when they die, and log to standard error. The rack scheduler uses the port \
+      Both processes restart if they die, and log to standard error. The rack scheduler uses the port \
       after that of --address. The web page uses the tenth port after it, if that is free.
       """
   )
@@ -26,7 +25,7 @@ struct ServerRole: Verb {
   )
   var address = Address(host: "127.0.0.1", port: 7070)
 
-  @Option(help: "Data directory (default: REEVE_DATA, or ~/.local/state/reeve)")
+  @Option(help: DataDirectory.help)
   var data: String?
 
   @OptionGroup var store: StoreOption
@@ -43,14 +42,15 @@ struct ServerRole: Verb {
 
   func validate() throws {
     guard Self.ports.contains(address.port) else {
-      throw ValidationError(
-        "--address: port \(address.port) is out of range. Use 1 to \(Self.ports.upperBound), such as 7070."
+      throw UsageError(
+        "--address: port \(address.port) is out of range",
+        hint: "use 1 to \(Self.ports.upperBound), such as 7070"
       )
     }
     guard !address.isAnywhere else {
-      throw ValidationError(
-        "--address: agents can't connect to \(address.host). "
-          + "Use an address of this machine, such as 10.0.0.1:7070."
+      throw UsageError(
+        "--address: agents can't connect to \(address.host)",
+        hint: "use an address of this machine, such as 10.0.0.1:7070"
       )
     }
   }
@@ -100,7 +100,7 @@ struct ServerRole: Verb {
       }
       if answer != nil { return }
       guard roles.deaths(of: "master") < LocalCluster.startsMax else {
-        throw Refusal(.unavailable, "The master doesn't start. Its messages above say why.")
+        throw Refusal(.unavailable, "the master doesn't start", hint: "see its messages above for the reason")
       }
       try await Task.sleep(for: .milliseconds(20))
     }

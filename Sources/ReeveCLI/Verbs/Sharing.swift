@@ -7,6 +7,10 @@ struct Frameworks: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "frameworks",
     abstract: "List frameworks and their shares, or remove one",
+    discussion: """
+      Example:
+        reeve frameworks -o wide  List frameworks with a full explanation
+      """,
     subcommands: [ListFrameworks.self, RemoveFramework.self],
     defaultSubcommand: ListFrameworks.self
   )
@@ -15,11 +19,11 @@ struct Frameworks: ParsableCommand {
 struct ListFrameworks: Verb {
   static let configuration = CommandConfiguration(
     commandName: "list",
-    abstract: "List frameworks, their shares, and why they get no more",
+    abstract: "List frameworks and their shares",
     discussion: """
-      `batch` is the built-in framework, which owns the queue. A share is the largest part of the \
-      cluster's CPUs, memory or disk that a framework has or is offered. Its fair share follows from the \
-      weights of roles and from all requests.
+      `batch` is the built-in framework, which owns the queue. A share is the largest fraction of the \
+      cluster's CPUs, memory or disk that a framework has or is offered. REASON says why a framework gets \
+      no more resources.
       """
   )
 
@@ -38,7 +42,11 @@ struct ListFrameworks: Verb {
 struct RemoveFramework: Verb {
   static let configuration = CommandConfiguration(
     commandName: "remove",
-    abstract: "Remove a framework for good, and cancel its tasks"
+    abstract: "Remove a framework permanently, and cancel its tasks",
+    discussion: """
+      Example:
+        reeve frameworks remove wordcount
+      """
   )
 
   @Argument(help: ArgumentHelp("ID of the framework, as `reeve frameworks` lists it", valueName: "framework"))
@@ -53,8 +61,8 @@ struct RemoveFramework: Verb {
     }
     output.report(
       [Field("framework", .text(framework)), Field("ended", .integer(ended))],
-      line: "framework \(framework) is removed"
-        + (ended > 0 ? "; \(Amounts.count(ended, "task")) had not ended" : "")
+      line: "removed framework \(framework)"
+        + (ended > 0 ? ", cancelling \(Amounts.count(ended, "task"))" : "")
     )
     return ExitStatus.done
   }
@@ -63,7 +71,11 @@ struct RemoveFramework: Verb {
 struct Offers: Verb {
   static let configuration = CommandConfiguration(
     commandName: "offers",
-    abstract: "List offers that frameworks haven't answered yet"
+    abstract: "List offers that frameworks haven't answered yet",
+    discussion: """
+      Example:
+        reeve offers
+      """
   )
 
   @OptionGroup var list: ListOptions
@@ -82,6 +94,11 @@ struct Roles: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "roles",
     abstract: "List roles and their shares, or set weights and quotas",
+    discussion: """
+      Examples:
+        reeve roles --users                  List the shares of users
+        reeve roles set research --weight 2  Double a role's fair share
+      """,
     subcommands: [ListRoles.self, SetRole.self, ForgetRole.self],
     defaultSubcommand: ListRoles.self
   )
@@ -93,8 +110,8 @@ struct ListRoles: Verb {
     abstract: "List roles and their shares",
     discussion: """
       Each framework belongs to a role, and the queue belongs to `batch`. Roles share the cluster by their \
-      weights (Dominant Resource Fairness). The role that has the least of its fair share comes first. \
-      Shares of the last hour are averages, for as long as the current master leads.
+      weights (Dominant Resource Fairness). SHARE 1H and FAIR 1H are averages of the last hour under the \
+      current leader.
       """
   )
 
@@ -129,13 +146,13 @@ struct SetRole: Verb {
     commandName: "set",
     abstract: "Set the weight, guarantee or limit of a role",
     discussion: """
-      A role below its guarantee takes precedence over others, and no role gets more than its limit. \
-      Resources that you don't name aren't limited. The change applies at once.
-
       Examples:
         reeve roles set research --weight 2
         reeve roles set research --guarantee cpus=64,memory=256GiB --limit cpus=512
         reeve roles set research --limit none
+
+      A role below its guarantee takes precedence over others, and no role gets more than its limit. \
+      Resources that you don't name aren't limited. The change applies at once.
       """
   )
 
@@ -152,7 +169,9 @@ struct SetRole: Verb {
   )
   var guarantee: String?
 
-  @Option(help: ArgumentHelp("The most resources that the role can get, or `none`", valueName: "amounts"))
+  @Option(
+    help: ArgumentHelp("Largest amount of resources that the role can get, or `none`", valueName: "amounts")
+  )
   var limit: String?
 
   @OptionGroup var output: JSONOption
@@ -169,14 +188,14 @@ struct SetRole: Verb {
     return try await connection.with { client in
       _ = try await client.order(.role(change), [])
       let row = try await client.roles().first { $0.role.name == role }.map { RoleRow($0) }
-      output.report(row?.fields ?? [], line: "role \(role) is set")
+      output.report(row?.fields ?? [], line: "updated role \(role)")
       return ExitStatus.done
     }
   }
 
   private static func weight(_ text: String) throws -> Double {
     guard let weight = Double(text) else {
-      throw UsageError("weight \(text.quoted) is no number. Write one above 0, such as 2 or 0.5.")
+      throw UsageError("invalid weight \(text.quoted)", hint: "use a number above 0, such as 2 or 0.5")
     }
     return weight
   }
@@ -185,7 +204,11 @@ struct SetRole: Verb {
 struct ForgetRole: Verb {
   static let configuration = CommandConfiguration(
     commandName: "forget",
-    abstract: "Reset a role to weight 1, without guarantee and limit"
+    abstract: "Reset a role to weight 1, without guarantee and limit",
+    discussion: """
+      Example:
+        reeve roles forget research
+      """
   )
 
   @Argument(help: ArgumentHelp("Name of the role, as `reeve roles` lists it", valueName: "role")) var role:
@@ -196,7 +219,7 @@ struct ForgetRole: Verb {
 
   @concurrent func perform() async throws -> Int32 {
     _ = try await connection.with { try await $0.order(.forgetRole(role), []) }
-    output.report([Field("role", .text(role))], line: "role \(role) is as if it had never been set")
+    output.report([Field("role", .text(role))], line: "reset role \(role)")
     return ExitStatus.done
   }
 }

@@ -2,47 +2,65 @@ import ArgumentParser
 import ReeveClient
 import ReeveModel
 import ReeveOutput
+import ReeveRuntime
 
 struct Show: Verb {
   static let configuration = CommandConfiguration(
     commandName: "show",
-    abstract: "Print all details of a job or a task"
+    abstract: "Show the state and the details of a job or a task",
+    discussion: """
+      Examples:
+        reeve show last                Show your newest job
+        reeve show nightly.17          Show a task of an array
+        reeve show nightly.17 -o wide  Show all fields of the task
+
+      If a job has only one task, the summary shows that task.
+      """
   )
 
   @Argument(
     help: ArgumentHelp(
-      "JOB, JOB/TASK, or JOB.17 of its array; `last` is your newest job",
+      "JOB, JOB/TASK, or JOB.17 (of an array)",
+      discussion: "`last` is your newest job.",
       valueName: "job[/task]"
     )
   )
   var what: Selector
 
-  @Flag(help: "The time of each step of a task, as long as it is known")
+  @Flag(help: "Show the time of each step of a task")
   var timeline = false
+
+  enum ShowFormat: String, ExpressibleByArgument, CaseIterable { case wide, json }
+
+  @Option(
+    name: [.customShort("o"), .customLong("output")],
+    help: ArgumentHelp("Print all fields instead of the summary", valueName: "format")
+  )
+  var format: ShowFormat?
 
   @OptionGroup var output: JSONOption
   @OptionGroup var connection: ConnectionOptions
 
-  func validate() throws {
-    try what.check()
-  }
+  private var isJSON: Bool { output.json || format == .json }
+  private var isSummary: Bool { format == nil && !output.json }
+
+  func validate() throws { try what.check() }
 
   @concurrent func perform() async throws -> Int32 {
     try await connection.with { client in
       let selector = try await what.resolve(client)
       if timeline {
         let steps = Timeline(try await client.task(selector, details: true))
-        StandardOutput.write(output.json ? JSON.line(.object(steps.fields)) + "\n" : steps.text)
+        StandardOutput.write(isJSON ? JSON.line(.object(steps.fields)) + "\n" : steps.text)
         return ExitStatus.done
       }
       let jobs = selector.task == nil && selector.label == nil ? try await self.jobs(selector, client) : []
-      if let job = jobs.first {
-        show(JobRow(job).fields, cancelledBy: job.cancelledBy)
+      // People who ask for a job with a single command want to see that command.
+      if let job = jobs.first, !isSummary || job.counts.total != 1 || job.isOpen {
+        show(job)
       } else {
         let task = try await client.task(selector, details: true)
-        let job = try await client.job(task.job)
-        let fields = TaskRow(task, labels: job.labels).fields + [Field("keptUntil", .time(job.keptUntil))]
-        show(fields, cancelledBy: [task.details?.cancelledBy ?? ""].filter { !$0.isEmpty })
+        show(task, of: try await client.job(task.job))
       }
       return ExitStatus.done
     }
@@ -59,8 +77,21 @@ struct Show: Verb {
     }
   }
 
+  private func show(_ job: JobProgress) {
+    guard isSummary else { return show(JobRow(job).fields, cancelledBy: job.cancelledBy) }
+    StandardOutput.write(Summary(job).text)
+  }
+
+  private func show(_ task: TaskView, of job: JobProgress) {
+    guard !isSummary else {
+      return StandardOutput.write(Summary(task, of: job, at: BootClock().now().wall).text)
+    }
+    let fields = TaskRow(task, labels: job.labels).fields + [Field("keptUntil", .time(job.keptUntil))]
+    show(fields, cancelledBy: [task.details?.cancelledBy ?? ""].filter { !$0.isEmpty })
+  }
+
   private func show(_ fields: [Field], cancelledBy users: [String]) {
-    if output.json {
+    if isJSON {
       let more = users.isEmpty ? [] : [Field("cancelledBy", .strings(users))]
       StandardOutput.write(JSON.pretty(.object(fields + more)) + "\n")
     } else {

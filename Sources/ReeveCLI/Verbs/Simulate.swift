@@ -5,29 +5,36 @@ package struct Simulate: ParsableCommand, Sendable {
   package static let configuration = CommandConfiguration(
     abstract: "Test simulated clusters with faults, or replay job logs",
     usage: """
-      reeve simulate [--seed <seed>] [--seeds <seeds>] [--nodes <nodes>] [--racks <racks>] [--jobs <jobs>] [--trace]
-      reeve simulate <log> ... [--cores <cores>] [--policy <policy>] [--backfill] [--max-jobs <max-jobs>] [--starts <file>]
+      reeve simulate [options]
+      reeve simulate [options] <log>...
       """,
     discussion: """
-      Each seed makes one world: machines, racks, users, and what goes wrong. The cores that decide in it are those that \
-      run in production. The same seed gives the same world; a finding names the command that runs it again.
+      Examples:
+        reeve simulate --seeds 100             Test 100 random clusters
+        reeve simulate jobs.swf.gz --backfill  Replay a job log
 
-      The jobs of a log run in one pool of cores, or in parts on nodes. They wait in the same queue as in a cluster, but a \
-      simpler scheduler starts them. Nothing is killed. At each instant, jobs end first, then new ones are submitted, and \
-      then the scheduler decides once.
+      Each seed defines a cluster with its nodes, users and faults. The simulation runs the same \
+      scheduling code as a real cluster. If it finds a problem, it prints the command that repeats it.
+
+      The jobs of a log run in one pool of cores, or on --nodes. They wait in the same queue as in a \
+      cluster, but a simpler scheduler starts them, and no job is killed. At each instant, jobs end first, \
+      then new ones are submitted, and then the scheduler decides.
       """
   )
 
   @OptionGroup package var trace: TraceOptions
 
-  @Option(help: "The first seed; 1 if left out.") package var seed: UInt64?
-  @Option(help: "How many seeds to run; 1 if left out.") package var seeds: UInt64?
+  @Option(help: ArgumentHelp("First seed (default: 1)", valueName: "n")) package var seed: UInt64?
+  @Option(help: ArgumentHelp("Number of seeds to run (default: 1)", valueName: "n")) package var seeds:
+    UInt64?
   @Option(
-    help: "Nodes in each world, left to the seed if not given; or those that a log's cores are spread over."
+    help: ArgumentHelp("Number of nodes (default: by the seed, or one pool for a log)", valueName: "n")
   ) package var nodes: Int?
-  @Option(help: "Racks in each world, or of a log's nodes.") package var racks: Int?
-  @Option(help: "Jobs in each world; left to the seed if not given.") package var jobs: Int?
-  @Flag(name: .customLong("trace"), help: "Prints one line an event: virtual time, who, what.")
+  @Option(help: ArgumentHelp("Number of racks (default: by the seed, or 1 for a log)", valueName: "n"))
+  package var racks: Int?
+  @Option(help: ArgumentHelp("Number of jobs in each cluster (default: by the seed)", valueName: "n")) package
+    var jobs: Int?
+  @Flag(name: .customLong("trace"), help: "Print a line for each event, with its simulated time")
   package var isTraced = false
   /// Measures how many seeds the checkers need to find a planted bug, from nine different first seeds. `all`:
   /// every planted bug.
@@ -38,10 +45,10 @@ package struct Simulate: ParsableCommand, Sendable {
   package func validate() throws {
     for (name, value) in [("nodes", nodes), ("racks", racks), ("jobs", jobs)] {
       guard let value, value < 1 else { continue }
-      throw ValidationError("--\(name) \(value) is too few: at least 1.")
+      throw UsageError.outOfRange("--\(name)", value, use: "1 or more")
     }
     guard count >= 1, first.addingReportingOverflow(count - 1).overflow == false else {
-      throw ValidationError("--seeds \(count) is not a number of seeds from \(first) on.")
+      throw UsageError.outOfRange("--seeds", count, use: "1 or more, so that the last seed fits into 64 bits")
     }
     let isOfWorlds = [seed, seeds].contains { $0 != nil } || jobs != nil || isTraced
     try trace.check(isOfWorlds: isOfWorlds, nodes: nodes, racks: racks)

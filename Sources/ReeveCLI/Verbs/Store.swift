@@ -10,6 +10,10 @@ struct Store: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "store",
     abstract: "Check the journal of a cluster, or replace a lost one",
+    discussion: """
+      Example:
+        reeve store check --data /var/lib/reeve
+      """,
     subcommands: [CheckStore.self, ResetStore.self]
   )
 }
@@ -19,21 +23,23 @@ struct CheckStore: Verb {
     commandName: "check",
     abstract: "Check the journal and the snapshots of a cluster",
     discussion: """
-      Nothing is changed, and the cluster can be running. With --store, the journal in etcd is checked, \
-      and --data names the files of one master. The exit code is 1 if something is damaged that a master \
-      can do without, such as one of two snapshots. It is 3 if no master would start, and you see the next \
-      step.
+      Examples:
+        reeve store check --data /var/lib/reeve   Check the files of a master
+        reeve store check --store etcd://db:2379  Check the journal in etcd
+
+      The command changes nothing, and the cluster can be running. The exit code is 1 if a master can \
+      start despite damage, such as to one of two snapshots. It is 3 if no master can start.
       """
   )
 
-  @Option(help: "Data directory (default: REEVE_DATA, or ~/.local/state/reeve)")
+  @Option(help: DataDirectory.help)
   var data: String?
 
   @OptionGroup var store: StoreOption
 
   func validate() throws {
     guard data == nil || store.store == nil else {
-      throw ValidationError("--data and --store name two places: give one of them.")
+      throw UsageError.conflict("--data", "--store")
     }
   }
 
@@ -62,7 +68,7 @@ struct CheckStore: Verb {
         Field("warnings", .strings(check.warnings)),
       ],
       line: "\(Amounts.count(check.jobs, "job")) of \(Amounts.count(check.tasks, "task")), \(count), "
-        + "journal up to position \(check.position)\(check.warnings.isEmpty ? ": all is as it was written" : "")"
+        + "journal up to position \(check.position)\(check.warnings.isEmpty ? ": no damage found" : "")"
     )
     return check.warnings.isEmpty ? ExitStatus.done : ExitStatus.someFailed
   }

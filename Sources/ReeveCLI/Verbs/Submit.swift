@@ -11,20 +11,23 @@ struct Submit: Verb {
     commandName: "submit",
     abstract: "Submit a command, a script or a job file",
     usage: """
-      reeve submit [<options>] -- <command> [<argument> ...]
-      reeve submit [<options>] <script> [<argument> ...]
-      reeve submit [<options>] -f <file>
-      reeve submit --open [<options>]
+      reeve submit [options] -- <command> [<argument>...]
+      reeve submit [options] <script> [<argument>...]
+      reeve submit [options] -f <file>
+      reeve submit [options] --open
       """,
     discussion: """
-      reeve submit -- gzip -k data.csv                 a command
-      reeve submit --array 0-99 -- ./part.sh %{index}  an array of 100 tasks
-      reeve submit job.sh data.csv                     a script with its argument
-      reeve submit -f workflow.yaml --wait             a job file
+      Examples:
+        reeve submit -- gzip -k data.csv            Submit a command
+        reeve submit -a 0-99 -- ./part.sh %{index}  Submit an array of 100 tasks
+        reeve submit job.sh data.csv                Submit a script
+        reeve submit -f workflow.yaml --wait        Submit a job file, and wait
 
-      A script begins with #!. Its first lines can contain options, such as `#REEVE --cpus 4 --time 1h`. \
+      Everything after -- is the command. It is run directly, not through a shell.
+
+      A script starts with #!. Its first lines can contain options, such as `#REEVE --cpus 4 --time 1h`. \
       Options on the command line take precedence. Scripts with #SBATCH lines work, too. They get all \
-      variables of this shell, unless their --export says otherwise.
+      variables of your shell, unless their --export says otherwise.
       """
   )
 
@@ -33,7 +36,7 @@ struct Submit: Verb {
   // All words after the script's name are its own arguments, even if they look like options.
   @Argument(
     parsing: .captureForPassthrough,
-    help: ArgumentHelp("A script, or a command after `--`, with its arguments", valueName: "word"),
+    help: ArgumentHelp("A script, or a command after --, with its arguments", valueName: "command"),
     completion: .file()
   )
   var words: [String] = []
@@ -83,8 +86,11 @@ struct Submit: Verb {
     }
     // The parser passes these options through, too.
     if first == "--help" || first == "-h" { throw CleanExit.helpRequest(Self.self) }
-    guard first == "--" || first == "-" || first.first != "-" else { throw SubmitOptions.unknown(first) }
-    if options.file != nil { throw UsageError("either a file or a command or script, not both.") }
+    guard first == "--" || first == "-" || first.first != "-" else {
+      // With `.captureForPassthrough`, the parser accepts unknown options as words.
+      throw ForeignWords.unknownOption(first, of: CommandPath(Reeve.self, ["submit"]))
+    }
+    if options.file != nil { throw UsageError.conflict("-f", "a command or script") }
     try options.checkStandardInput(script: first)
     let rest = Array(words.dropFirst())
     if first == "--" {
@@ -92,9 +98,9 @@ struct Submit: Verb {
       try many.apply(to: &job)
       try options.readStandardInput(into: &job)
       if !output.json, let script = Self.scriptWithOptions(in: rest) {
-        StandardError.write(
-          "reeve: the options in \(script.quoted) are ignored after --\n"
-            + "hint: to use its #SBATCH or #REEVE lines, run `reeve submit \(script.shellWord)`\n"
+        StandardError.notice(
+          "the options in \(script.quoted) are ignored after --",
+          hint: "to use its #SBATCH or #REEVE lines, run `reeve submit \(script.shellWord)`"
         )
       }
       return try whole(job, addition)
@@ -125,7 +131,7 @@ struct Submit: Verb {
   }
 
   private static func noCommand(for option: String) -> UsageError {
-    UsageError("\(option) is for a command, and there is none yet: say it with what is added.")
+    UsageError("\(option) needs a command", hint: "use it when you add tasks with `reeve submit --job JOB`")
   }
 
   /// Creates an open job without tasks.
@@ -144,7 +150,10 @@ struct Submit: Verb {
 
   private func job(fromFile file: String, _ addition: OpenOptions.Addition?) throws -> JobSpec {
     if let option = (task.optionsReplacedByKeys + many.given + options.inputGiven).first {
-      throw UsageError("\(option) is for a command on the command line; in a file it stands with its task.")
+      throw UsageError(
+        "\(option) can't be combined with a job file",
+        hint: "set it in the file, for a task or under `defaults`"
+      )
     }
     var job = try readJobFile(
       try readFile(file),
@@ -168,7 +177,7 @@ struct Submit: Verb {
       Field("id", .text(submitted.id.text)), Field("tasks", .integer(submitted.tasks)),
       Field("known", .flag(submitted.known)),
     ]
-    let known = submitted.known ? " (known already)" : ""
+    let known = submitted.known ? " (already submitted)" : ""
     let done = !job.addition.isEmpty ? "added to" : job.isOpen ? "opened" : "submitted"
     let line = "\(done) job \(submitted.id): \(Amounts.count(submitted.tasks, "task"))\(known)"
     output.report(fields, line: options.quiet ? submitted.id.text : earlier?.line ?? line)
@@ -184,13 +193,17 @@ struct SubmitOptions: ParsableArguments {
 
   @Option(
     name: [.customShort("f"), .customLong("file")],
-    help: "A job file (YAML or JSON); - reads standard input",
+    help: "Submit a job file (YAML or JSON), or - for standard input",
     completion: .file()
   )
   var file: String?
 
   @Option(
-    help: "Pass this file of at most 16 MiB to the standard input of the command; - is your own",
+    help: ArgumentHelp(
+      "Pass this file to the command's standard input",
+      discussion: "The limit is 16MiB. Use - for your own standard input.",
+      valueName: "file"
+    ),
     completion: .file()
   )
   var stdin: String?
@@ -223,20 +236,10 @@ struct SubmitOptions: ParsableArguments {
     let readers = all.filter(\.1).map(\.0)
     guard readers.count < 2 else {
       throw UsageError(
-        "\(readers[0]) and \(readers[1]) can't both be standard input. Use a file for one of them."
+        "\(readers[0]) and \(readers[1]) can't both be standard input",
+        hint: "use a file for one of them"
       )
     }
-  }
-
-  /// Returns the parser's error for an unknown option.
-  ///
-  /// With `.captureForPassthrough`, the parser accepts unknown options as words.
-  static func unknown(_ option: String) -> UsageError {
-    if let error = ForeignWords.error(for: option) { return error }
-    do {
-      _ = try parse([option])
-    } catch { return UsageError(message(for: error)) }
-    return UsageError("\(option) is not understood here.")
   }
 }
 
@@ -244,7 +247,7 @@ struct SubmitOptions: ParsableArguments {
 func readFile(_ path: String) throws -> [UInt8] {
   let file = path == "-" ? fdopen(STDIN_FILENO, "r") : fopen(path, "re")
   guard let file else {
-    throw UsageError("\(path.quoted) cannot be read: \(String(cString: strerror(errno)))")
+    throw UsageError.unreadable(path.quoted)
   }
   defer { if path != "-" { fclose(file) } }
   var bytes: [UInt8] = []
@@ -255,7 +258,7 @@ func readFile(_ path: String) throws -> [UInt8] {
     bytes += chunk[..<count]
   }
   guard ferror(file) == 0 else {
-    throw UsageError("\(path.quoted) cannot be read: \(String(cString: strerror(errno)))")
+    throw UsageError.unreadable(path.quoted)
   }
   return bytes
 }

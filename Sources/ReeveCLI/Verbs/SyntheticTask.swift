@@ -9,23 +9,22 @@ import ReeveOutput
 struct SyntheticTask: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "task",
-    abstract: "One task of a workflow.",
+    abstract: "Simulate one task of a workflow",
     shouldDisplay: false
   )
 
-  @Option(help: "Seconds of cpu time to burn.") var cpu = 0.0
-  @Option(help: "Seconds to sleep.") var sleep = 0.0
-  @Option(help: "A file to read; may be repeated.") var read: [String] = []
-  @Option(help: "Bytes of a file output-K to write; may be repeated.") var write: [Int] = []
-  @Option(help: "FILE=BYTES, where the bytes follow from what was read; may be repeated.") var make:
-    [String] = []
+  @Option(help: "Seconds of CPU time to use") var cpu = 0.0
+  @Option(help: "Seconds to sleep") var sleep = 0.0
+  @Option(help: "File to read (repeatable)") var read: [String] = []
+  @Option(help: "Bytes to write to a file output-K (repeatable)") var write: [Int] = []
+  @Option(help: "FILE=BYTES to compute from the inputs (repeatable)") var make: [String] = []
 
   func run() throws {
     var work = Work(seconds: cpu, sleep: sleep, inputs: read)
     work.outputs = write.enumerated().map { Work.Output(path: "output-\($0)", size: $1, isMade: false) }
     for text in make {
       guard let output = Work.Output(parsing: text) else {
-        throw ValidationError("--make \(text) is not FILE=BYTES.")
+        throw UsageError("invalid value \(text) for --make", hint: "write FILE=BYTES")
       }
       work.outputs.append(output)
     }
@@ -93,11 +92,11 @@ private struct Work {
   func perform() -> Int32 {
     var seed: UInt64 = 0xCBF2_9CE4_8422_2325
     for path in inputs where !Self.mix(path, into: &seed) {
-      perror("reeve: \(path) cannot be read")
+      perror("reeve: can't read \(path)")
       return 1
     }
     for output in outputs where !Self.write(output, seed) {
-      perror("reeve: \(output.path) cannot be written")
+      perror("reeve: can't write \(output.path)")
       return 1
     }
     if sleep > 0 { usleep(UInt32(min(sleep * 1e6, 4e9))) }

@@ -8,6 +8,11 @@ struct Tokens: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "token",
     abstract: "Create, list or revoke the tokens of remote users",
+    discussion: """
+      Examples:
+        reeve token                    List the tokens
+        reeve token create --user ada  Print a login for ada
+      """,
     subcommands: [ListTokens.self, CreateToken.self, RevokeToken.self],
     defaultSubcommand: ListTokens.self
   )
@@ -21,7 +26,8 @@ struct CreateToken: Verb {
       Example:
         (umask 077; reeve token create --user ada > ada.login)
 
-      Send the file to the user, who installs it with `reeve login ada.login`. Keep it secret, like a password.
+      Send the file to the user, who stores it with `reeve login ada.login`. Keep it secret, like a \
+      password.
       """
   )
 
@@ -32,7 +38,7 @@ struct CreateToken: Verb {
     help: ArgumentHelp("Access level: viewer, user or operator (default: user)", valueName: "level"),
     transform: { text in
       guard let level = AccessLevel(rawValue: text) else {
-        throw UsageError("invalid access level \(text.quoted). Use viewer, user or operator.")
+        throw UsageError("invalid access level \(text.quoted)", hint: "use viewer, user or operator")
       }
       return level
     }
@@ -67,12 +73,10 @@ struct CreateToken: Verb {
 /// Warns if other machines can't use a login or an invitation with these addresses.
 func warnIfLocal(_ addresses: [Address]) {
   guard addresses.allSatisfy(\.isLoopback) else { return }
-  StandardError.write(
-    """
-    reeve: the cluster listens only on \(addresses.list), so other machines can't reach it
-    hint: restart it with an address of this machine, such as --address 10.0.0.1:7070, and repeat this command
-
-    """
+  StandardError.notice(
+    "the cluster listens only on \(addresses.list), so other machines can't reach it",
+    hint:
+      "restart it with an address of this machine, such as --address 10.0.0.1:7070, and repeat this command"
   )
 }
 
@@ -98,14 +102,19 @@ struct RevokeToken: Verb {
   static let configuration = CommandConfiguration(
     commandName: "revoke",
     abstract: "Revoke a token or an invitation",
-    discussion: "Connections with the token are closed at once. The jobs of its user continue."
+    discussion: """
+      Example:
+        reeve token revoke 5f3a9c0e12b47d68
+
+      Connections with the token are closed at once. The jobs of its user continue.
+      """
   )
 
   @Argument(
     help: "ID, as `reeve token list` prints it",
     transform: { text in
       guard let id = UInt64(text, radix: 16) else {
-        throw UsageError("invalid ID \(text.quoted). Use an ID from `reeve token list`.")
+        throw UsageError("invalid ID \(text.quoted)", hint: "use an ID from `reeve token list`")
       }
       return id
     }

@@ -7,13 +7,19 @@ struct Top: Verb {
   static let configuration = CommandConfiguration(
     commandName: "top",
     abstract: "Watch the use of the cluster and its jobs",
-    discussion: "You see the use of the cluster, and the jobs that haven't ended, the newest first."
+    discussion: """
+      Examples:
+        reeve top         Update the display until you press Ctrl-C
+        reeve top --once  Print it once
+
+      You see the resources in use, and the jobs that haven't ended, the newest first.
+      """
   )
 
-  @Flag(help: "Don't update it")
+  @Flag(help: "Print the display once, and exit")
   var once = false
 
-  @Option(help: "Number of jobs")
+  @Option(help: ArgumentHelp("Largest number of jobs to list", valueName: "n"))
   var limit = 30
 
   @OptionGroup var connection: ConnectionOptions

@@ -9,10 +9,13 @@ struct UI: Verb {
   static let configuration = CommandConfiguration(
     commandName: "ui",
     abstract: "Open the web page of the cluster, and print its link",
-    discussion:
-      """
-      You can use the link once, within ten minutes. Your browser stays logged in for a week, or until your \
-      token expires.
+    discussion: """
+      Examples:
+        reeve ui          Open the page in your browser
+        reeve ui --print  Print the link, such as in an SSH session
+
+      You can use the link once, within ten minutes. Your browser stays logged in for a week, or until \
+      your token expires.
       """
   )
 

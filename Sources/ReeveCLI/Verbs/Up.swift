@@ -11,27 +11,46 @@ struct Up: Verb {
     commandName: "up",
     abstract: "Run a whole cluster on this machine, until Ctrl-C",
     discussion: """
+      Examples:
+        reeve up                 Start a cluster with one node
+        reeve up --nodes 4       Divide this machine into four nodes
+        reeve up --virtual 1000  Simulate 1,000 nodes
+
       Ctrl-C stops the cluster. Running tasks continue, and the next `reeve up` with the same data \
       directory takes them over.
 
-      Each role is a process of its own, restarts if it dies, and logs to DIR/log. Nodes share the machine \
-      unless you set what they offer. The variables on standard output lead other commands to the cluster.
+      Each process of the cluster restarts if it dies, and logs to DIR/log. Other commands find the \
+      default data directory by themselves. For another one, set the variables that this command prints.
       """
   )
 
-  @Option(help: "Number of nodes (default: 1)") var nodes: Int?
-  @Option(help: "Number of racks, over which the nodes are spread") var racks = 1
-
-  @Option(help: "Number of masters. If the leader dies, a standby takes over") var masters = 1
+  @Option(help: ArgumentHelp("Number of nodes (default: 1)", valueName: "n")) var nodes: Int?
+  @Option(help: ArgumentHelp("Number of racks", valueName: "n")) var racks = 1
 
   @Option(
-    help: "CPUs of each node (default: its share of the machine, at least one)",
+    help: ArgumentHelp(
+      "Number of masters",
+      discussion: "If the leader dies, a standby takes over.",
+      valueName: "n"
+    )
+  ) var masters = 1
+
+  @Option(
+    help: ArgumentHelp(
+      "CPUs of each node (default: its share of the machine)",
+      discussion: "The default is at least one CPU.",
+      valueName: "n"
+    ),
     transform: { try Quantity.cpuMillis($0, field: "") }
   )
   var cpus: Int64?
 
   @Option(
-    help: "Memory of each node. Its tasks together can't use more (default: its share of the machine)",
+    help: ArgumentHelp(
+      "Memory of each node (default: its share of the machine)",
+      discussion: "The tasks of a node together can't use more.",
+      valueName: "size"
+    ),
     transform: { try Quantity.bytes($0, field: "") }
   )
   var memory: Int64?
@@ -39,18 +58,24 @@ struct Up: Verb {
   @OptionGroup var attributes: AttributeOptions
   @OptionGroup var units: UnitOptions
 
-  @Option(help: "Data directory (default: REEVE_DATA, or ~/.local/state/reeve)")
+  @Option(help: DataDirectory.help)
   var data: String?
 
   @Option(
     help: ArgumentHelp(
-      "Address of the first master (default: the same as last time, or a free port)",
+      "Address of the first master",
+      discussion: "The default is the same as last time, or a free port.",
       valueName: "host:port"
     )
   )
   var address: String?
 
-  @Flag(help: "Also stop running tasks when the cluster stops. The next start runs them again")
+  @Flag(
+    help: ArgumentHelp(
+      "Also stop running tasks when the cluster stops",
+      discussion: "The next start runs them again."
+    )
+  )
   var stopTasks = false
 
   @OptionGroup var log: LogOption
@@ -63,27 +88,30 @@ struct Up: Verb {
   @OptionGroup var local: LocalAccessOption
   @OptionGroup var locality: LocalityOptions
   @OptionGroup var limits: LimitOptions
-  @OptionGroup(title: "Health of the nodes") var health: NodeHealthOptions
-  @OptionGroup(title: "Virtual nodes") var virtual: VirtualOptions
+  @OptionGroup var health: NodeHealthOptions
+  @OptionGroup var virtual: VirtualOptions
 
   func validate() throws {
-    guard (1...1_000).contains(racks) else { throw ValidationError("--racks is from 1 to 1000.") }
-    guard (1...9).contains(masters) else { throw ValidationError("--masters is from 1 to 9.") }
+    guard (1...1_000).contains(racks) else { throw UsageError.outOfRange("--racks", racks, use: "1 to 1000") }
+    guard (1...9).contains(masters) else { throw UsageError.outOfRange("--masters", masters, use: "1 to 9") }
     guard masters == 1 || (web.http?.port ?? 0) == 0 else {
-      throw ValidationError(
-        "--http names one port, but each master needs its own. Leave it out with --masters."
+      throw UsageError(
+        "--http names one port, but each master needs its own",
+        hint: "leave out --http or --masters"
       )
     }
     guard nodes == nil || virtual.count == nil else {
-      throw ValidationError("--nodes and --virtual both say how many nodes there are: give one of them.")
+      throw UsageError.conflict("--nodes", "--virtual")
     }
     let ofRealNodes = health.names + limits.names + (stopTasks ? ["--stop-tasks"] : [])
     if virtual.count != nil, let name = ofRealNodes.first {
-      throw ValidationError("\(name) is about real nodes: what --virtual ones are given only seems to run.")
+      throw UsageError.conflict(name, "--virtual", hint: "leave out \(name): virtual nodes run no processes")
     }
     guard (racks...VirtualOptions.most).contains(nodeCount) else {
-      throw ValidationError(
-        "--\(virtual.count == nil ? "nodes" : "virtual") is from the number of racks to \(VirtualOptions.most)."
+      throw UsageError.outOfRange(
+        virtual.count == nil ? "--nodes" : "--virtual",
+        nodeCount,
+        use: "\(racks) to \(VirtualOptions.most), because each rack needs a node"
       )
     }
   }

@@ -9,16 +9,23 @@ struct Wait: Verb {
     commandName: "wait",
     abstract: "Wait until jobs have ended",
     discussion: """
+      Examples:
+        reeve wait last              Wait for your newest job
+        reeve wait a b --timeout 1h  Wait for two jobs, at most one hour
+
       For a job with one task, the exit code is that of the task. Otherwise it is 0 if all tasks \
       completed, and 1 if not. You see the first failed tasks with their last line of errors. If the \
-      master is away, the command waits for it, too.
+      master is away, the command waits for it.
       """
   )
 
-  @Argument(help: "Jobs; `last` is your newest job")
+  @Argument(
+    help: ArgumentHelp("Jobs to wait for", discussion: "`last` is your newest job.", valueName: "job")
+  )
   var jobs: [Selector]
 
-  @Option(help: "Stop waiting after this time, such as 10m, with exit code 124") var timeout: String?
+  @Option(help: ArgumentHelp("Stop waiting after this time, with exit code 124", valueName: "time"))
+  var timeout: String?
 
   @Flag(name: .shortAndLong, help: "Show neither progress nor failed tasks")
   var quiet = false
@@ -67,8 +74,10 @@ struct JobWait: Sendable {
   /// - Returns: the exit status.
   @concurrent func perform(_ client: ReeveClient) async throws -> Int32 {
     let names = jobs.map(\.text).joined(separator: " ")
+    let continues = jobs.count == 1 ? "the job continues" : "the jobs continue"
     Interruption.explain(
-      "the \(jobs.count == 1 ? "job goes" : "jobs go") on. Follow with: reeve wait \(names)"
+      continues,
+      hint: "wait again with `reeve wait \(names)`"
     )
     let display = ProgressDisplay(jobs: jobs.count, quiet: quiet)
     let ended = try await withThrowingTaskGroup(of: [JobProgress]?.self) { group in
@@ -86,7 +95,7 @@ struct JobWait: Sendable {
     }
     display.end()
     guard let ended else {
-      StandardError.write("reeve: gave up waiting; the work goes on. Follow with: reeve wait \(names)\n")
+      StandardError.notice("timed out, but \(continues)", hint: "wait again with `reeve wait \(names)`")
       return ExitStatus.timedOut
     }
     onEnd(ended)

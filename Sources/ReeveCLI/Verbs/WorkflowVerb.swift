@@ -8,7 +8,13 @@ import ReeveRuntime
 struct WorkflowVerb: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "workflow",
-    abstract: "Run recorded workflows",
+    abstract: "Replay recorded workflows",
+    discussion: """
+      Example:
+        reeve workflow run montage.json
+
+      To run your own workflow, use `reeve submit -f FILE`.
+      """,
     subcommands: [WorkflowRun.self, SyntheticTask.self]
   )
 }
@@ -18,26 +24,32 @@ struct WorkflowRun: Verb {
     commandName: "run",
     abstract: "Run a recorded workflow (WfFormat) as real processes",
     discussion: """
+      Example:
+        reeve workflow run montage.json --time-scale 0.01
+
       Each task uses as much CPU time and writes as much data as was recorded, times a factor. The exit \
       code is that of `reeve wait`.
       """
   )
 
-  @Argument(help: "A WfFormat file, which can be gzipped; - reads standard input", completion: .file())
+  @Argument(help: "WfFormat file, which can be gzipped, or - for standard input", completion: .file())
   var file: String
 
-  @Option(help: "Factor for the recorded CPU time; 0 uses none")
+  @Option(help: ArgumentHelp("Factor for the recorded CPU time; 0 uses none", valueName: "factor"))
   var timeScale = 1.0
 
-  @Option(help: "Factor for the recorded output; 0 writes none")
+  @Option(help: ArgumentHelp("Factor for the recorded output; 0 writes none", valueName: "factor"))
   var dataScale = 1.0
 
   @Flag(
-    help: "Let tasks read the files that other tasks wrote. Tasks named %in.K create the first ones"
+    help: ArgumentHelp(
+      "Let tasks read the files that other tasks wrote",
+      discussion: "Tasks named %in.K create the first files."
+    )
   )
   var files = false
 
-  @Flag(help: "Sleep instead of using CPU time, if one machine simulates many nodes")
+  @Flag(help: "Sleep instead of using CPU time, to simulate many nodes")
   var sleep = false
 
   @Option(help: "Job ID (default: a number)")

@@ -18,7 +18,8 @@ package final class LinePattern: Sendable {
       throw Refusal(
         .invalid,
         field: field,
-        "invalid pattern \(text.quoted): \(reason). Write it as for `grep -E`, such as 'error|warning'."
+        "invalid pattern \(text.quoted): \(reason)",
+        hint: "write it as for `grep -E`, such as 'error|warning'"
       )
     }
     self.compiled = compiled

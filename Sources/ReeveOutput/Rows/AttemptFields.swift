@@ -30,19 +30,20 @@ enum AttemptFields {
     let most = Int(PlacementReason.choicesMax)
     return switch placement.cause {
     case .unknown: ""
-    case .bestFit where nodes == 1: "the only node where it fitted then"
-    case .bestFit: "best fit of \(nodes)\(nodes == most ? " or more" : "") nodes where it fitted"
-    case .beside: "beside room that is gathered for another, as it ends in time"
-    case .ahead: "ahead of a slot that was to become free"
-    case .gathered: "room that was gathered for it"
-    case .pinned: "the node that its framework was offered"
-    case .nearData: "most of what it reads is there"
-    case .leastLoaded where nodes == 1: "the only node where it fitted then"
-    case .leastLoaded: "least loaded of \(nodes)\(nodes == most ? " or more" : "") nodes where it fitted"
+    case .bestFit where nodes == 1: "the only node with enough free resources"
+    case .bestFit: "best fit of \(nodes)\(nodes == most ? " or more" : "") nodes with enough free resources"
+    case .beside: "backfilled: it ends before the node's reservation starts"
+    case .ahead: "sent ahead to a node where a task was about to end"
+    case .gathered: "resources were reserved for it"
+    case .pinned: "its framework chose the node from an offer"
+    case .nearData: "the node has most of its inputs"
+    case .leastLoaded where nodes == 1: "the only node with enough free resources"
+    case .leastLoaded:
+      "least loaded of \(nodes)\(nodes == most ? " or more" : "") nodes with enough free resources"
     }
   }
 
-  private static func outcome(of attempt: AttemptView) -> String {
+  static func outcome(of attempt: AttemptView) -> String {
     guard attempt.isOver else { return attempt.started == .none ? "assigned" : "running" }
     return switch attempt.reason {
     case .none: "completed"

@@ -31,31 +31,27 @@ package struct JobRow: Row {
   }
 
   package static var columns: [Table.Column] {
-    [
-      Table.Column("JOB"), Table.Column("NAME"), Table.Column("STATE"), Table.Column("TASKS", isNumber: true),
-      Table.Column("PENDING", isNumber: true), Table.Column("RUNNING", isNumber: true),
-      Table.Column("COMPLETED", isNumber: true), Table.Column("FAILED", isNumber: true),
-      Table.Column("CANCELLED", isNumber: true), Table.Column("TIME", isNumber: true),
-    ]
+    ["JOB", "NAME", "STATE"].map { Table.Column($0) }
+      + ["DONE", "FAILED", "AGE", "TIME"].map { Table.Column($0, isNumber: true) }
   }
 
   package static var wideColumns: [Table.Column] {
-    [Table.Column("USER"), Table.Column("SUBMITTED"), Table.Column("ENDED"), Table.Column("LABELS")]
+    ["PENDING", "RUNNING", "CANCELLED"].map { Table.Column($0, isNumber: true) }
+      + ["USER", "SUBMITTED", "ENDED", "LABELS"].map { Table.Column($0) }
   }
 
   package func cells(at now: WallTime) -> [String] {
     [
-      job.id.text, job.name.isEmpty ? "-" : job.name, job.shown, "\(job.counts.total)",
-      "\(job.counts.pending)", "\(job.counts.running)", "\(job.counts[.succeeded])",
-      "\(job.counts[.failed])", "\(job.counts.shownCancelled)",
+      job.id.text, Cell.word(job.name), job.shown, "\(job.counts[.succeeded])/\(job.counts.total)",
+      "\(job.counts[.failed])", Cell.length(from: job.submitted, to: .none, now: now),
       Cell.length(from: job.submitted, to: job.ended, now: now),
     ]
   }
 
   package func wideCells(at now: WallTime) -> [String] {
     [
-      job.user, Cell.time(job.submitted), Cell.time(job.ended),
-      Cell.words(job.labels.map { "\($0.name)=\($0.value)" }),
+      "\(job.counts.pending)", "\(job.counts.running)", "\(job.counts.shownCancelled)", job.user,
+      Cell.time(job.submitted), Cell.time(job.ended), Cell.words(job.labels.map { "\($0.name)=\($0.value)" }),
     ]
   }
 }

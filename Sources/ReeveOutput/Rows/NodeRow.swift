@@ -66,7 +66,7 @@ package struct NodeRow: Row {
       Table.Column("NODE"), Table.Column("RACK"), Table.Column("STATE"),
       Table.Column("RUNNING", isNumber: true),
     ]
-      + CapacityFields.columns + [Table.Column("WHY")]
+      + CapacityFields.columns + [Table.Column("PROBLEM")]
   }
 
   package static var wideColumns: [Table.Column] {
@@ -149,13 +149,13 @@ enum CapacityFields {
   }
 
   static var columns: [Table.Column] {
-    ["CPUS", "FREE", "MEMORY", "FREE", "DISK", "FREE"].map { Table.Column($0, isNumber: true) }
+    ["CPUS FREE", "MEMORY FREE", "DISK FREE"].map { Table.Column($0, isNumber: true) }
   }
 
   static func cells(total: Resources, free: Resources) -> [String] {
     [
-      Amounts.cpus(total.cpuMillis), Amounts.cpus(free.cpuMillis), Amounts.size(total.memory),
-      Amounts.size(free.memory), Amounts.size(total.disk), Amounts.size(free.disk),
+      "\(Amounts.cpus(free.cpuMillis))/\(Amounts.cpus(total.cpuMillis))",
+      Amounts.size(free.memory, of: total.memory), Amounts.size(free.disk, of: total.disk),
     ]
   }
 }

@@ -49,13 +49,13 @@ package struct FrameworkRow: Row {
       Table.Column("FRAMEWORK"), Table.Column("ROLE"), Table.Column("STATE"),
       Table.Column("PENDING", isNumber: true), Table.Column("RUNNING", isNumber: true),
     ] + Use.columns + [
-      Table.Column("SHARE", isNumber: true), Table.Column("FAIR", isNumber: true),
-      Table.Column("WHY NO MORE"),
+      Table.Column("SHARE", isNumber: true), Table.Column("FAIR SHARE", isNumber: true),
+      Table.Column("REASON"),
     ]
   }
 
   package static var wideColumns: [Table.Column] {
-    [Table.Column("NAME"), Table.Column("USER"), Table.Column("SENTENCE")]
+    [Table.Column("NAME"), Table.Column("USER"), Table.Column("EXPLANATION")]
   }
 
   package func cells(at now: WallTime) -> [String] {
@@ -102,7 +102,7 @@ package struct OfferRow: Row {
       Table.Column("OFFER", isNumber: true), Table.Column("STATE"), Table.Column("FRAMEWORK"),
       Table.Column("ROLE"), Table.Column("RACK"),
     ]
-      + ["SLICES", "CPUS", "MEMORY", "DISK", "AGE", "EXPIRES"].map { Table.Column($0, isNumber: true) }
+      + ["COUNT", "CPUS", "MEMORY", "DISK", "AGE", "EXPIRES"].map { Table.Column($0, isNumber: true) }
   }
 
   package static var wideColumns: [Table.Column] { [] }
@@ -169,13 +169,14 @@ package struct RoleRow: Row {
       Table.Column("ROLE"), Table.Column("STATE"), Table.Column("WEIGHT", isNumber: true),
       Table.Column("FRAMEWORKS", isNumber: true),
     ] + Use.columns + [
-      Table.Column("SHARE", isNumber: true), Table.Column("FAIR", isNumber: true), Table.Column("GUARANTEE"),
+      Table.Column("SHARE", isNumber: true), Table.Column("FAIR SHARE", isNumber: true),
+      Table.Column("GUARANTEE"),
       Table.Column("LIMIT"),
     ]
   }
 
   package static var wideColumns: [Table.Column] {
-    ["HOUR", "FAIR HOUR"].map { Table.Column($0, isNumber: true) } + [Table.Column("BLOCKED")]
+    ["SHARE 1H", "FAIR 1H"].map { Table.Column($0, isNumber: true) } + [Table.Column("BLOCKED")]
       + ["PREEMPTED", "WASTED"].map { Table.Column($0, isNumber: true) }
   }
 
@@ -255,7 +256,9 @@ package struct UserRow: Row {
 
   package static var columns: [Table.Column] {
     [Table.Column("USER"), Table.Column("STATE")]
-      + ["CPUS", "MEMORY", "SHARE", "FAIR", "HOUR", "FAIR HOUR"].map { Table.Column($0, isNumber: true) }
+      + ["CPUS", "MEMORY", "SHARE", "FAIR SHARE", "SHARE 1H", "FAIR 1H"].map {
+        Table.Column($0, isNumber: true)
+      }
   }
 
   package static var wideColumns: [Table.Column] { [] }

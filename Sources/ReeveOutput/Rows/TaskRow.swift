@@ -87,7 +87,7 @@ package struct TaskRow: Row {
     ] + Self.fields(of: details.live?.checkpoint)
   }
 
-  private func outputFile(isStderr: Bool) -> String {
+  func outputFile(isStderr: Bool) -> String {
     task.outputFile(isStderr: isStderr, of: task.attempt, on: task.node) ?? ""
   }
 
@@ -101,7 +101,7 @@ package struct TaskRow: Row {
   }
 
   /// The labels of the job and the task. The task's own labels take precedence.
-  private var allLabels: [TaskTemplate.Variable] {
+  var allLabels: [TaskTemplate.Variable] {
     guard !task.labels.isEmpty else { return labels }
     let own = Set(task.labels.map(\.name))
     return (labels.filter { !own.contains($0.name) } + task.labels).sorted { $0.name < $1.name }
@@ -110,7 +110,7 @@ package struct TaskRow: Row {
   private var index: Value { task.index.map { .integer(Int64($0)) } ?? .null }
 
   /// Uses literals. Getting the name of a case by reflection costs a microsecond per row.
-  private var phase: String {
+  var phase: String {
     if task.awaitsNode { return "waiting for its node" }
     if task.isHeld, !task.state.isTerminal, !task.state.hasAttempt { return "held" }
     if task.isInBackOff { return "back-off" }
@@ -130,14 +130,14 @@ package struct TaskRow: Row {
     [
       Table.Column("TASK"), Table.Column("STATE"), Table.Column("NODE"), Table.Column("EXIT", isNumber: true),
       Table.Column("TIME", isNumber: true), Table.Column("CPU", isNumber: true),
-      Table.Column("MEMORY", isNumber: true), Table.Column("WHY"),
+      Table.Column("MEMORY", isNumber: true), Table.Column("REASON"),
     ]
   }
 
   package static var wideColumns: [Table.Column] {
     [
       Table.Column("PHASE"), Table.Column("RACK"), Table.Column("ATTEMPTS", isNumber: true),
-      Table.Column("ASKED", isNumber: true), Table.Column("SUBMITTED"), Table.Column("STARTED"),
+      Table.Column("REQUEST", isNumber: true), Table.Column("SUBMITTED"), Table.Column("STARTED"),
       Table.Column("ENDED"),
     ]
   }
@@ -152,9 +152,9 @@ package struct TaskRow: Row {
   }
 
   package func wideCells(at now: WallTime) -> [String] {
-    let asked = "\(Amounts.cpus(task.resources.cpuMillis)) cpu, \(Amounts.size(task.resources.memory))"
+    let request = "\(Amounts.cpuCount(task.resources.cpuMillis)), \(Amounts.size(task.resources.memory))"
     return [
-      phase, Cell.word(task.rack), "\(task.attempts)", asked, Cell.time(task.submitted),
+      phase, Cell.word(task.rack), "\(task.attempts)", request, Cell.time(task.submitted),
       Cell.time(task.started), Cell.time(task.ended),
     ]
   }

@@ -1,0 +1,89 @@
+import Foundation
+import ReeveClient
+import ReeveModel
+import ReeveRuntime
+
+/// The named clusters of this user.
+///
+/// Each one is a login file in `~/.config/reeve/clusters`. `~/.config/reeve/login` links to the default.
+struct LoginStore {
+  private let link = ClusterAddress.loginFile()
+  private let directory = ClusterAddress.clustersDirectory()
+
+  /// Opens the store. A login that an earlier version has installed gets a name.
+  init() throws {
+    var info = stat()
+    guard lstat(link, &info) == 0, info.st_mode & S_IFMT == S_IFREG else { return }
+    let base = (try? Self.read(link)).map(Self.usualName) ?? "login"
+    let name =
+      (1...).lazy.map { $0 == 1 ? base : "\(base)-\($0)" }.first { [names] in !names.contains($0) } ?? base
+    try makeDirectory(directory)
+    guard Foundation.link(link, path(of: name)) == 0 else { throw Self.unchangeable(path(of: name)) }
+    try setDefault(name)
+  }
+
+  /// The name of a cluster if the user chooses none: the host of its first master.
+  static func usualName(of login: ClusterLogin) -> String {
+    let host = login.addresses[0].host
+    return ClusterAddress.isClusterName(host) ? host : "cluster"
+  }
+
+  /// The names of all clusters, sorted.
+  var names: [String] {
+    let all = (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? []
+    return all.filter(ClusterAddress.isClusterName).sorted()
+  }
+
+  /// `nil`: commands use the cluster on this machine.
+  var defaultName: String? {
+    let target = try? FileManager.default.destinationOfSymbolicLink(atPath: link)
+    return target.map { TaskOptions.lastPart(of: $0) }
+  }
+
+  func path(of name: String) -> String { "\(directory)/\(name)" }
+
+  func login(named name: String) throws -> ClusterLogin {
+    try Self.read(try ClusterAddress.loginFile(of: name))
+  }
+
+  /// Stores a login in place of any other with this name.
+  func store(_ login: ClusterLogin, as name: String) throws {
+    try makeDirectory(directory)
+    // Names never start with a dot, so the temporary files can't replace another login.
+    try writeWhole(login.text, to: path(of: ".\(name)"))
+    guard rename(path(of: ".\(name)"), path(of: name)) == 0 else { throw Self.unchangeable(path(of: name)) }
+  }
+
+  /// Makes a stored cluster the default. `nil`: the cluster on this machine.
+  func setDefault(_ name: String?) throws {
+    guard let name else {
+      guard unlink(link) == 0 || errno == ENOENT else { throw Self.unchangeable(link) }
+      return
+    }
+    _ = try ClusterAddress.loginFile(of: name)
+    // Other commands must never find the link missing, or they would use another cluster.
+    let temporary = "\(link).\(getpid())"
+    guard symlink("clusters/\(name)", temporary) == 0, rename(temporary, link) == 0 else {
+      throw Self.unchangeable(link)
+    }
+  }
+
+  func remove(_ name: String) throws {
+    let isDefault = defaultName == name
+    // The file of the default may be missing, if it was deleted by hand.
+    let path = isDefault ? path(of: name) : try ClusterAddress.loginFile(of: name)
+    guard unlink(path) == 0 || errno == ENOENT else { throw Self.unchangeable(path) }
+    if isDefault { try setDefault(nil) }
+  }
+
+  private static func read(_ path: String) throws -> ClusterLogin {
+    try ClusterLogin(parsing: String(decoding: try readFile(path), as: UTF8.self), from: path)
+  }
+
+  private static func unchangeable(_ path: String) -> UsageError {
+    UsageError(
+      "can't change \"\(path)\": \(String(cString: strerror(errno)))",
+      hint: "check the permissions of its directory"
+    )
+  }
+}

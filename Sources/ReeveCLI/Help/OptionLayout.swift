@@ -1,0 +1,67 @@
+/// The groups in which the help shows the options of a command.
+struct OptionLayout {
+  /// The title of each group, and its long options without dashes. Other options are shown under "Options".
+  private var titles: [(title: String, names: String)] = []
+  /// The options that `-h` shows. `nil`: all.
+  private var common: String?
+
+  static func of(_ path: CommandPath) -> OptionLayout {
+    switch path.names.dropFirst().first {
+    case "submit", "run": tasks
+    case "up", "server", "master", "rack", "agent": processes
+    default: OptionLayout()
+    }
+  }
+
+  private static let tasks = OptionLayout(
+    titles: [
+      ("Job", "file name id label wait dry-run keep open job"),
+      ("Resources", "cpus memory time memory-max disk resource exclusive"),
+      ("Arrays", "array each-line from-json max-failures"),
+      ("Environment", "directory sandbox env env-all stdin no-stdin"),
+      ("Where it runs", "constraint apart apart-by placement allow-pending"),
+      ("Dependencies and order", "after priority begin deadline hold"),
+      ("Failures", "retries retry-delay retry-on on-node-loss grace warn"),
+      ("Data", "upload input output checkpoint checkpoint-every checkpoint-warn"),
+      ("Output", "stdout stderr append-output quiet json"),
+      ("Connection", "cluster connect-timeout"),
+    ],
+    common:
+      "file name id wait cpus memory time resource array each-line directory env after retries upload quiet"
+  )
+
+  private static let processes = OptionLayout(
+    titles: [
+      ("Cluster", "nodes racks masters name join rack address data stop-tasks"),
+      ("Resources of nodes", "cpus memory disk resource attribute"),
+      ("Tasks", "limits run-as allow-root private-tmp keep-output keep-finished"),
+      ("Data", "share cache checkpoints"),
+      ("Network and access", "master token-file advertise local-access http http-name http-cert http-key"),
+      ("Monitoring", "log-format metrics health-check health-interval health-timeout min-free-disk"),
+      ("Failures", "store node-timeout node-losses"),
+      ("Advanced", "rack-size snapshot-every locality locality-wait supervisor"),
+      ("Advanced: virtual nodes", "virtual run-time fail mtbf repair seed"),
+    ],
+    common: "nodes name join address data stop-tasks cpus memory resource attribute master token-file http"
+  )
+
+  func groups(of options: [ParserParameter]) -> [CommandPage.ItemGroup] {
+    var rest = options
+    let common = common.map { Set($0.split(separator: " ").map(String.init)) }
+    func item(_ option: ParserParameter) -> CommandPage.HelpItem {
+      var item = option.item
+      item.isCommon = common?.contains(option.longName ?? "") ?? true
+      return item
+    }
+    var groups: [CommandPage.ItemGroup] = []
+    for (title, names) in titles {
+      let items = names.split(separator: " ").compactMap { name in
+        rest.firstIndex { $0.longName == String(name) }.map { item(rest.remove(at: $0)) }
+      }
+      groups.append(CommandPage.ItemGroup(title: title, items: items))
+    }
+    return (groups + [CommandPage.ItemGroup(title: "Options", items: rest.map(item))]).filter {
+      !$0.items.isEmpty
+    }
+  }
+}
