@@ -1,57 +1,104 @@
-"""Frameworks for Reeve clusters.
+"""Run work on a Reeve cluster.
 
-`Framework` speaks the offer protocol; `ReeveExecutor` runs calls of Python functions as `concurrent.futures` does.
+- `Client` and `AsyncClient` submit and follow jobs.
+- `ReeveExecutor` runs Python functions, like `concurrent.futures`.
+- `Framework` lets you write a scheduler of your own.
+- The module `task` lets a running task report progress and results.
 """
 
 from importlib import import_module
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
+    from .client.async_client import AsyncClient
+    from .client.client import Client
+    from .client.spec import After, Checkpoint, JobSettings, Retry, Settings, Signal, TaskSpec
+    from .client.status import FailureReason, Job, JobState, Node, NodeState, TaskCounts, TaskDetails, TaskState, TaskStatus
     from .cluster import Cluster
     from .errors import FrameworkGone, ReeveError, SessionEnded, WorkerLost
     from .executor import ReeveExecutor, ReeveFuture
     from .framework import Framework
     from .model import Constraint, Demand, Offer, Resources, State, Task, Update
 
-_PLACES = {
+_MODULES = {
+    "After": "client.spec",
+    "AsyncClient": "client.async_client",
+    "Checkpoint": "client.spec",
+    "Client": "client.client",
     "Cluster": "cluster",
     "Constraint": "model",
     "Demand": "model",
+    "FailureReason": "client.status",
     "Framework": "framework",
     "FrameworkGone": "errors",
+    "Job": "client.status",
+    "JobSettings": "client.spec",
+    "JobState": "client.status",
+    "Node": "client.status",
+    "NodeState": "client.status",
     "Offer": "model",
     "ReeveError": "errors",
     "ReeveExecutor": "executor",
     "ReeveFuture": "executor",
     "Resources": "model",
+    "Retry": "client.spec",
     "SessionEnded": "errors",
+    "Settings": "client.spec",
+    "Signal": "client.spec",
     "State": "model",
     "Task": "model",
+    "TaskCounts": "client.status",
+    "TaskDetails": "client.status",
+    "TaskSpec": "client.spec",
+    "TaskState": "client.status",
+    "TaskStatus": "client.status",
     "Update": "model",
     "WorkerLost": "errors",
 }
 
 __all__ = [
+    "After",
+    "AsyncClient",
+    "Checkpoint",
+    "Client",
     "Cluster",
     "Constraint",
     "Demand",
+    "FailureReason",
     "Framework",
     "FrameworkGone",
+    "Job",
+    "JobSettings",
+    "JobState",
+    "Node",
+    "NodeState",
     "Offer",
     "ReeveError",
     "ReeveExecutor",
     "ReeveFuture",
     "Resources",
+    "Retry",
     "SessionEnded",
+    "Settings",
+    "Signal",
     "State",
     "Task",
+    "TaskCounts",
+    "TaskDetails",
+    "TaskSpec",
+    "TaskState",
+    "TaskStatus",
     "Update",
     "WorkerLost",
 ]
 
 
 def __getattr__(name: str) -> object:
-    # An executor's workers import this package too, and do without gRPC, which takes several times as long as their start.
-    if name in _PLACES:
-        return getattr(import_module(f".{_PLACES[name]}", __name__), name)
+    # Names are imported on first use. Workers and tasks need no gRPC, and importing it would multiply their start time.
+    if name in _MODULES:
+        return getattr(import_module(f".{_MODULES[name]}", __name__), name)
     raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+
+
+def __dir__() -> list[str]:
+    return sorted({*globals(), *__all__})

@@ -10,6 +10,7 @@ from .errors import ReeveError
 from .login import Login, certificate, is_login, is_token
 
 SERVICE_SOCKET = Path("/run/reeve/login.sock")
+_LOCAL = "local"
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,26 +32,35 @@ class Cluster:
             raise ReeveError("invalid", "no certificate found", "authority", "pass the text of the cluster's ca.pem")
 
     @classmethod
-    def find(cls, environment: Mapping[str, str] = os.environ) -> "Cluster":
+    def find(cls, environment: Mapping[str, str] = os.environ, *, name: str | None = None) -> "Cluster":
         """Finds the cluster as the command line does. The first of these sources is used:
 
         1. `REEVE_TOKEN_FILE`: a login, or the cluster's `token` with `ca.pem` next to it.
-        2. Inside a task: the agent, at `REEVE_LOGIN_SOCKET`.
-        3. Without `REEVE_DATA`: the login that `reeve login` has installed.
-        4. Without `REEVE_DATA`, and if the data directory has no `address`: the service on this machine.
-        5. The data directory: its `token` if you can read it, else its `login.sock`.
+        2. `REEVE_CLUSTER`: a name from `reeve clusters`. The name `local` only skips step 4.
+        3. Inside a task: the agent, at `REEVE_LOGIN_SOCKET`.
+        4. Without `REEVE_DATA`: the default login from `reeve login`.
+        5. Without `REEVE_DATA`, and if the data directory has no `address`: the service on this machine.
+        6. The data directory: its `token` if you can read it, else its `login.sock`.
 
         `REEVE_ADDRESS` always replaces the addresses. An empty variable counts as unset.
+        `name` works like `--cluster`: it takes precedence over these variables.
 
-        Raises `ReeveError`: `unavailable` if no cluster is found, `denied` if the credentials are unusable.
+        Raises `ReeveError`: `unavailable` if no cluster is found, `denied` if the credentials are unusable,
+        `not-found` for an unknown name.
         """
+        if name is not None:
+            if name != _LOCAL:
+                return _from_file(_named_login(name, environment), {})
+            environment = {**environment, "REEVE_CLUSTER": name, "REEVE_ADDRESS": "", "REEVE_TOKEN_FILE": ""}
         if named := environment.get("REEVE_TOKEN_FILE"):
             return _from_file(Path(named), environment)
+        if (name := environment.get("REEVE_CLUSTER")) and name != _LOCAL:
+            return _from_file(_named_login(name, environment), environment)
         if named := environment.get("REEVE_LOGIN_SOCKET"):
             return _from_socket(Path(named), environment)
         data = _data_directory(environment)
         if not environment.get("REEVE_DATA"):
-            if os.path.exists(installed := _installed_login(environment)):
+            if name != _LOCAL and os.path.exists(installed := _installed_login(environment)):
                 return _from_file(installed, environment)
             if not os.path.exists(data / "address") and os.path.exists(SERVICE_SOCKET):
                 return _from_socket(SERVICE_SOCKET, environment)
@@ -99,6 +109,13 @@ def _addresses(environment: Mapping[str, str], login: Login | None = None) -> li
 
 def _installed_login(environment: Mapping[str, str]) -> Path:
     return Path(environment.get("XDG_CONFIG_HOME") or f"{environment.get('HOME', '')}/.config", "reeve/login")
+
+
+def _named_login(name: str, environment: Mapping[str, str]) -> Path:
+    path = _installed_login(environment).with_name("clusters") / name
+    if "/" in name or name.startswith(".") or not os.path.isfile(path):
+        raise ReeveError("not-found", f'cluster "{name}" not found', hint="list your clusters with `reeve clusters`")
+    return path
 
 
 def _data_directory(environment: Mapping[str, str]) -> Path:

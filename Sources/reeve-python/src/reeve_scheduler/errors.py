@@ -79,6 +79,10 @@ def parse_status(error: grpc.RpcError) -> ReeveError:
         if detail.Unpack(info) and info.domain == "reeve":
             code, field, hint = info.reason, info.metadata.get("field", ""), info.metadata.get("hint", "")
     message = error.details() or error.code().name
+    # The master appends the hint for tools that show only the message.
+    message = message.removesuffix(f"; {hint}")
+    if error.code() is grpc.StatusCode.UNIMPLEMENTED and not status:
+        hint = "use a version of this package that matches the cluster"
     if error.code() is grpc.StatusCode.UNAVAILABLE and not status:
         if _FAILED_HANDSHAKE.search(message):
             # This isn't final, because another program may have the port only while the master restarts.

@@ -3,7 +3,7 @@
 import asyncio
 import queue
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from typing import Any, NoReturn
 
@@ -32,6 +32,11 @@ _FIRST_SILENT_BEATS_MAX = 75
 _SILENT_BEATS_MAX = 3
 # Short, because the old token may still work.
 _RENEWAL_SECONDS_MAX = 3
+
+
+def open_channel(cluster: Cluster, address: str, options: Sequence[tuple[str, int]] = ()) -> grpc.Channel:
+    """Returns a channel that trusts only the cluster's masters."""
+    return grpc.secure_channel(address, grpc.ssl_channel_credentials(cluster.authority.encode()), [*_OPTIONS, *options])
 
 
 class Stream:
@@ -84,7 +89,7 @@ class Stream:
         def hand_over(message: pb.FrameworkDown) -> None:
             loop.call_soon_threadsafe(take_in, message)
 
-        channel = grpc.secure_channel(address, grpc.ssl_channel_credentials(cluster.authority.encode()), _OPTIONS)
+        channel = open_channel(cluster, address)
         threading.Thread(target=listen, name="reeve-stream", daemon=True).start()
         beating = asyncio.create_task(self._beat())
         try:

@@ -1,0 +1,1 @@
+"""`Client` and `AsyncClient`, which use the public API in `proto/reeve/api/v1`."""

@@ -1,0 +1,126 @@
+"""The client for asyncio."""
+
+import asyncio
+import functools
+import threading
+from collections.abc import AsyncGenerator, Callable, Coroutine, Iterable
+from contextlib import aclosing, suppress
+from typing import Any, Concatenate, ParamSpec, Self, TypeVar
+
+from ..cluster import Cluster
+from .client import Client
+from .connection import Cancellation
+from .spec import Time
+
+P = ParamSpec("P")
+T = TypeVar("T")
+
+# The limit on items that wait for a slow reader.
+_BUFFERED_MAX = 1_000
+
+
+async def _in_thread(produce: Callable[[], Iterable[T]]) -> AsyncGenerator[T, None]:
+    """Yields the items of a blocking iterator. Leaving the loop cancels its call.
+
+    It starts a thread of its own, because long waits would exhaust the event loop's pool.
+    """
+    loop = asyncio.get_running_loop()
+    items: asyncio.Queue[tuple[T] | Exception | None] = asyncio.Queue()
+    room = threading.Semaphore(_BUFFERED_MAX)
+    cancellation = Cancellation()
+
+    def hand_over(item: tuple[T] | Exception | None) -> None:
+        # After a cancellation, the loop may be closed.
+        with suppress(RuntimeError):
+            loop.call_soon_threadsafe(items.put_nowait, item)
+
+    def run() -> None:
+        Cancellation.current.set(cancellation)
+        try:
+            for item in produce():
+                room.acquire()
+                if cancellation.requested.is_set():
+                    break
+                hand_over((item,))
+            hand_over(None)
+        except Exception as error:
+            hand_over(error)
+
+    threading.Thread(target=run, name="reeve-client", daemon=True).start()
+    try:
+        while (item := await items.get()) is not None:
+            if isinstance(item, Exception):
+                raise item
+            room.release()
+            yield item[0]
+    finally:
+        cancellation.cancel()
+        room.release()
+
+
+def _awaitable(
+    method: Callable[Concatenate[Client, P], T],
+) -> Callable[Concatenate["AsyncClient", P], Coroutine[Any, Any, T]]:
+    @functools.wraps(method)
+    async def call(self: "AsyncClient", /, *args: P.args, **kwargs: P.kwargs) -> T:
+        async with aclosing(_in_thread(lambda: [method(self._client, *args, **kwargs)])) as results:
+            return await anext(results)
+
+    return call
+
+
+def _iterable(
+    method: Callable[Concatenate[Client, P], Iterable[T]],
+) -> Callable[Concatenate["AsyncClient", P], AsyncGenerator[T, None]]:
+    @functools.wraps(method)
+    def call(self: "AsyncClient", /, *args: P.args, **kwargs: P.kwargs) -> AsyncGenerator[T, None]:
+        return _in_thread(lambda: method(self._client, *args, **kwargs))
+
+    return call
+
+
+class AsyncClient:
+    """`Client` for asyncio, with the same arguments and methods. Use `async for` where `Client` yields, and else `await`.
+
+        async with AsyncClient() as client:
+            job = await client.submit(["./render", "%{index}"], array=100)
+            async for task in client.events(job, state="failed"):
+                print(task, await client.logs(task))
+
+    Cancelling a coroutine ends its call, but not the job. Each call in progress uses a thread.
+    """
+
+    def __init__(self, cluster: Cluster | str | None = None, *, connect_timeout: Time | None = None) -> None:
+        self._client = Client(cluster, connect_timeout=connect_timeout)
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()
+
+    close = _awaitable(Client.close)
+    submit = _awaitable(Client.submit)
+    submit_graph = _awaitable(Client.submit_graph)
+    submit_file = _awaitable(Client.submit_file)
+    add_tasks = _awaitable(Client.add_tasks)
+    close_job = _awaitable(Client.close_job)
+    wait = _awaitable(Client.wait)
+    logs = _awaitable(Client.logs)
+    raw_logs = _awaitable(Client.raw_logs)
+    results = _awaitable(Client.results)
+    job = _awaitable(Client.job)
+    task = _awaitable(Client.task)
+    explain = _awaitable(Client.explain)
+    cancel = _awaitable(Client.cancel)
+    retry = _awaitable(Client.retry)
+    hold = _awaitable(Client.hold)
+    release = _awaitable(Client.release)
+    set_priority = _awaitable(Client.set_priority)
+    delete = _awaitable(Client.delete)
+    watch = _iterable(Client.watch)
+    events = _iterable(Client.events)
+    follow = _iterable(Client.follow)
+    jobs = _iterable(Client.jobs)
+    tasks = _iterable(Client.tasks)
+    nodes = _iterable(Client.nodes)

@@ -1,0 +1,329 @@
+"""The blocking client."""
+
+import math
+import os
+import uuid
+from collections.abc import Iterable, Iterator
+from datetime import datetime
+from pathlib import Path
+from typing import Any, Literal, Self, TypeVar, Unpack
+
+from .. import quantity
+from .._api import common_pb2, job_pb2, task_pb2
+from .._api import job_service_pb2 as jobs_pb
+from .._api import node_service_pb2 as nodes_pb
+from .._api import task_service_pb2 as tasks_pb
+from ..cluster import Cluster
+from ..errors import ReeveError
+from . import spec, submission
+from .connection import Connection
+from .logs import LogReader
+from .spec import Command, Dependencies, FilePath, JobSettings, Settings, Target, TaskSpec, Time
+from .status import Job, Node, TaskStatus, decode_job, decode_node, decode_task, encode_word, encode_words
+
+LogStream = Literal["stdout", "stderr"]
+_Page = TypeVar("_Page", jobs_pb.ListJobsResponse, tasks_pb.ListTasksResponse, nodes_pb.ListNodesResponse)
+
+
+class Client:
+    """Submits, follows and controls jobs. Threads can share a client.
+
+        with Client() as client:
+            job = client.wait(client.submit(["./render", "%{index}"], array=100, memory="2GiB"))
+            for task in client.tasks(job, state="failed"):
+                print(task, client.logs(task))
+
+    For a job or task, pass a `Job`, a `TaskStatus`, or a text as on the command line: "JOB" or "JOB/TASK".
+    All methods raise `ReeveError` if the cluster rejects the request or can't be reached. If the leader fails,
+    calls are repeated safely. Once they have begun, `wait`, `watch`, `events` and `follow` outlast any outage.
+
+    Args:
+        cluster: A `Cluster`, or a name from `reeve clusters` (default: the one that the command line uses).
+        connect_timeout: The time for which a call is retried (default: `REEVE_CONNECT_TIMEOUT`, or 30s).
+    """
+
+    def __init__(self, cluster: Cluster | str | None = None, *, connect_timeout: Time | None = None) -> None:
+        field = "connect_timeout"
+        if connect_timeout is None:
+            field = "REEVE_CONNECT_TIMEOUT"
+            connect_timeout = os.environ.get(field) or "30s"
+        found = cluster if isinstance(cluster, Cluster) else Cluster.find(name=cluster)
+        self._connection = Connection(found, _seconds(connect_timeout, field))
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        """Closes the connection. Your jobs continue."""
+        self._connection.close()
+
+    # Submit.
+
+    def submit(
+        self,
+        command: Command,
+        *,
+        array: int | range | str | None = None,
+        values: Iterable[object] | None = None,
+        max_parallel: int = 0,
+        after: Dependencies = (),
+        **settings: Unpack[JobSettings],
+    ) -> Job:
+        """Submits a command or an array, like `reeve submit`. Returns when the job is on disk.
+
+        `after` names the jobs or tasks to wait for. `TaskSpec` and `JobSettings` describe the other arguments.
+        """
+        task = submission.single_task(command, array, values, max_parallel, after)
+        return self.submit_graph([task], **settings)
+
+    def submit_graph(self, tasks: Iterable[TaskSpec], **settings: Unpack[JobSettings]) -> Job:
+        """Submits tasks that can depend on each other. A task's own settings take precedence over `settings`."""
+        method, request = submission.create_job(tasks, spec.given(settings))
+        return decode_job(self._connection.call(method, request, job_pb2.Job))
+
+    def submit_file(self, path: FilePath, *, id: str = "") -> Job:
+        """Submits a job file in YAML or JSON, like `reeve submit -f`. Raises `OSError` if the file can't be read."""
+        request = submission.create_job_from_file(Path(path).read_text(encoding="utf-8"), id)
+        return decode_job(self._connection.call("JobService/CreateJob", request, job_pb2.Job))
+
+    def add_tasks(self, job: Target, tasks: Iterable[TaskSpec], **settings: Unpack[Settings]) -> Job:
+        """Adds tasks to a job that was submitted with `open=True`. The settings of earlier calls don't apply."""
+        defaults, messages = spec.encode_tasks(tasks, spec.given(settings))
+        request = jobs_pb.AddTasksRequest(job_id=_job_id(job), tasks=messages, defaults=defaults, request_id=uuid.uuid4().hex)
+        return decode_job(self._connection.call("JobService/AddTasks", request, jobs_pb.AddTasksResponse).job)
+
+    def close_job(self, job: Target) -> Job:
+        """Closes an open job, so that it ends with its last task."""
+        request = jobs_pb.CloseJobRequest(job_id=_job_id(job))
+        return decode_job(self._connection.call("JobService/CloseJob", request, job_pb2.Job))
+
+    # Follow.
+
+    def wait(self, job: Target, *, timeout: Time | None = None) -> Job:
+        """Waits until the job has ended, and returns it. A failed job raises no exception, so check its `state`.
+
+        Raises `TimeoutError` after `timeout`. The job then continues.
+        """
+        for latest in self.watch(job, timeout=timeout):
+            if latest.ended:
+                return latest
+        raise ReeveError("unavailable", f'the master stopped reporting on job "{job}" before it ended')
+
+    def watch(self, job: Target, *, timeout: Time | None = None) -> Iterator[Job]:
+        """Yields the job now and after changes, until it has ended. Raises `TimeoutError` after `timeout`."""
+        request, last = jobs_pb.WatchJobRequest(job_id=_job_id(job)), None
+        for message in self._connection.stream(
+            "JobService/WatchJob", lambda: request, job_pb2.Job, is_long=True, timeout=_seconds(timeout, "timeout")
+        ):
+            if (latest := decode_job(message)) != last:
+                yield (last := latest)
+
+    def events(
+        self, target: Target, *, state: str | Iterable[str] = (), details: bool = False, timeout: Time | None = None
+    ) -> Iterator[TaskStatus]:
+        """Yields each task now and when its state changes, until all have ended. A very short state may be left out.
+
+        With `state`, you get only tasks in these states. Raises `TimeoutError` after `timeout`.
+        """
+        job_id, task_id = spec.split(target)
+        states = encode_words(task_pb2.TaskState, state, "state")
+        request = tasks_pb.WatchTasksRequest(job_id=job_id, task_id=task_id, states=states, include_details=details)
+        # After a fail-over, the master sends all tasks again.
+        known: dict[str, tuple[int, str]] = {}
+        for message in self._connection.stream(
+            "TaskService/WatchTasks",
+            lambda: request,
+            tasks_pb.WatchTasksResponse,
+            is_long=True,
+            timeout=_seconds(timeout, "timeout"),
+        ):
+            for task in message.tasks:
+                version = (task.state, "" if task.state == task_pb2.TASK_STATE_PENDING else task.attempt_id)
+                if known.get(task.task_id) != version:
+                    known[task.task_id] = version
+                    yield decode_task(task)
+
+    def logs(self, task: Target, *, stream: LogStream | None = None, tail: int = 0) -> str:
+        """Returns the output that a task has written so far: first standard output, then standard error.
+
+        `tail` limits each stream to its last lines. Invalid UTF-8 is replaced. You can pass a job that has only one task.
+        """
+        return self.raw_logs(task, stream=stream, tail=tail).decode(errors="replace")
+
+    def raw_logs(self, task: Target, *, stream: LogStream | None = None, tail: int = 0) -> bytes:
+        """Like `logs`, but returns bytes."""
+        reader = LogReader(str(task))
+        return b"".join(map(reader.new_bytes, self._log_chunks(task, stream, tail, reader, follow=False)))
+
+    def follow(self, task: Target, *, stream: LogStream | None = None, tail: int = 0) -> Iterator[str]:
+        """Yields the lines of a task's output, without their newline, until the task has ended."""
+        reader = LogReader(str(task))
+        return reader.lines(self._log_chunks(task, stream, tail, reader, follow=True))
+
+    def results(self, target: Target) -> dict[str, dict[str, str]]:
+        """Returns the values that each completed task has set with `task.output`, by task ID. It doesn't wait."""
+        results = {}
+        for task in self.tasks(target, state="completed", details=True):
+            if not task.details or task.details.redacted:
+                raise ReeveError("denied", f'job "{task.job_id}" belongs to another user')
+            results[task.id] = dict(task.details.results)
+        return results
+
+    # Look up.
+
+    def job(self, job: Target) -> Job:
+        """Returns the current state of a job."""
+        request = jobs_pb.GetJobRequest(job_id=_job_id(job))
+        return decode_job(self._connection.call("JobService/GetJob", request, job_pb2.Job))
+
+    def task(self, task: Target) -> TaskStatus:
+        """Returns the current state of a task, with its `details`."""
+        request = tasks_pb.GetTaskRequest(**self._one_task(task))
+        return decode_task(self._connection.call("TaskService/GetTask", request, task_pb2.Task))
+
+    def explain(self, task: Target) -> str:
+        """Returns a sentence that says why a task waits, like `reeve explain`."""
+        request = tasks_pb.ExplainTaskRequest(**self._one_task(task))
+        return self._connection.call("TaskService/ExplainTask", request, task_pb2.Explanation).message
+
+    def jobs(
+        self,
+        *,
+        state: str | Iterable[str] = (),
+        user: str = "",
+        label: str = "",
+        since: datetime | None = None,
+        until: datetime | None = None,
+        order_by: str = "",
+    ) -> Iterator[Job]:
+        """Yields the jobs that match all filters, the newest first. It fetches them page by page.
+
+        `label` is "key=value". `since` and `until` limit the time of submission. `order_by` is "create_time" or
+        "end_time", optionally followed by " desc".
+        """
+        states = encode_words(job_pb2.JobState, state, "state")
+        request = jobs_pb.ListJobsRequest(states=states, user=user, label=label, order_by=order_by, **_period(since, until))
+        for page in self._pages("JobService/ListJobs", request, jobs_pb.ListJobsResponse):
+            yield from map(decode_job, page.jobs)
+
+    def tasks(
+        self,
+        target: Target | None = None,
+        *,
+        state: str | Iterable[str] = (),
+        reason: str | Iterable[str] = (),
+        user: str = "",
+        label: str = "",
+        since: datetime | None = None,
+        until: datetime | None = None,
+        order_by: str = "",
+        details: bool = False,
+    ) -> Iterator[TaskStatus]:
+        """Yields the tasks of a job, an array or all jobs, in the order of submission. It fetches them page by page.
+
+        The filters are those of `jobs`. `order_by` also accepts "start_time".
+        """
+        job_id, task_id = ("", "") if target is None else spec.split(target)
+        request = tasks_pb.ListTasksRequest(
+            job_id=job_id,
+            task_id=task_id,
+            states=encode_words(task_pb2.TaskState, state, "state"),
+            reasons=encode_words(common_pb2.FailureReason, reason, "reason"),
+            user=user,
+            label=label,
+            order_by=order_by,
+            include_details=details,
+            **_period(since, until),
+        )
+        for page in self._pages("TaskService/ListTasks", request, tasks_pb.ListTasksResponse):
+            yield from map(decode_task, page.tasks)
+
+    def nodes(self, *, state: str | Iterable[str] = (), rack: str = "") -> Iterator[Node]:
+        """Yields the nodes, ordered by name."""
+        request = nodes_pb.ListNodesRequest(states=encode_words(nodes_pb.NodeState, state, "state"), rack=rack)
+        for page in self._pages("NodeService/ListNodes", request, nodes_pb.ListNodesResponse):
+            yield from map(decode_node, page.nodes)
+
+    # Control.
+
+    def cancel(self, *targets: Target) -> int:
+        """Cancels jobs or tasks, and returns the number of affected tasks. Running tasks get their grace period."""
+        return self._change("CancelTasks", tasks_pb.CancelTasksRequest(), targets)
+
+    def retry(self, *targets: Target, cancelled: bool = False) -> int:
+        """Runs failed tasks again, and with `cancelled` also cancelled ones. Returns their number."""
+        request = tasks_pb.RetryTasksRequest(include_cancelled=cancelled, request_id=uuid.uuid4().hex)
+        return self._change("RetryTasks", request, targets)
+
+    def hold(self, *targets: Target) -> int:
+        """Keeps pending tasks from starting, and returns their number."""
+        return self._change("HoldTasks", tasks_pb.HoldTasksRequest(), targets)
+
+    def release(self, *targets: Target) -> int:
+        """Lets held tasks start, and returns their number."""
+        return self._change("ReleaseTasks", tasks_pb.ReleaseTasksRequest(), targets)
+
+    def set_priority(self, *targets: Target, priority: int) -> int:
+        """Changes the priority of tasks that haven't ended, and returns their number."""
+        return self._change("UpdateTasks", tasks_pb.UpdateTasksRequest(priority=priority), targets)
+
+    def delete(self, job: Target) -> None:
+        """Deletes the output and files of an ended job on all nodes. The job stays in the lists."""
+        self._connection.call("JobService/DeleteJob", jobs_pb.DeleteJobRequest(job_id=_job_id(job)), job_pb2.Job)
+
+    def _change(self, method: str, request: Any, targets: Iterable[Target]) -> int:
+        request.selectors.extend(tasks_pb.TaskSelector(job_id=job, task_id=task) for job, task in map(spec.split, targets))
+        if not request.selectors:
+            return 0
+        return self._connection.call(f"TaskService/{method}", request, tasks_pb.ChangeTasksResponse).changed_count
+
+    def _pages(self, method: str, request: Any, kind: type[_Page]) -> Iterator[_Page]:
+        while True:
+            page = self._connection.call(method, request, kind)
+            yield page
+            if not page.next_page_token:
+                return
+            request.page_token = page.next_page_token
+
+    def _one_task(self, target: Target) -> dict[str, Any]:
+        job_id, task_id = spec.split(target)
+        if not task_id:
+            request = tasks_pb.ListTasksRequest(job_id=job_id, page_size=2)
+            found = self._connection.call("TaskService/ListTasks", request, tasks_pb.ListTasksResponse).tasks
+            if not found:
+                raise ReeveError("not-found", f'job "{job_id}" has no tasks')
+            task_id = found[0].task_id
+            if len(found) > 1:
+                raise ReeveError("invalid", f'job "{job_id}" has several tasks', hint=f'pass one, such as "{job_id}/{task_id}"')
+        return {"job_id": job_id, "task_id": task_id}
+
+    def _log_chunks(
+        self, task: Target, stream: LogStream | None, tail: int, reader: LogReader, *, follow: bool
+    ) -> Iterator[tasks_pb.StreamLogsResponse]:
+        ids = self._one_task(task)
+        kind = encode_word(tasks_pb.LogStream, stream, "stream") if stream else None
+
+        def request() -> tasks_pb.StreamLogsRequest:
+            # With a tail, a repeated call would skip the lines that were written during the outage.
+            lines = 0 if follow and reader.has_begun else tail
+            return tasks_pb.StreamLogsRequest(**ids, stream=kind, follow=follow, tail_lines=lines)
+
+        return self._connection.stream("TaskService/StreamLogs", request, tasks_pb.StreamLogsResponse, is_long=follow)
+
+
+def _job_id(target: Target) -> str:
+    job_id, task_id = spec.split(target)
+    if task_id:
+        raise ReeveError("invalid", f'expected a job, but got the task "{target}"', hint=f'pass "{job_id}"')
+    return job_id
+
+
+def _seconds(time: Time | None, field: str) -> float:
+    return math.inf if time is None else quantity.micros(time, field) / 1e6
+
+
+def _period(since: datetime | None, until: datetime | None) -> dict[str, Any]:
+    return {"since": since and spec.timestamp(since), "until": until and spec.timestamp(until)}

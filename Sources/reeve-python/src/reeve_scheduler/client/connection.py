@@ -1,0 +1,178 @@
+"""Calls to the masters, which are repeated until one of them answers."""
+
+import logging
+import math
+import random
+import threading
+import time
+from collections.abc import Callable, Iterator, Sequence
+from contextvars import ContextVar
+from typing import Any, TypeVar
+
+import grpc
+from google.protobuf.message import Message
+
+from ..cluster import Cluster
+from ..errors import ReeveError, parse_status
+from ..login import Login
+from ..stream import open_channel
+
+log = logging.getLogger("reeve")
+
+M = TypeVar("M", bound=Message)
+
+# A suspended master keeps its connections open. Pings detect it, so that the client moves to the next one.
+_OPTIONS = [
+    ("grpc.keepalive_time_ms", 3_000),
+    ("grpc.keepalive_timeout_ms", 10_000),
+    ("grpc.http2.ping_timeout_ms", 10_000),
+    ("grpc.http2.max_pings_without_data", 0),
+    ("grpc.min_reconnect_backoff_ms", 10_000),  # despite its name, the time limit for connecting
+]
+# gRPC reports a broken connection with any of these.
+_BROKEN = (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.CANCELLED, grpc.StatusCode.UNKNOWN, grpc.StatusCode.INTERNAL)
+_PAUSE_SECONDS_FIRST, _PAUSE_SECONDS_MAX = 0.05, 1.0
+# A normal fail-over is shorter, and deserves no warning.
+_QUIET_SECONDS = 5
+
+
+class Cancellation:
+    """Lets another thread interrupt the calls of the thread in which it is `current`."""
+
+    current: ContextVar["Cancellation"] = ContextVar("cancellation")
+
+    def __init__(self) -> None:
+        self.requested = threading.Event()
+        self._call: grpc.RpcContext | None = None
+
+    def cancel(self) -> None:
+        """Interrupts the current call and all later ones."""
+        self.requested.set()
+        if call := self._call:
+            call.cancel()
+
+    def attach(self, call: grpc.RpcContext) -> None:
+        """Makes `call` the current call."""
+        self._call = call
+        if self.requested.is_set():
+            call.cancel()
+
+
+class _Outage:
+    """A series of failed tries."""
+
+    def __init__(self, addresses: int) -> None:
+        self._began = time.monotonic()
+        self._addresses = addresses
+        self._tries = 0
+        self._pause = _PAUSE_SECONDS_FIRST
+        self._has_warned = False
+
+    def pause_after(self, error: ReeveError, limit: float) -> float:
+        """Returns the seconds until the next try. Raises `error` if all addresses have failed and `limit` has passed."""
+        self._tries += 1
+        if self._tries % self._addresses:
+            return 0
+        seconds = time.monotonic() - self._began
+        if seconds >= limit:
+            raise error from None
+        if seconds > _QUIET_SECONDS and not self._has_warned:
+            self._has_warned = True
+            log.warning("cluster unavailable, retrying error=%r", error.message)
+        self._pause = min(self._pause * 2, _PAUSE_SECONDS_MAX)
+        return self._pause * random.uniform(0.5, 1)
+
+
+class Connection:
+    """A channel to one master at a time. Threads can share it. A request may arrive twice, so it must be idempotent."""
+
+    def __init__(self, cluster: Cluster, patience: float) -> None:
+        self._cluster = cluster
+        self._patience = patience
+        self._token = cluster.token
+        self._lock = threading.Lock()
+        self._channel: grpc.Channel | None = None
+        self._index = 0
+        self._is_closed = False
+
+    def close(self) -> None:
+        """Closes the channel. Running and later calls raise `ReeveError`."""
+        with self._lock:
+            self._is_closed = True
+            channel, self._channel = self._channel, None
+        if channel:
+            channel.close()
+
+    def call(self, method: str, request: Message | Sequence[Message], kind: type[M]) -> M:
+        """Calls a method with one response, such as `JobService/GetJob`. A list of requests is sent as a stream."""
+        return list(self.stream(method, lambda: request, kind, is_long=False))[-1]
+
+    def stream(
+        self,
+        method: str,
+        request: Callable[[], Message | Sequence[Message]],
+        kind: type[M],
+        *,
+        is_long: bool,
+        timeout: float = math.inf,
+    ) -> Iterator[M]:
+        """Yields the responses. If the connection breaks, it calls `request` again and continues with the new responses.
+
+        After its first response, a call with `is_long` outlasts any outage. Raises `TimeoutError` after `timeout` seconds.
+        """
+        cancellation = Cancellation.current.get(None) or Cancellation()
+        end = time.monotonic() + timeout
+        limit, outage, may_renew = self._patience, None, True
+        while not cancellation.requested.is_set():
+            channel, address, call = self._start(method, request(), kind, end)
+            cancellation.attach(call)
+            try:
+                for response in call:
+                    limit, outage, may_renew = math.inf if is_long else limit, None, True
+                    yield response
+                return
+            except grpc.RpcError as failure:
+                status, error = failure.code(), parse_status(failure)
+            finally:
+                call.cancel()
+            if cancellation.requested.is_set():
+                break
+            if time.monotonic() >= end or status is grpc.StatusCode.DEADLINE_EXCEEDED:
+                raise TimeoutError(f"timed out after {timeout:g}s")
+            if status is grpc.StatusCode.UNAUTHENTICATED and self._cluster.login_socket and may_renew:
+                # Tokens from sockets last an hour.
+                self._token, may_renew = Login.ask(self._cluster.login_socket).token, False
+                continue
+            if status not in _BROKEN or error.code != "unavailable":
+                raise error
+            self._move_on(channel)
+            outage = outage or _Outage(len(self._cluster.addresses))
+            hint = error.hint or "check the cluster with `reeve status`"
+            error = ReeveError(error.code, f"{address}: {error.message}", error.field, hint)
+            cancellation.requested.wait(min(outage.pause_after(error, limit), end - time.monotonic()))
+        raise ReeveError("unavailable", "the call was cancelled")
+
+    def _start(
+        self, method: str, request: Message | Sequence[Message], kind: type[M], end: float
+    ) -> tuple[grpc.Channel, str, Any]:
+        with self._lock:
+            if self._is_closed:
+                raise ReeveError("conflict", "the client is closed", hint="use it inside its `with` block")
+            address = self._cluster.addresses[self._index]
+            channel = self._channel = self._channel or open_channel(self._cluster, address, _OPTIONS)
+            # On the wire, a single response is a stream of one message.
+            make: Any = channel.unary_stream if isinstance(request, Message) else channel.stream_stream
+            call = make(f"/reeve.api.v1.{method}", lambda message: message.SerializeToString(), kind.FromString)(
+                request if isinstance(request, Message) else iter(request),
+                timeout=None if end == math.inf else end - time.monotonic(),
+                metadata=(("authorization", f"Bearer {self._token}"),),
+            )
+            return channel, address, call
+
+    def _move_on(self, failed: grpc.Channel) -> None:
+        with self._lock:
+            # Another thread may have moved on already.
+            if self._channel is failed:
+                self._channel = None
+                self._index = (self._index + 1) % len(self._cluster.addresses)
+        failed.close()

@@ -1,0 +1,358 @@
+"""The description of tasks to submit."""
+
+import difflib
+import os
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+from typing import Any, Literal, TypedDict, Unpack
+
+from google.protobuf.duration_pb2 import Duration
+from google.protobuf.timestamp_pb2 import Timestamp
+
+from .. import quantity
+from .._api import common_pb2, job_pb2
+from ..errors import ReeveError
+from ..model import Constraint
+from .status import Job, TaskStatus, encode_word, encode_words
+
+Time = timedelta | float | str
+"""A `timedelta`, a number of seconds, or a text such as "1h30m"."""
+FilePath = str | os.PathLike[str]
+Command = str | Sequence[FilePath | float]
+"""A list with a program and its arguments, or a text for `/bin/sh -c`."""
+Target = Job | TaskStatus | str | int
+"""A job or task, or a text as on the command line: "JOB", "JOB/TASK" or "JOB/ARRAY.1-10"."""
+
+# The same as for `reeve submit`.
+_INHERITED = ("CONDA_PREFIX", "LANG", "LANGUAGE", "LD_LIBRARY_PATH", "PATH", "PYTHONPATH", "VIRTUAL_ENV")
+
+
+@dataclass(frozen=True, slots=True)
+class After:
+    """A dependency with a condition. With `each`, a task of an array waits only for the same position of the other array."""
+
+    target: Target
+    condition: Literal["succeeded", "failed", "ended"] = "succeeded"
+    each: bool = False
+
+
+Dependencies = Target | After | Iterable[Target | After]
+
+
+@dataclass(frozen=True, slots=True)
+class Retry:
+    """Retries a failed task up to `limit` times. The delay doubles each time. Without exit codes and reasons, for any failure."""
+
+    limit: int
+    delay: Time = "1s"
+    exit_codes: Sequence[int] = ()
+    reasons: Sequence[str] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class Signal:
+    """Sends a signal, such as "USR1", some time before a time limit or checkpoint."""
+
+    name: str
+    before: Time
+
+
+@dataclass(frozen=True, slots=True)
+class Checkpoint:
+    """Saves a directory of the sandbox regularly, and restores it for the next attempt."""
+
+    directory: str
+    interval: Time = "10m"
+    warning: Signal | None = None
+
+
+class Settings(TypedDict, total=False):
+    """The keyword arguments that describe a task. `None` is the same as leaving one out.
+
+    Attributes:
+        cpus: The CPUs to reserve (default: 1).
+        memory: The memory to reserve and its limit, such as "2GiB" (default: 64 MiB reserved, no limit).
+        max_memory: The memory to which the task may grow. Set it together with `memory`.
+        disk: The disk space to reserve and its limit (default: none).
+        resources: Custom resources, such as `{"gpu": 2}`.
+        time_limit: The time limit of one attempt, such as "10m" (default: unlimited).
+        warning: A signal before the time limit.
+        grace_period: The time between SIGTERM and SIGKILL (default: 5s).
+        deadline: The time after submission by which the task should have ended. It never stops a task.
+        begin_time: The earliest start. A `datetime` without a time zone is local time.
+        priority: Larger is more urgent under the priority policy (default: 0).
+        retries: The number of automatic retries, or a `Retry` (default: 0).
+        on_node_loss: The reaction if the task's node is lost (default: "requeue").
+        env: Environment variables. Tasks also inherit PATH, the locale and the variables of virtual environments.
+        directory: The working directory (default: your current one, or the sandbox for tasks with files or checkpoints).
+        sandbox: Whether the task starts in an empty directory of its own.
+        stdin: The standard input, at most 16 MiB.
+        stdout, stderr: Files on the node for the output, such as "logs/%{index}.txt" (default: Reeve keeps the output).
+        append_output: Whether the task appends to these files.
+        inputs, outputs: Files that Reeve copies into the sandbox, and files that the task leaves there for others.
+        checkpoint: A directory to save regularly.
+        labels: Labels by which you can find the task.
+        constraints: Conditions on the attributes of the node.
+        placement: The rule that chooses the node (default: the cluster's).
+        exclusive: Whether the node runs no other task at the same time.
+        apart, apart_by: Tasks with the same `apart` never share a node, or with `apart_by="rack"` a rack.
+    """
+
+    cpus: float | str | None
+    memory: int | str | None
+    max_memory: int | str | None
+    disk: int | str | None
+    resources: Mapping[str, int] | None
+    time_limit: Time | None
+    warning: Signal | None
+    grace_period: Time | None
+    deadline: Time | None
+    begin_time: datetime | None
+    priority: int | None
+    retries: int | Retry | None
+    on_node_loss: Literal["requeue", "wait", "fail"] | None
+    env: Mapping[str, object] | None
+    directory: FilePath | None
+    sandbox: bool | None
+    stdin: str | bytes | None
+    stdout: FilePath | None
+    stderr: FilePath | None
+    append_output: bool | None
+    inputs: Sequence[str] | None
+    outputs: Sequence[str] | None
+    checkpoint: Checkpoint | None
+    labels: Mapping[str, str] | None
+    constraints: Sequence[Constraint] | None
+    placement: Literal["pack", "spread"] | None
+    exclusive: bool | None
+    apart: str | None
+    apart_by: Literal["node", "rack"] | None
+
+
+class JobSettings(Settings, total=False):
+    """The keyword arguments that describe a job. Those of `Settings` apply to all its tasks, and `labels` to the job.
+
+    Attributes:
+        id: An ID of your choice. If you submit the same job with it again, you get the first one (default: a number).
+        name: A name for display.
+        hold: Whether the tasks wait for `Client.release`.
+        allow_pending: Whether to accept tasks that fit on no current node.
+        max_failures: The number of failed tasks at which the others are cancelled (default: no limit).
+        open: Whether you can add tasks. The job then doesn't end before `Client.close_job`.
+    """
+
+    id: str | None
+    name: str | None
+    hold: bool | None
+    allow_pending: bool | None
+    max_failures: int | None
+    open: bool | None
+
+
+class TaskSpec:
+    """One task or array of a graph.
+
+        TaskSpec("render", ["./render", "%{index}"], array=100, after="fetch", memory="2GiB")
+
+    Args:
+        id: The ID in the job. The tasks of the array "render" are "render.0", "render.1" and so on.
+        command: A list with a program and its arguments, or a text for `/bin/sh -c`.
+        array: The number of tasks, a `range`, or indices such as "1-10,20". The command gets each as `%{index}`.
+        values: One task for each of these. The command gets it as `%{value}`.
+        max_parallel: The limit on tasks of the array that run at once (default: none).
+        after: The tasks that must succeed first, or `After` for other conditions. A text is a task of the same job.
+            For another job, pass its `Job`, a `TaskStatus` or "JOB/TASK".
+        settings: See `Settings`.
+    """
+
+    __slots__ = ("_message", "_settings")
+
+    def __init__(
+        self,
+        id: str,
+        command: Command,
+        *,
+        array: int | range | str | None = None,
+        values: Iterable[object] | None = None,
+        max_parallel: int = 0,
+        after: Dependencies = (),
+        **settings: Unpack[Settings],
+    ) -> None:
+        self._settings = given(settings)
+        self._message = _encode_settings(self._settings)
+        self._message.task_id = id
+        if isinstance(command, str):
+            self._message.shell_command = command
+        else:
+            self._message.command.extend(map(_text, command))
+        if array is not None or values is not None or max_parallel:
+            self._message.array.CopyFrom(_array(array, values, max_parallel))
+        self._message.dependencies.extend(map(_dependency, dependencies(after)))
+
+
+def given(settings: Mapping[str, Any]) -> dict[str, Any]:
+    """Returns the settings that aren't `None`."""
+    return {key: value for key, value in settings.items() if value is not None}
+
+
+def dependencies(after: Dependencies) -> list[After]:
+    """Returns one dependency or several as a list."""
+    targets = [after] if isinstance(after, Target | After) else after
+    return [each if isinstance(each, After) else After(each) for each in targets]
+
+
+def split(target: Target) -> tuple[str, str]:
+    """Returns the IDs of the job and the task. The second is empty for a whole job."""
+    job, _, task = str(target).partition("/")
+    # An empty ID would select all jobs.
+    if not isinstance(target, Target) or not job:
+        raise ReeveError("invalid", f"invalid job or task {target!r}", hint='pass a Job, a TaskStatus, "JOB" or "JOB/TASK"')
+    return job, task
+
+
+def inherited_environment() -> dict[str, str]:
+    """Returns the variables that tasks take over from this process."""
+    return {name: value for name, value in os.environ.items() if name in _INHERITED or name.startswith("LC_")}
+
+
+def encode_tasks(tasks: Iterable[TaskSpec], defaults: dict[str, Any]) -> tuple[job_pb2.TaskSpec, list[job_pb2.TaskSpec]]:
+    """Returns the messages for the defaults and the tasks, with the directory and variables of this process."""
+    shared = _encode_settings(defaults)
+    shared.inherited_env.update(inherited_environment())
+    shared.directory = _directory(defaults, {})
+    messages = []
+    for task in tasks:
+        message = task._message
+        if task._settings and (directory := _directory(task._settings, defaults)) != shared.directory:
+            # The caller may submit the same `TaskSpec` again, with other defaults.
+            message = job_pb2.TaskSpec(directory=directory)
+            message.MergeFrom(task._message)
+        messages.append(message)
+    return shared, messages
+
+
+def _directory(own: Mapping[str, Any], defaults: Mapping[str, Any]) -> str:
+    """Chooses the working directory as `reeve submit` does. Empty: the sandbox."""
+    for settings in (own, defaults):
+        if "directory" in settings:
+            if settings.get("sandbox"):
+                raise ReeveError("invalid", "both directory and sandbox are set", "sandbox", "remove one of them")
+            return os.path.abspath(settings["directory"])
+        if "sandbox" in settings:
+            return "" if settings["sandbox"] else os.getcwd()
+    has_files = any(own.get(key, defaults.get(key)) for key in ("inputs", "outputs", "checkpoint"))
+    return "" if has_files else os.getcwd()
+
+
+def _array(indices: int | range | str | None, values: Iterable[object] | None, max_parallel: int) -> job_pb2.ArraySpec:
+    if isinstance(values, str):
+        raise ReeveError("invalid", f'"{values}" is a single text', "values", "pass a list")
+    array = job_pb2.ArraySpec(values=[_text(value) for value in (() if values is None else values)])
+    array.max_parallel = max_parallel
+    if (values is not None and not array.values) or (indices is not None and not indices):
+        raise ReeveError("invalid", "the array has no tasks", "array" if values is None else "values")
+    if isinstance(indices, range):
+        array.indices = f"{indices[0]}-{indices[-1]}:{indices.step}"
+    elif isinstance(indices, str):
+        array.indices = indices
+    elif indices is not None:
+        array.count = indices
+    return array
+
+
+def _dependency(after: After) -> job_pb2.Dependency:
+    is_own = isinstance(after.target, str) and "/" not in after.target
+    job, task = ("", str(after.target)) if is_own else split(after.target)
+    condition = encode_word(job_pb2.DependencyCondition, after.condition, "after")
+    return job_pb2.Dependency(job_id=job, task_id=task, condition=condition, each=after.each)
+
+
+def _text(value: object) -> str:
+    return os.fsdecode(value) if isinstance(value, os.PathLike | bytes) else str(value)
+
+
+def _texts(values: str | Iterable[object]) -> list[str]:
+    return [values] if isinstance(values, str) else [_text(value) for value in values]
+
+
+def _duration(time: Time, field: str) -> Duration:
+    seconds, micros = divmod(quantity.micros(time, field), 10**6)
+    return Duration(seconds=seconds, nanos=micros * 1_000)
+
+
+def timestamp(time: datetime) -> Timestamp:
+    """Converts a time. Without a time zone it is local time."""
+    return Timestamp(seconds=int(time.replace(microsecond=0).timestamp()), nanos=time.microsecond * 1_000)
+
+
+def _signal(signal: Signal, field: str) -> job_pb2.SignalWarning:
+    return job_pb2.SignalWarning(signal=signal.name, lead_time=_duration(signal.before, field))
+
+
+def _retry(retry: int | Retry, field: str) -> job_pb2.RetryPolicy:
+    if not isinstance(retry, Retry):
+        return job_pb2.RetryPolicy(limit=retry)
+    reasons = encode_words(common_pb2.FailureReason, retry.reasons, field)
+    delay = _duration(retry.delay, field)
+    return job_pb2.RetryPolicy(limit=retry.limit, delay=delay, exit_codes=retry.exit_codes, reasons=reasons)
+
+
+def _checkpoint(rule: Checkpoint, field: str) -> job_pb2.CheckpointPolicy:
+    warning = _signal(rule.warning, field) if rule.warning else None
+    return job_pb2.CheckpointPolicy(directory=rule.directory, interval=_duration(rule.interval, field), warning=warning)
+
+
+def _constraints(constraints: Iterable[Constraint], _: str) -> list[common_pb2.Constraint]:
+    return [
+        common_pb2.Constraint(attribute=each.attribute, values=_texts(each.values), negated=each.excluded)
+        for each in constraints
+    ]
+
+
+def _same(value: object, _: str) -> object:
+    return value
+
+
+# For each setting, its field in the API and a function of its value and its name.
+_FIELDS: dict[str, tuple[str, Callable[[Any, str], Any]]] = {
+    "cpus": ("cpus", lambda cpus, field: quantity.cpu_millis(cpus, field) / 1_000),
+    "memory": ("memory_bytes", quantity.size),
+    "max_memory": ("max_memory_bytes", quantity.size),
+    "disk": ("disk_bytes", quantity.size),
+    "resources": ("custom_resources", _same),
+    "time_limit": ("time_limit", _duration),
+    "warning": ("warning", _signal),
+    "grace_period": ("grace_period", _duration),
+    "deadline": ("deadline", _duration),
+    "begin_time": ("begin_time", lambda time, _: timestamp(time)),
+    "priority": ("priority", _same),
+    "retries": ("retry", _retry),
+    "on_node_loss": ("on_node_loss", lambda word, field: encode_word(job_pb2.NodeLossAction, word, field)),
+    "env": ("env", lambda env, _: {name: _text(value) for name, value in env.items()}),
+    "stdin": ("stdin", lambda data, _: data.encode() if isinstance(data, str) else data),
+    "stdout": ("stdout_path", lambda path, _: _text(path)),
+    "stderr": ("stderr_path", lambda path, _: _text(path)),
+    "append_output": ("append_output", _same),
+    "inputs": ("inputs", lambda paths, _: _texts(paths)),
+    "outputs": ("outputs", lambda paths, _: _texts(paths)),
+    "checkpoint": ("checkpoint", _checkpoint),
+    "labels": ("labels", _same),
+    "constraints": ("constraints", _constraints),
+    "placement": ("placement", lambda word, field: encode_word(common_pb2.PlacementRule, word, field)),
+    "exclusive": ("exclusive", _same),
+    "apart": ("apart", _same),
+    "apart_by": ("apart_by", lambda word, field: encode_word(job_pb2.FailureDomain, word, field)),
+}
+
+
+def _encode_settings(settings: Mapping[str, Any]) -> job_pb2.TaskSpec:
+    fields = {}
+    for key, value in settings.items():
+        if key in _FIELDS:
+            field, convert = _FIELDS[key]
+            fields[field] = convert(value, key)
+        elif key not in Settings.__annotations__:
+            similar = difflib.get_close_matches(key, Settings.__annotations__, n=1)
+            raise TypeError(f"unknown task setting {key!r}" + (f". Did you mean {similar[0]!r}?" if similar else ""))
+    return job_pb2.TaskSpec(**fields)

@@ -1,0 +1,292 @@
+"""The values that a client returns. Each is a snapshot, and doesn't change when the cluster does."""
+
+import enum
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
+from functools import cache
+from typing import Any, TypeVar
+
+from google.protobuf.timestamp_pb2 import Timestamp
+
+from .._api import common_pb2, job_pb2, node_service_pb2, task_pb2
+from ..errors import ReeveError
+
+E = TypeVar("E", bound=enum.StrEnum)
+
+
+class JobState(enum.StrEnum):
+    """The state of a job. It equals its text, so `job.state == "failed"` works. `UNKNOWN` comes from a newer cluster."""
+
+    PENDING = "pending"
+    RUNNING = "running"
+    COMPLETED = "completed"
+    FAILED = "failed"
+    CANCELLED = "cancelled"
+    UNKNOWN = "unknown"
+
+
+class TaskState(enum.StrEnum):
+    """The state of a task. It equals its text. `UNKNOWN` comes from a newer cluster."""
+
+    PENDING = "pending"
+    RUNNING = "running"
+    COMPLETED = "completed"
+    FAILED = "failed"
+    CANCELLED = "cancelled"
+    UNKNOWN = "unknown"
+
+
+class FailureReason(enum.StrEnum):
+    """The reason why a task didn't complete. It equals its text. `UNKNOWN` comes from a newer cluster."""
+
+    EXIT_CODE = "exit-code"
+    SIGNAL = "signal"
+    TIMED_OUT = "timed-out"
+    OUT_OF_MEMORY = "out-of-memory"
+    OUT_OF_DISK = "out-of-disk"
+    COULD_NOT_START = "could-not-start"
+    NODE_LOST = "node-lost"
+    DEPENDENCY_FAILED = "dependency-failed"
+    CANCELLED = "cancelled"
+    EXIT_UNKNOWN = "exit-unknown"
+    JOB_STOPPED = "job-stopped"
+    NOT_NEEDED = "not-needed"
+    PREEMPTED = "preempted"
+    DATA_MISSING = "data-missing"
+    DATA_UNAVAILABLE = "data-unavailable"
+    UNKNOWN = "unknown"
+
+
+class NodeState(enum.StrEnum):
+    """The state of a node, as in `reeve nodes`. It equals its text."""
+
+    UP = "up"
+    DRAINING = "draining"
+    DRAINED = "drained"
+    UNHEALTHY = "unhealthy"
+    FAILING = "failing"
+    SUSPECT = "suspect"
+    LOST = "lost"
+    UNKNOWN = "unknown"
+
+
+_ENDED = ("completed", "failed", "cancelled")
+
+
+@dataclass(frozen=True, slots=True)
+class TaskCounts:
+    """The number of a job's tasks in each state."""
+
+    total: int
+    pending: int
+    running: int
+    completed: int
+    failed: int
+    cancelled: int
+
+    @property
+    def ended(self) -> int:
+        """The completed, failed and cancelled tasks."""
+        return self.completed + self.failed + self.cancelled
+
+
+@dataclass(frozen=True, slots=True)
+class Job:
+    """A job and its progress. `str(job)` is its ID. Times are in UTC."""
+
+    id: str
+    name: str
+    user: str
+    state: JobState
+    counts: TaskCounts
+    labels: Mapping[str, str]
+    open: bool
+    """Whether you can add tasks."""
+    create_time: datetime
+    end_time: datetime | None
+
+    @property
+    def ended(self) -> bool:
+        """Whether the job is completed, failed or cancelled."""
+        return self.state in _ENDED
+
+    def __str__(self) -> str:
+        return self.id
+
+
+@dataclass(frozen=True, slots=True)
+class TaskDetails:
+    """The command and results of a task. If the job is another user's, `redacted` is set and they are empty."""
+
+    command: list[str]
+    value: str | None
+    """The task's entry in the `values` of its array."""
+    results: Mapping[str, str]
+    """The values that a completed task has set with `task.output` or `reeve task output`."""
+    message: str
+    """A sentence about the failure. Empty: none."""
+    progress: float | None
+    """The last report of a running task, from 0 to 1."""
+    progress_message: str
+    redacted: bool
+
+
+@dataclass(frozen=True, slots=True)
+class TaskStatus:
+    """A task and its result. `str(task)` is `JOB/TASK`. Times are in UTC, and `None` until they have happened."""
+
+    job_id: str
+    id: str
+    index: int | None
+    """The index in its array. `None`: it isn't in one."""
+    state: TaskState
+    held: bool
+    reason: FailureReason | None
+    exit_code: int | None
+    """`None`: the command hasn't exited by itself."""
+    signal: int | None
+    node: str
+    """The node of the latest attempt. Empty: none."""
+    attempts: int
+    priority: int
+    cpus: float
+    memory: int
+    """The reserved memory in bytes."""
+    labels: Mapping[str, str]
+    start_time: datetime | None
+    end_time: datetime | None
+    cpu_time: timedelta
+    peak_memory: int
+    """The highest memory usage in bytes."""
+    details: TaskDetails | None
+    """Set by `Client.task`, and by other methods with `details=True`."""
+
+    @property
+    def ended(self) -> bool:
+        """Whether the task is completed, failed or cancelled."""
+        return self.state in _ENDED
+
+    def __str__(self) -> str:
+        return f"{self.job_id}/{self.id}"
+
+
+@dataclass(frozen=True, slots=True)
+class Node:
+    """A machine that runs tasks. Memory is in bytes."""
+
+    name: str
+    rack: str
+    state: NodeState
+    problem: str
+    """The reason why the node is lost, unhealthy or failing. Empty: none."""
+    running_tasks: int
+    cpus: float
+    free_cpus: float
+    memory: int
+    free_memory: int
+    attributes: Mapping[str, str]
+
+
+def _words(wire: Any) -> dict[str, int]:
+    """Maps the words of a protobuf enum to its numbers, such as `timed-out` for `FAILURE_REASON_TIMED_OUT`."""
+    prefix = wire.Name(0).removesuffix("UNSPECIFIED")
+    return {name.removeprefix(prefix).lower().replace("_", "-"): number for name, number in wire.items() if number}
+
+
+def encode_word(wire: Any, word: str, field: str) -> Any:
+    """Returns the value of the protobuf enum `wire` for a word. Raises `ReeveError` for an unknown word."""
+    words = _words(wire)
+    if word not in words:
+        raise ReeveError("invalid", f'invalid value "{word}"', field, f"use one of {', '.join(words)}")
+    return words[word]
+
+
+def encode_words(wire: Any, words: str | Iterable[str], field: str) -> list[Any]:
+    """Like `encode_word`, for one word or several."""
+    return [encode_word(wire, word, field) for word in ([words] if isinstance(words, str) else words)]
+
+
+@cache
+def _members(wire: Any, kind: type[enum.StrEnum]) -> dict[int, Any]:
+    words = _words(wire)
+    return {words[member]: member for member in kind if member in words}
+
+
+def _decode(wire: Any, kind: type[E], number: int) -> E:
+    member: E = _members(wire, kind).get(number) or kind("unknown")
+    return member
+
+
+def _time(stamp: Timestamp) -> datetime:
+    return datetime.fromtimestamp(stamp.seconds + stamp.nanos / 1e9, UTC)
+
+
+def decode_job(job: job_pb2.Job) -> Job:
+    """Converts a message of the API."""
+    counts = job.task_counts
+    return Job(
+        id=job.job_id,
+        name=job.name,
+        user=job.user,
+        state=_decode(job_pb2.JobState, JobState, job.state),
+        counts=TaskCounts(counts.total, counts.pending, counts.running, counts.completed, counts.failed, counts.cancelled),
+        labels=dict(job.labels),
+        open=job.open,
+        create_time=_time(job.create_time),
+        end_time=_time(job.end_time) if job.HasField("end_time") else None,
+    )
+
+
+def decode_task(task: task_pb2.Task) -> TaskStatus:
+    """Converts a message of the API."""
+    has, usage, resources = task.HasField, task.usage, task.resources
+    return TaskStatus(
+        job_id=task.job_id,
+        id=task.task_id,
+        index=task.array_index if has("array_index") else None,
+        state=_decode(task_pb2.TaskState, TaskState, task.state),
+        held=task.held,
+        reason=_decode(common_pb2.FailureReason, FailureReason, task.reason) if task.reason else None,
+        exit_code=task.exit_code if has("exit_code") else None,
+        signal=task.signal if has("signal") else None,
+        node=task.node,
+        attempts=task.attempt_count,
+        priority=task.priority,
+        cpus=resources.cpus,
+        memory=resources.memory_bytes,
+        labels=dict(task.labels) if task.labels else {},
+        start_time=_time(task.start_time) if has("start_time") else None,
+        end_time=_time(task.end_time) if has("end_time") else None,
+        cpu_time=usage.cpu_time.ToTimedelta(),
+        peak_memory=usage.peak_memory_bytes,
+        details=_decode_details(task.details) if has("details") else None,
+    )
+
+
+def _decode_details(details: task_pb2.TaskDetails) -> TaskDetails:
+    return TaskDetails(
+        command=list(details.command),
+        value=details.array_value if details.HasField("array_value") else None,
+        results=dict(sorted(details.results.items())),
+        message=details.message,
+        progress=details.progress if details.HasField("progress") else None,
+        progress_message=details.progress_message,
+        redacted=details.redacted,
+    )
+
+
+def decode_node(node: node_service_pb2.Node) -> Node:
+    """Converts a message of the API."""
+    return Node(
+        name=node.name,
+        rack=node.rack,
+        state=_decode(node_service_pb2.NodeState, NodeState, node.state),
+        problem=node.problem,
+        running_tasks=node.running_task_count,
+        cpus=node.total.cpus,
+        free_cpus=node.free.cpus,
+        memory=node.total.memory_bytes,
+        free_memory=node.free.memory_bytes,
+        attributes=dict(node.attributes),
+    )

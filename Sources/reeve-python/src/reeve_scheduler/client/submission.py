@@ -1,0 +1,58 @@
+"""Builds the requests that create jobs. Each has a request ID, so that a repeated call creates only one job."""
+
+import os
+import re
+import uuid
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+from typing import Any
+
+from google.protobuf.message import Message
+
+from .._api import job_pb2
+from .._api import job_service_pb2 as pb
+from . import spec
+from .spec import Command, Dependencies, TaskSpec
+
+# Larger jobs are sent as a stream, because one message is limited to 64 MiB.
+_TASKS_PER_MESSAGE = 1_000
+_JOB_FIELDS = ("name", "labels", "hold", "allow_pending", "max_failures", "open")
+
+
+def single_task(
+    command: Command,
+    array: int | range | str | None,
+    values: Iterable[object] | None,
+    max_parallel: int,
+    after: Dependencies,
+) -> TaskSpec:
+    """Returns the only task or array of a job. It is named after its program."""
+    words = command.split() if isinstance(command, str) else command
+    program = os.path.basename(str(words[0])) if words else ""
+    name = program if re.fullmatch(r"[A-Za-z][A-Za-z0-9_.-]{0,63}", program) else "task"
+    # The job has no other tasks, so a bare text means a job.
+    others = [replace(each, target="/".join(spec.split(each.target))) for each in spec.dependencies(after)]
+    return TaskSpec(name, command, array=array, values=values, max_parallel=max_parallel, after=others)
+
+
+def create_job(tasks: Iterable[TaskSpec], settings: dict[str, Any]) -> tuple[str, Message | Sequence[Message]]:
+    """Returns the method to call, and its request or requests."""
+    job_id, request_id = settings.pop("id", ""), uuid.uuid4().hex
+    own = {key: settings.pop(key) for key in _JOB_FIELDS if key in settings}
+    defaults, messages = spec.encode_tasks(tasks, settings)
+    job = job_pb2.JobSpec(defaults=defaults, tasks=messages[:_TASKS_PER_MESSAGE], **own)
+    if len(messages) <= _TASKS_PER_MESSAGE:
+        return "JobService/CreateJob", pb.CreateJobRequest(spec=job, job_id=job_id, request_id=request_id)
+    requests = [pb.CreateJobFromStreamRequest(spec=job, job_id=job_id, request_id=request_id)]
+    requests += [
+        pb.CreateJobFromStreamRequest(tasks=messages[start : start + _TASKS_PER_MESSAGE])
+        for start in range(_TASKS_PER_MESSAGE, len(messages), _TASKS_PER_MESSAGE)
+    ]
+    requests[-1].last = True
+    return "JobService/CreateJobFromStream", requests
+
+
+def create_job_from_file(text: str, job_id: str) -> pb.CreateJobRequest:
+    """Returns the request for a job file, with the directory and variables of this process."""
+    submitter = pb.Submitter(directory=os.getcwd(), env=spec.inherited_environment())
+    return pb.CreateJobRequest(job_file=text, job_id=job_id, request_id=uuid.uuid4().hex, submitter=submitter)
