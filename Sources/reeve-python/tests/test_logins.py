@@ -48,8 +48,27 @@ def test_each_source_of_credentials_takes_precedence_over_the_later_ones(
         expect("login.sock-3")
         environment["REEVE_LOGIN_SOCKET"] = task
         expect("task.sock-1")
+        write_private(tmp_path / "config/reeve/clusters/prod", login_text("prod"))
+        environment["REEVE_CLUSTER"] = "prod"
+        expect("prod")
         environment["REEVE_TOKEN_FILE"] = write_private(tmp_path / "login", login_text("named"))
         expect("named")
+
+
+def test_the_name_of_a_cluster_takes_precedence_over_all_variables(tmp_path: Path) -> None:
+    write_private(tmp_path / ".config/reeve/clusters/prod", login_text("prod"))
+    write_private(tmp_path / ".config/reeve/login", login_text("installed"))
+    data = tmp_path / ".local/state/reeve"
+    write_private(data / "token", "0123456789abcdef.file")
+    write_private(data / "ca.pem", authority().certificate)
+    write_private(data / "address", "data:1")
+    environment = {"HOME": str(tmp_path), "REEVE_ADDRESS": "a:1", "REEVE_TOKEN_FILE": "/nowhere", "REEVE_CLUSTER": "x"}
+    prod = Cluster.find(environment, name="prod")
+    assert prod.addresses == ["login:1"] and prod.token.endswith("prod")
+    assert Cluster.find(environment, name="local").addresses == ["data:1"]
+    for name in ("test", "../login", ""):
+        with pytest.raises(ReeveError, match=f'cluster "{name}" not found'):
+            Cluster.find(environment, name=name)
 
 
 def test_the_certificate_is_next_to_the_token_after_resolving_links(tmp_path: Path) -> None:

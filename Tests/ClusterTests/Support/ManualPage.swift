@@ -11,6 +11,8 @@ struct ManualPage: Sendable, CustomTestStringConvertible {
     case measuresTime = "measures time"
     /// The test starts no cluster, because the page needs none or starts its own.
     case noCluster = "no cluster"
+    /// The page's `python3` can import `reeve_scheduler`.
+    case pythonPackage = "Python package"
   }
 
   /// Relative to the manual, or `README.md`.
@@ -52,9 +54,10 @@ struct ManualPage: Sendable, CustomTestStringConvertible {
       return
     }
     let manual = try Manual(text)
+    let setup = has(.pythonPackage) ? "PATH='\(try await PythonPackage.install())':$PATH\n" : ""
     try await TemporaryCluster.prepare(nodes: 4, racks: 2) { cluster in
       if !has(.noCluster) { try await cluster.start() }
-      let ended = try await cluster.shell(manual.script)
+      let ended = try await cluster.shell(setup + manual.script)
       let outputs = manual.outputs(in: ended.stdout)
       for (command, printed) in zip(manual.commands, outputs) {
         let isExpected = command.expects(printed)

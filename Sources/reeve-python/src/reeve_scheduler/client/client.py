@@ -76,7 +76,8 @@ class Client:
 
         `after` names the jobs or tasks to wait for. `TaskSpec` and `JobSettings` describe the other arguments.
         """
-        task = submission.single_task(command, array, values, max_parallel, after)
+        name, task = submission.single_task(command, array, values, max_parallel, after)
+        settings["name"] = settings.get("name") or name
         return self.submit_graph([task], **settings)
 
     def submit_graph(self, tasks: Iterable[TaskSpec], **settings: Unpack[JobSettings]) -> Job:

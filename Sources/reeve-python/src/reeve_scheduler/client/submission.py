@@ -25,14 +25,14 @@ def single_task(
     values: Iterable[object] | None,
     max_parallel: int,
     after: Dependencies,
-) -> TaskSpec:
-    """Returns the only task or array of a job. It is named after its program."""
+) -> tuple[str, TaskSpec]:
+    """Returns the only task or array of a job, and its ID, which is the name of its program."""
     words = command.split() if isinstance(command, str) else command
     program = os.path.basename(str(words[0])) if words else ""
     name = program if re.fullmatch(r"[A-Za-z][A-Za-z0-9_.-]{0,63}", program) else "task"
     # The job has no other tasks, so a bare text means a job.
     others = [replace(each, target="/".join(spec.split(each.target))) for each in spec.dependencies(after)]
-    return TaskSpec(name, command, array=array, values=values, max_parallel=max_parallel, after=others)
+    return name, TaskSpec(name, command, array=array, values=values, max_parallel=max_parallel, after=others)
 
 
 def create_job(tasks: Iterable[TaskSpec], settings: dict[str, Any]) -> tuple[str, Message | Sequence[Message]]:
