@@ -36,7 +36,7 @@ public nonisolated struct Reeve_Api_V1_CreateJobRequest: Sendable {
   /// Clears the value of `spec`. Subsequent reads from it will return its default value.
   public mutating func clearSpec() {self._spec = nil}
 
-  /// The text of a job file in YAML or JSON, as for `reeve submit`. Tasks without a directory start in their sandbox.
+  /// The text of a job file in YAML or JSON, as for `reeve submit`. Without `submitter`, tasks start in their sandbox.
   public var jobFile: String = String()
 
   /// An ID of your choice: 1 to 64 letters, digits, "-", "_" and ".", but no number. If a job has this ID already,
@@ -48,11 +48,40 @@ public nonisolated struct Reeve_Api_V1_CreateJobRequest: Sendable {
   /// call, also after a restart of the master. Default: each call without a `job_id` creates a job.
   public var requestID: String = String()
 
+  /// Only with `job_file`: the directory and variables that tasks take over, as with `reeve submit`. Default: none.
+  public var submitter: Reeve_Api_V1_Submitter {
+    get {_submitter ?? Reeve_Api_V1_Submitter()}
+    set {_submitter = newValue}
+  }
+  /// Returns true if `submitter` has been explicitly set.
+  public var hasSubmitter: Bool {self._submitter != nil}
+  /// Clears the value of `submitter`. Subsequent reads from it will return its default value.
+  public mutating func clearSubmitter() {self._submitter = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _spec: Reeve_Api_V1_JobSpec? = nil
+  fileprivate var _submitter: Reeve_Api_V1_Submitter? = nil
+}
+
+/// The properties of your process that the tasks of a job file take over.
+public nonisolated struct Reeve_Api_V1_Submitter: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Required. The absolute path in which tasks start, unless they use their sandbox or have a directory of their own.
+  /// Relative directories in the file are resolved against it.
+  public var directory: String = String()
+
+  /// Variables for all tasks, like TaskSpec.inherited_env. Default: none.
+  public var env: Dictionary<String,String> = [:]
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
 }
 
 /// One message of JobService.CreateJobFromStream. Messages of about 1,000 tasks work best.
@@ -383,7 +412,7 @@ fileprivate nonisolated let _protobuf_package = "reeve.api.v1"
 
 nonisolated extension Reeve_Api_V1_CreateJobRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".CreateJobRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{3}job_file\0\u{3}job_id\0\u{3}request_id\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{3}job_file\0\u{3}job_id\0\u{3}request_id\0\u{1}submitter\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -395,6 +424,7 @@ nonisolated extension Reeve_Api_V1_CreateJobRequest: SwiftProtobuf.Message, Swif
       case 2: try { try decoder.decodeSingularStringField(value: &self.jobFile) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.jobID) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._submitter) }()
       default: break
       }
     }
@@ -417,6 +447,9 @@ nonisolated extension Reeve_Api_V1_CreateJobRequest: SwiftProtobuf.Message, Swif
     if !self.requestID.isEmpty {
       try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 4)
     }
+    try { if let v = self._submitter {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -425,6 +458,42 @@ nonisolated extension Reeve_Api_V1_CreateJobRequest: SwiftProtobuf.Message, Swif
     if lhs.jobFile != rhs.jobFile {return false}
     if lhs.jobID != rhs.jobID {return false}
     if lhs.requestID != rhs.requestID {return false}
+    if lhs._submitter != rhs._submitter {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_Submitter: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".Submitter"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}directory\0\u{1}env\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.directory) }()
+      case 2: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.env) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.directory.isEmpty {
+      try visitor.visitSingularStringField(value: self.directory, fieldNumber: 1)
+    }
+    if !self.env.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: self.env, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_Submitter, rhs: Reeve_Api_V1_Submitter) -> Bool {
+    if lhs.directory != rhs.directory {return false}
+    if lhs.env != rhs.env {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

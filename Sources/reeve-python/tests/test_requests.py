@@ -26,13 +26,17 @@ def cluster(*addresses: str, socket: Path | None = None) -> Cluster:
 
 
 @contextmanager
-def master(create_job: Callable[[job_service_pb2.CreateJobRequest, grpc.ServicerContext], job_pb2.Job]) -> Iterator[str]:
+def master(
+    create_job: Callable[[job_service_pb2.CreateJobRequest, grpc.ServicerContext], job_pb2.Job],
+) -> Iterator[str]:
     method: Any = grpc.unary_unary_rpc_method_handler(
         create_job, job_service_pb2.CreateJobRequest.FromString, job_pb2.Job.SerializeToString
     )
     with ThreadPoolExecutor(2) as threads:
-        server = grpc.server(threads, [grpc.method_handlers_generic_handler("reeve.api.v1.JobService", {"CreateJob": method})])
-        port = server.add_secure_port("127.0.0.1:0", server_credentials(authority()))
+        server = grpc.server(
+            threads, [grpc.method_handlers_generic_handler("reeve.api.v1.JobService", {"CreateJob": method})]
+        )
+        port = server.add_secure_port("127.0.0.1:0", server_credentials())
         server.start()
         try:
             yield f"127.0.0.1:{port}"
@@ -95,7 +99,10 @@ def test_an_unreachable_cluster_is_reported_with_its_address() -> None:
     ],
 )
 def test_invalid_arguments_are_rejected_before_any_call(call: Callable[[Client], object], message: str) -> None:
-    with Client(cluster("127.0.0.1:1"), connect_timeout=0) as client, pytest.raises((ReeveError, TypeError), match=message):
+    with (
+        Client(cluster("127.0.0.1:1"), connect_timeout=0) as client,
+        pytest.raises((ReeveError, TypeError), match=message),
+    ):
         call(client)
 
 
@@ -133,6 +140,6 @@ def test_both_clients_have_the_same_methods() -> None:
 def test_the_package_leaves_room_for_code_that_users_generate(tmp_path: Path) -> None:
     file = descriptor_pb2.FileDescriptorProto(name="reeve/api/v1/job.proto", package="reeve.api.v1")
     file.message_type.add(name="Job")
-    descriptor_pool.Default().AddSerializedFile(file.SerializeToString())  # type: ignore[no-untyped-call]
+    descriptor_pool.Default().AddSerializedFile(file.SerializeToString())
     imported = subprocess.run([sys.executable, "-c", "import reeve"], cwd=tmp_path, capture_output=True, text=True)
     assert "No module named 'reeve'" in imported.stderr

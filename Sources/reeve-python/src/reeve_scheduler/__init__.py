@@ -13,7 +13,17 @@ if TYPE_CHECKING:
     from .client.async_client import AsyncClient
     from .client.client import Client
     from .client.spec import After, Checkpoint, JobSettings, Retry, Settings, Signal, TaskSpec
-    from .client.status import FailureReason, Job, JobState, Node, NodeState, TaskCounts, TaskDetails, TaskState, TaskStatus
+    from .client.status import (
+        FailureReason,
+        Job,
+        JobState,
+        Node,
+        NodeState,
+        TaskCounts,
+        TaskDetails,
+        TaskState,
+        TaskStatus,
+    )
     from .cluster import Cluster
     from .errors import FrameworkGone, ReeveError, SessionEnded, WorkerLost
     from .executor import ReeveExecutor, ReeveFuture

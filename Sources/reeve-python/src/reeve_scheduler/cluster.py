@@ -143,7 +143,7 @@ def _read_address(path: Path) -> str:
     except OSError:
         raise ReeveError(
             "unavailable",
-            f'no cluster found: REEVE_ADDRESS isn\'t set, and "{path}" doesn\'t exist',
+            f"no cluster found: REEVE_ADDRESS isn't set, and \"{path}\" doesn't exist",
             hint="start a cluster with `reeve up`, or connect to one with `reeve login`",
         ) from None
 

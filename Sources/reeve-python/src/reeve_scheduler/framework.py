@@ -14,6 +14,7 @@ from types import TracebackType
 from typing import NoReturn, Self
 
 from . import quantity, wire
+from ._internal import framework_session_pb2 as pb
 from .acknowledgements import Acknowledgements
 from .cluster import Cluster
 from .errors import FrameworkGone, ReeveError, SessionEnded
@@ -21,7 +22,6 @@ from .mailbox import Mailbox
 from .model import Demand, Offer, Task, Update
 from .slices import slices_taken
 from .stream import Stream
-from ._internal import framework_session_pb2 as pb
 
 log = logging.getLogger("reeve")
 

@@ -93,5 +93,7 @@ def _value(text: str, key: str) -> str:
 
 def _no_answer(path: Path, problem: str) -> ReeveError:
     return ReeveError(
-        "unavailable", f'the login socket "{path}" doesn\'t answer ({problem})', hint="check that the cluster is running"
+        "unavailable",
+        f'the login socket "{path}" doesn\'t answer ({problem})',
+        hint="check that the cluster is running",
     )

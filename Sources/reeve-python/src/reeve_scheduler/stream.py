@@ -9,11 +9,11 @@ from typing import Any, NoReturn
 
 import grpc
 
+from ._internal import framework_session_pb2 as pb
+from ._internal import rack_session_pb2
 from .cluster import Cluster
 from .errors import ReeveError, from_status
 from .login import Login
-from ._internal import framework_session_pb2 as pb
-from ._internal import rack_session_pb2
 
 _METHOD = "/reeve.internal.v1.FrameworkSession/Open"
 _MESSAGE_BYTES_MAX = 64 << 20

@@ -6,9 +6,9 @@ from itertools import pairwise
 from typing import TypeVar
 
 from . import quantity
-from .model import Demand, Offer, Resources, State, Task, Update
 from ._internal import framework_session_pb2 as pb
 from ._internal import job_pb2
+from .model import Demand, Offer, Resources, State, Task, Update
 
 T = TypeVar("T")
 

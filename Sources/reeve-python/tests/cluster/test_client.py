@@ -112,7 +112,9 @@ def test_the_master_accepts_every_setting(client: Client) -> None:
     assert task.end_time and job.create_time <= task.end_time <= datetime.now(UTC)
     assert client.raw_logs(job) == b"one\ntwo\n\xff"
     assert client.logs(job, stream="stdout", tail=1) == "two\n"
-    assert [each.id for each in client.jobs(label="test=settings", since=job.create_time - timedelta(seconds=1))] == [job.id]
+    assert [each.id for each in client.jobs(label="test=settings", since=job.create_time - timedelta(seconds=1))] == [
+        job.id
+    ]
     assert not list(client.jobs(label="test=settings", state="failed"))
 
 

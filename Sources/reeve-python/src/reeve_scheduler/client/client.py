@@ -93,7 +93,9 @@ class Client:
     def add_tasks(self, job: Target, tasks: Iterable[TaskSpec], **settings: Unpack[Settings]) -> Job:
         """Adds tasks to a job that was submitted with `open=True`. The settings of earlier calls don't apply."""
         defaults, messages = spec.encode_tasks(tasks, spec.given(settings))
-        request = jobs_pb.AddTasksRequest(job_id=_job_id(job), tasks=messages, defaults=defaults, request_id=uuid.uuid4().hex)
+        request = jobs_pb.AddTasksRequest(
+            job_id=_job_id(job), tasks=messages, defaults=defaults, request_id=uuid.uuid4().hex
+        )
         return decode_job(self._connection.call("JobService/AddTasks", request, jobs_pb.AddTasksResponse).job)
 
     def close_job(self, job: Target) -> Job:
@@ -206,7 +208,9 @@ class Client:
         "end_time", optionally followed by " desc".
         """
         states = encode_words(job_pb2.JobState, state, "state")
-        request = jobs_pb.ListJobsRequest(states=states, user=user, label=label, order_by=order_by, **_period(since, until))
+        request = jobs_pb.ListJobsRequest(
+            states=states, user=user, label=label, order_by=order_by, **_period(since, until)
+        )
         for page in self._pages("JobService/ListJobs", request, jobs_pb.ListJobsResponse):
             yield from map(decode_job, page.jobs)
 
@@ -276,7 +280,9 @@ class Client:
         self._connection.call("JobService/DeleteJob", jobs_pb.DeleteJobRequest(job_id=_job_id(job)), job_pb2.Job)
 
     def _change(self, method: str, request: Any, targets: Iterable[Target]) -> int:
-        request.selectors.extend(tasks_pb.TaskSelector(job_id=job, task_id=task) for job, task in map(spec.split, targets))
+        request.selectors.extend(
+            tasks_pb.TaskSelector(job_id=job, task_id=task) for job, task in map(spec.split, targets)
+        )
         if not request.selectors:
             return 0
         return self._connection.call(f"TaskService/{method}", request, tasks_pb.ChangeTasksResponse).changed_count
@@ -298,7 +304,9 @@ class Client:
                 raise ReeveError("not-found", f'job "{job_id}" has no tasks')
             task_id = found[0].task_id
             if len(found) > 1:
-                raise ReeveError("invalid", f'job "{job_id}" has several tasks', hint=f'pass one, such as "{job_id}/{task_id}"')
+                raise ReeveError(
+                    "invalid", f'job "{job_id}" has several tasks', hint=f'pass one, such as "{job_id}/{task_id}"'
+                )
         return {"job_id": job_id, "task_id": task_id}
 
     def _log_chunks(

@@ -207,7 +207,9 @@ def split(target: Target) -> tuple[str, str]:
     job, _, task = str(target).partition("/")
     # An empty ID would select all jobs.
     if not isinstance(target, Target) or not job:
-        raise ReeveError("invalid", f"invalid job or task {target!r}", hint='pass a Job, a TaskStatus, "JOB" or "JOB/TASK"')
+        raise ReeveError(
+            "invalid", f"invalid job or task {target!r}", hint='pass a Job, a TaskStatus, "JOB" or "JOB/TASK"'
+        )
     return job, task
 
 
@@ -216,7 +218,9 @@ def inherited_environment() -> dict[str, str]:
     return {name: value for name, value in os.environ.items() if name in _INHERITED or name.startswith("LC_")}
 
 
-def encode_tasks(tasks: Iterable[TaskSpec], defaults: dict[str, Any]) -> tuple[job_pb2.TaskSpec, list[job_pb2.TaskSpec]]:
+def encode_tasks(
+    tasks: Iterable[TaskSpec], defaults: dict[str, Any]
+) -> tuple[job_pb2.TaskSpec, list[job_pb2.TaskSpec]]:
     """Returns the messages for the defaults and the tasks, with the directory and variables of this process."""
     shared = _encode_settings(defaults)
     shared.inherited_env.update(inherited_environment())
@@ -238,7 +242,7 @@ def _directory(own: Mapping[str, Any], defaults: Mapping[str, Any]) -> str:
         if "directory" in settings:
             if settings.get("sandbox"):
                 raise ReeveError("invalid", "both directory and sandbox are set", "sandbox", "remove one of them")
-            return os.path.abspath(settings["directory"])
+            return os.path.abspath(_text(settings["directory"]))
         if "sandbox" in settings:
             return "" if settings["sandbox"] else os.getcwd()
     has_files = any(own.get(key, defaults.get(key)) for key in ("inputs", "outputs", "checkpoint"))

@@ -230,7 +230,9 @@ def decode_job(job: job_pb2.Job) -> Job:
         name=job.name,
         user=job.user,
         state=_decode(job_pb2.JobState, JobState, job.state),
-        counts=TaskCounts(counts.total, counts.pending, counts.running, counts.completed, counts.failed, counts.cancelled),
+        counts=TaskCounts(
+            counts.total, counts.pending, counts.running, counts.completed, counts.failed, counts.cancelled
+        ),
         labels=dict(job.labels),
         open=job.open,
         create_time=_time(job.create_time),

@@ -1,0 +1,52 @@
+from google.protobuf.internal import containers as _containers
+from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
+from google.protobuf import descriptor as _descriptor
+from google.protobuf import message as _message
+from typing import ClassVar as _ClassVar, Iterable as _Iterable, Optional as _Optional
+
+DESCRIPTOR: _descriptor.FileDescriptor
+FAILURE_REASON_CANCELLED: FailureReason
+FAILURE_REASON_COULD_NOT_START: FailureReason
+FAILURE_REASON_DATA_MISSING: FailureReason
+FAILURE_REASON_DATA_UNAVAILABLE: FailureReason
+FAILURE_REASON_DEPENDENCY_FAILED: FailureReason
+FAILURE_REASON_EXIT_CODE: FailureReason
+FAILURE_REASON_EXIT_UNKNOWN: FailureReason
+FAILURE_REASON_JOB_STOPPED: FailureReason
+FAILURE_REASON_NODE_LOST: FailureReason
+FAILURE_REASON_NOT_NEEDED: FailureReason
+FAILURE_REASON_OUT_OF_DISK: FailureReason
+FAILURE_REASON_OUT_OF_MEMORY: FailureReason
+FAILURE_REASON_PREEMPTED: FailureReason
+FAILURE_REASON_SIGNAL: FailureReason
+FAILURE_REASON_TIMED_OUT: FailureReason
+FAILURE_REASON_UNSPECIFIED: FailureReason
+PLACEMENT_RULE_PACK: PlacementRule
+PLACEMENT_RULE_SPREAD: PlacementRule
+PLACEMENT_RULE_UNSPECIFIED: PlacementRule
+
+class Constraint(_message.Message):
+    __slots__ = ["attribute", "negated", "values"]
+    ATTRIBUTE_FIELD_NUMBER: _ClassVar[int]
+    NEGATED_FIELD_NUMBER: _ClassVar[int]
+    VALUES_FIELD_NUMBER: _ClassVar[int]
+    attribute: str
+    negated: bool
+    values: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, attribute: _Optional[str] = ..., values: _Optional[_Iterable[str]] = ..., negated: bool = ...) -> None: ...
+
+class Resources(_message.Message):
+    __slots__ = ["cpus", "disk_bytes", "memory_bytes"]
+    CPUS_FIELD_NUMBER: _ClassVar[int]
+    DISK_BYTES_FIELD_NUMBER: _ClassVar[int]
+    MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
+    cpus: float
+    disk_bytes: int
+    memory_bytes: int
+    def __init__(self, cpus: _Optional[float] = ..., memory_bytes: _Optional[int] = ..., disk_bytes: _Optional[int] = ...) -> None: ...
+
+class PlacementRule(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class FailureReason(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []

@@ -1,0 +1,275 @@
+from google.protobuf import duration_pb2 as _duration_pb2
+from google.protobuf import timestamp_pb2 as _timestamp_pb2
+from reeve_scheduler._api import common_pb2 as _common_pb2
+from google.protobuf.internal import containers as _containers
+from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
+from google.protobuf import descriptor as _descriptor
+from google.protobuf import message as _message
+from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
+
+DEPENDENCY_CONDITION_ENDED: DependencyCondition
+DEPENDENCY_CONDITION_FAILED: DependencyCondition
+DEPENDENCY_CONDITION_SUCCEEDED: DependencyCondition
+DEPENDENCY_CONDITION_UNSPECIFIED: DependencyCondition
+DESCRIPTOR: _descriptor.FileDescriptor
+FAILURE_DOMAIN_NODE: FailureDomain
+FAILURE_DOMAIN_RACK: FailureDomain
+FAILURE_DOMAIN_UNSPECIFIED: FailureDomain
+JOB_STATE_CANCELLED: JobState
+JOB_STATE_COMPLETED: JobState
+JOB_STATE_FAILED: JobState
+JOB_STATE_PENDING: JobState
+JOB_STATE_RUNNING: JobState
+JOB_STATE_UNSPECIFIED: JobState
+NODE_LOSS_ACTION_FAIL: NodeLossAction
+NODE_LOSS_ACTION_REQUEUE: NodeLossAction
+NODE_LOSS_ACTION_UNSPECIFIED: NodeLossAction
+NODE_LOSS_ACTION_WAIT: NodeLossAction
+
+class ArraySpec(_message.Message):
+    __slots__ = ["count", "indices", "max_parallel", "values"]
+    COUNT_FIELD_NUMBER: _ClassVar[int]
+    INDICES_FIELD_NUMBER: _ClassVar[int]
+    MAX_PARALLEL_FIELD_NUMBER: _ClassVar[int]
+    VALUES_FIELD_NUMBER: _ClassVar[int]
+    count: int
+    indices: str
+    max_parallel: int
+    values: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, count: _Optional[int] = ..., indices: _Optional[str] = ..., values: _Optional[_Iterable[str]] = ..., max_parallel: _Optional[int] = ...) -> None: ...
+
+class CheckpointPolicy(_message.Message):
+    __slots__ = ["directory", "interval", "warning"]
+    DIRECTORY_FIELD_NUMBER: _ClassVar[int]
+    INTERVAL_FIELD_NUMBER: _ClassVar[int]
+    WARNING_FIELD_NUMBER: _ClassVar[int]
+    directory: str
+    interval: _duration_pb2.Duration
+    warning: SignalWarning
+    def __init__(self, directory: _Optional[str] = ..., interval: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., warning: _Optional[_Union[SignalWarning, _Mapping]] = ...) -> None: ...
+
+class Dependency(_message.Message):
+    __slots__ = ["condition", "each", "job_id", "task_id"]
+    CONDITION_FIELD_NUMBER: _ClassVar[int]
+    EACH_FIELD_NUMBER: _ClassVar[int]
+    JOB_ID_FIELD_NUMBER: _ClassVar[int]
+    TASK_ID_FIELD_NUMBER: _ClassVar[int]
+    condition: DependencyCondition
+    each: bool
+    job_id: str
+    task_id: str
+    def __init__(self, task_id: _Optional[str] = ..., job_id: _Optional[str] = ..., condition: _Optional[_Union[DependencyCondition, str]] = ..., each: bool = ...) -> None: ...
+
+class Job(_message.Message):
+    __slots__ = ["cancelling_users", "create_time", "end_time", "files_expire_time", "job_id", "labels", "name", "open", "state", "task_counts", "user"]
+    class LabelsEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: str
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    CANCELLING_USERS_FIELD_NUMBER: _ClassVar[int]
+    CREATE_TIME_FIELD_NUMBER: _ClassVar[int]
+    END_TIME_FIELD_NUMBER: _ClassVar[int]
+    FILES_EXPIRE_TIME_FIELD_NUMBER: _ClassVar[int]
+    JOB_ID_FIELD_NUMBER: _ClassVar[int]
+    LABELS_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    OPEN_FIELD_NUMBER: _ClassVar[int]
+    STATE_FIELD_NUMBER: _ClassVar[int]
+    TASK_COUNTS_FIELD_NUMBER: _ClassVar[int]
+    USER_FIELD_NUMBER: _ClassVar[int]
+    cancelling_users: _containers.RepeatedScalarFieldContainer[str]
+    create_time: _timestamp_pb2.Timestamp
+    end_time: _timestamp_pb2.Timestamp
+    files_expire_time: _timestamp_pb2.Timestamp
+    job_id: str
+    labels: _containers.ScalarMap[str, str]
+    name: str
+    open: bool
+    state: JobState
+    task_counts: TaskCounts
+    user: str
+    def __init__(self, job_id: _Optional[str] = ..., name: _Optional[str] = ..., user: _Optional[str] = ..., labels: _Optional[_Mapping[str, str]] = ..., state: _Optional[_Union[JobState, str]] = ..., task_counts: _Optional[_Union[TaskCounts, _Mapping]] = ..., open: bool = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., files_expire_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., cancelling_users: _Optional[_Iterable[str]] = ...) -> None: ...
+
+class JobSpec(_message.Message):
+    __slots__ = ["allow_pending", "defaults", "hold", "labels", "max_failures", "name", "open", "tasks"]
+    class LabelsEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: str
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    ALLOW_PENDING_FIELD_NUMBER: _ClassVar[int]
+    DEFAULTS_FIELD_NUMBER: _ClassVar[int]
+    HOLD_FIELD_NUMBER: _ClassVar[int]
+    LABELS_FIELD_NUMBER: _ClassVar[int]
+    MAX_FAILURES_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    OPEN_FIELD_NUMBER: _ClassVar[int]
+    TASKS_FIELD_NUMBER: _ClassVar[int]
+    allow_pending: bool
+    defaults: TaskSpec
+    hold: bool
+    labels: _containers.ScalarMap[str, str]
+    max_failures: int
+    name: str
+    open: bool
+    tasks: _containers.RepeatedCompositeFieldContainer[TaskSpec]
+    def __init__(self, name: _Optional[str] = ..., labels: _Optional[_Mapping[str, str]] = ..., max_failures: _Optional[int] = ..., hold: bool = ..., allow_pending: bool = ..., open: bool = ..., defaults: _Optional[_Union[TaskSpec, _Mapping]] = ..., tasks: _Optional[_Iterable[_Union[TaskSpec, _Mapping]]] = ...) -> None: ...
+
+class RetryPolicy(_message.Message):
+    __slots__ = ["delay", "exit_codes", "limit", "reasons"]
+    DELAY_FIELD_NUMBER: _ClassVar[int]
+    EXIT_CODES_FIELD_NUMBER: _ClassVar[int]
+    LIMIT_FIELD_NUMBER: _ClassVar[int]
+    REASONS_FIELD_NUMBER: _ClassVar[int]
+    delay: _duration_pb2.Duration
+    exit_codes: _containers.RepeatedScalarFieldContainer[int]
+    limit: int
+    reasons: _containers.RepeatedScalarFieldContainer[_common_pb2.FailureReason]
+    def __init__(self, limit: _Optional[int] = ..., delay: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., exit_codes: _Optional[_Iterable[int]] = ..., reasons: _Optional[_Iterable[_Union[_common_pb2.FailureReason, str]]] = ...) -> None: ...
+
+class SignalWarning(_message.Message):
+    __slots__ = ["lead_time", "signal"]
+    LEAD_TIME_FIELD_NUMBER: _ClassVar[int]
+    SIGNAL_FIELD_NUMBER: _ClassVar[int]
+    lead_time: _duration_pb2.Duration
+    signal: str
+    def __init__(self, signal: _Optional[str] = ..., lead_time: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ...) -> None: ...
+
+class TaskCounts(_message.Message):
+    __slots__ = ["blocked", "cancelled", "completed", "dependency_failed", "failed", "not_needed", "pending", "running", "total"]
+    BLOCKED_FIELD_NUMBER: _ClassVar[int]
+    CANCELLED_FIELD_NUMBER: _ClassVar[int]
+    COMPLETED_FIELD_NUMBER: _ClassVar[int]
+    DEPENDENCY_FAILED_FIELD_NUMBER: _ClassVar[int]
+    FAILED_FIELD_NUMBER: _ClassVar[int]
+    NOT_NEEDED_FIELD_NUMBER: _ClassVar[int]
+    PENDING_FIELD_NUMBER: _ClassVar[int]
+    RUNNING_FIELD_NUMBER: _ClassVar[int]
+    TOTAL_FIELD_NUMBER: _ClassVar[int]
+    blocked: int
+    cancelled: int
+    completed: int
+    dependency_failed: int
+    failed: int
+    not_needed: int
+    pending: int
+    running: int
+    total: int
+    def __init__(self, total: _Optional[int] = ..., pending: _Optional[int] = ..., running: _Optional[int] = ..., completed: _Optional[int] = ..., failed: _Optional[int] = ..., cancelled: _Optional[int] = ..., blocked: _Optional[int] = ..., dependency_failed: _Optional[int] = ..., not_needed: _Optional[int] = ...) -> None: ...
+
+class TaskSpec(_message.Message):
+    __slots__ = ["apart", "apart_by", "append_output", "array", "begin_time", "checkpoint", "command", "constraints", "cpus", "custom_resources", "deadline", "dependencies", "directory", "disk_bytes", "env", "exclusive", "grace_period", "inherited_env", "inputs", "labels", "max_memory_bytes", "memory_bytes", "on_node_loss", "outputs", "placement", "priority", "retry", "shell_command", "stderr_path", "stdin", "stdout_path", "task_id", "time_limit", "warning"]
+    class CustomResourcesEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: int
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[int] = ...) -> None: ...
+    class EnvEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: str
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    class InheritedEnvEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: str
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    class LabelsEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: str
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    APART_BY_FIELD_NUMBER: _ClassVar[int]
+    APART_FIELD_NUMBER: _ClassVar[int]
+    APPEND_OUTPUT_FIELD_NUMBER: _ClassVar[int]
+    ARRAY_FIELD_NUMBER: _ClassVar[int]
+    BEGIN_TIME_FIELD_NUMBER: _ClassVar[int]
+    CHECKPOINT_FIELD_NUMBER: _ClassVar[int]
+    COMMAND_FIELD_NUMBER: _ClassVar[int]
+    CONSTRAINTS_FIELD_NUMBER: _ClassVar[int]
+    CPUS_FIELD_NUMBER: _ClassVar[int]
+    CUSTOM_RESOURCES_FIELD_NUMBER: _ClassVar[int]
+    DEADLINE_FIELD_NUMBER: _ClassVar[int]
+    DEPENDENCIES_FIELD_NUMBER: _ClassVar[int]
+    DIRECTORY_FIELD_NUMBER: _ClassVar[int]
+    DISK_BYTES_FIELD_NUMBER: _ClassVar[int]
+    ENV_FIELD_NUMBER: _ClassVar[int]
+    EXCLUSIVE_FIELD_NUMBER: _ClassVar[int]
+    GRACE_PERIOD_FIELD_NUMBER: _ClassVar[int]
+    INHERITED_ENV_FIELD_NUMBER: _ClassVar[int]
+    INPUTS_FIELD_NUMBER: _ClassVar[int]
+    LABELS_FIELD_NUMBER: _ClassVar[int]
+    MAX_MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
+    MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
+    ON_NODE_LOSS_FIELD_NUMBER: _ClassVar[int]
+    OUTPUTS_FIELD_NUMBER: _ClassVar[int]
+    PLACEMENT_FIELD_NUMBER: _ClassVar[int]
+    PRIORITY_FIELD_NUMBER: _ClassVar[int]
+    RETRY_FIELD_NUMBER: _ClassVar[int]
+    SHELL_COMMAND_FIELD_NUMBER: _ClassVar[int]
+    STDERR_PATH_FIELD_NUMBER: _ClassVar[int]
+    STDIN_FIELD_NUMBER: _ClassVar[int]
+    STDOUT_PATH_FIELD_NUMBER: _ClassVar[int]
+    TASK_ID_FIELD_NUMBER: _ClassVar[int]
+    TIME_LIMIT_FIELD_NUMBER: _ClassVar[int]
+    WARNING_FIELD_NUMBER: _ClassVar[int]
+    apart: str
+    apart_by: FailureDomain
+    append_output: bool
+    array: ArraySpec
+    begin_time: _timestamp_pb2.Timestamp
+    checkpoint: CheckpointPolicy
+    command: _containers.RepeatedScalarFieldContainer[str]
+    constraints: _containers.RepeatedCompositeFieldContainer[_common_pb2.Constraint]
+    cpus: float
+    custom_resources: _containers.ScalarMap[str, int]
+    deadline: _duration_pb2.Duration
+    dependencies: _containers.RepeatedCompositeFieldContainer[Dependency]
+    directory: str
+    disk_bytes: int
+    env: _containers.ScalarMap[str, str]
+    exclusive: bool
+    grace_period: _duration_pb2.Duration
+    inherited_env: _containers.ScalarMap[str, str]
+    inputs: _containers.RepeatedScalarFieldContainer[str]
+    labels: _containers.ScalarMap[str, str]
+    max_memory_bytes: int
+    memory_bytes: int
+    on_node_loss: NodeLossAction
+    outputs: _containers.RepeatedScalarFieldContainer[str]
+    placement: _common_pb2.PlacementRule
+    priority: int
+    retry: RetryPolicy
+    shell_command: str
+    stderr_path: str
+    stdin: bytes
+    stdout_path: str
+    task_id: str
+    time_limit: _duration_pb2.Duration
+    warning: SignalWarning
+    def __init__(self, task_id: _Optional[str] = ..., command: _Optional[_Iterable[str]] = ..., shell_command: _Optional[str] = ..., array: _Optional[_Union[ArraySpec, _Mapping]] = ..., dependencies: _Optional[_Iterable[_Union[Dependency, _Mapping]]] = ..., cpus: _Optional[float] = ..., memory_bytes: _Optional[int] = ..., max_memory_bytes: _Optional[int] = ..., disk_bytes: _Optional[int] = ..., custom_resources: _Optional[_Mapping[str, int]] = ..., time_limit: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., warning: _Optional[_Union[SignalWarning, _Mapping]] = ..., grace_period: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., deadline: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., begin_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., priority: _Optional[int] = ..., retry: _Optional[_Union[RetryPolicy, _Mapping]] = ..., on_node_loss: _Optional[_Union[NodeLossAction, str]] = ..., env: _Optional[_Mapping[str, str]] = ..., inherited_env: _Optional[_Mapping[str, str]] = ..., directory: _Optional[str] = ..., stdin: _Optional[bytes] = ..., stdout_path: _Optional[str] = ..., stderr_path: _Optional[str] = ..., append_output: bool = ..., inputs: _Optional[_Iterable[str]] = ..., outputs: _Optional[_Iterable[str]] = ..., checkpoint: _Optional[_Union[CheckpointPolicy, _Mapping]] = ..., labels: _Optional[_Mapping[str, str]] = ..., constraints: _Optional[_Iterable[_Union[_common_pb2.Constraint, _Mapping]]] = ..., placement: _Optional[_Union[_common_pb2.PlacementRule, str]] = ..., exclusive: bool = ..., apart: _Optional[str] = ..., apart_by: _Optional[_Union[FailureDomain, str]] = ...) -> None: ...
+
+class DependencyCondition(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class NodeLossAction(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class FailureDomain(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class JobState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []

@@ -1,0 +1,270 @@
+from google.protobuf import duration_pb2 as _duration_pb2
+from google.protobuf import timestamp_pb2 as _timestamp_pb2
+from reeve_scheduler._api import common_pb2 as _common_pb2
+from google.protobuf.internal import containers as _containers
+from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
+from google.protobuf import descriptor as _descriptor
+from google.protobuf import message as _message
+from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
+
+DESCRIPTOR: _descriptor.FileDescriptor
+NODE_STATE_DRAINED: NodeState
+NODE_STATE_DRAINING: NodeState
+NODE_STATE_FAILING: NodeState
+NODE_STATE_LOST: NodeState
+NODE_STATE_SUSPECT: NodeState
+NODE_STATE_UNHEALTHY: NodeState
+NODE_STATE_UNKNOWN: NodeState
+NODE_STATE_UNSPECIFIED: NodeState
+NODE_STATE_UP: NodeState
+RACK_STATE_AWAY: RackState
+RACK_STATE_CONNECTED: RackState
+RACK_STATE_RECOVERING: RackState
+RACK_STATE_UNSPECIFIED: RackState
+
+class DrainNodesRequest(_message.Message):
+    __slots__ = ["deadline", "nodes"]
+    DEADLINE_FIELD_NUMBER: _ClassVar[int]
+    NODES_FIELD_NUMBER: _ClassVar[int]
+    deadline: _duration_pb2.Duration
+    nodes: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, nodes: _Optional[_Iterable[str]] = ..., deadline: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ...) -> None: ...
+
+class DrainNodesResponse(_message.Message):
+    __slots__ = ["running_task_count"]
+    RUNNING_TASK_COUNT_FIELD_NUMBER: _ClassVar[int]
+    running_task_count: int
+    def __init__(self, running_task_count: _Optional[int] = ...) -> None: ...
+
+class ForgetNodeRequest(_message.Message):
+    __slots__ = ["node"]
+    NODE_FIELD_NUMBER: _ClassVar[int]
+    node: str
+    def __init__(self, node: _Optional[str] = ...) -> None: ...
+
+class ForgetNodeResponse(_message.Message):
+    __slots__ = ["waiting_task_count"]
+    WAITING_TASK_COUNT_FIELD_NUMBER: _ClassVar[int]
+    waiting_task_count: int
+    def __init__(self, waiting_task_count: _Optional[int] = ...) -> None: ...
+
+class GetNodeRequest(_message.Message):
+    __slots__ = ["node"]
+    NODE_FIELD_NUMBER: _ClassVar[int]
+    node: str
+    def __init__(self, node: _Optional[str] = ...) -> None: ...
+
+class ListNodesRequest(_message.Message):
+    __slots__ = ["order_by", "page_size", "page_token", "rack", "states"]
+    ORDER_BY_FIELD_NUMBER: _ClassVar[int]
+    PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
+    PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    RACK_FIELD_NUMBER: _ClassVar[int]
+    STATES_FIELD_NUMBER: _ClassVar[int]
+    order_by: str
+    page_size: int
+    page_token: str
+    rack: str
+    states: _containers.RepeatedScalarFieldContainer[NodeState]
+    def __init__(self, page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., order_by: _Optional[str] = ..., states: _Optional[_Iterable[_Union[NodeState, str]]] = ..., rack: _Optional[str] = ...) -> None: ...
+
+class ListNodesResponse(_message.Message):
+    __slots__ = ["next_page_token", "nodes"]
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    NODES_FIELD_NUMBER: _ClassVar[int]
+    next_page_token: str
+    nodes: _containers.RepeatedCompositeFieldContainer[Node]
+    def __init__(self, nodes: _Optional[_Iterable[_Union[Node, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
+
+class ListRacksRequest(_message.Message):
+    __slots__ = ["page_size", "page_token"]
+    PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
+    PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    page_size: int
+    page_token: str
+    def __init__(self, page_size: _Optional[int] = ..., page_token: _Optional[str] = ...) -> None: ...
+
+class ListRacksResponse(_message.Message):
+    __slots__ = ["next_page_token", "racks"]
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    RACKS_FIELD_NUMBER: _ClassVar[int]
+    next_page_token: str
+    racks: _containers.RepeatedCompositeFieldContainer[Rack]
+    def __init__(self, racks: _Optional[_Iterable[_Union[Rack, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
+
+class MoveNodesRequest(_message.Message):
+    __slots__ = ["as_labelled", "nodes", "rack"]
+    AS_LABELLED_FIELD_NUMBER: _ClassVar[int]
+    NODES_FIELD_NUMBER: _ClassVar[int]
+    RACK_FIELD_NUMBER: _ClassVar[int]
+    as_labelled: bool
+    nodes: _containers.RepeatedScalarFieldContainer[str]
+    rack: str
+    def __init__(self, nodes: _Optional[_Iterable[str]] = ..., rack: _Optional[str] = ..., as_labelled: bool = ...) -> None: ...
+
+class MoveNodesResponse(_message.Message):
+    __slots__ = ["moved_count"]
+    MOVED_COUNT_FIELD_NUMBER: _ClassVar[int]
+    moved_count: int
+    def __init__(self, moved_count: _Optional[int] = ...) -> None: ...
+
+class MoveRackRequest(_message.Message):
+    __slots__ = ["address", "rack"]
+    ADDRESS_FIELD_NUMBER: _ClassVar[int]
+    RACK_FIELD_NUMBER: _ClassVar[int]
+    address: str
+    rack: str
+    def __init__(self, rack: _Optional[str] = ..., address: _Optional[str] = ...) -> None: ...
+
+class MoveRackResponse(_message.Message):
+    __slots__ = ["moved"]
+    MOVED_FIELD_NUMBER: _ClassVar[int]
+    moved: bool
+    def __init__(self, moved: bool = ...) -> None: ...
+
+class Node(_message.Message):
+    __slots__ = ["address", "attributes", "custom_resources", "data", "drain_deadline_time", "drained", "free", "free_custom_resources", "name", "problem", "rack", "running_task_count", "state", "total", "usage"]
+    class AttributesEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: str
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    class CustomResourcesEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: int
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[int] = ...) -> None: ...
+    class FreeCustomResourcesEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: int
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[int] = ...) -> None: ...
+    ADDRESS_FIELD_NUMBER: _ClassVar[int]
+    ATTRIBUTES_FIELD_NUMBER: _ClassVar[int]
+    CUSTOM_RESOURCES_FIELD_NUMBER: _ClassVar[int]
+    DATA_FIELD_NUMBER: _ClassVar[int]
+    DRAINED_FIELD_NUMBER: _ClassVar[int]
+    DRAIN_DEADLINE_TIME_FIELD_NUMBER: _ClassVar[int]
+    FREE_CUSTOM_RESOURCES_FIELD_NUMBER: _ClassVar[int]
+    FREE_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    PROBLEM_FIELD_NUMBER: _ClassVar[int]
+    RACK_FIELD_NUMBER: _ClassVar[int]
+    RUNNING_TASK_COUNT_FIELD_NUMBER: _ClassVar[int]
+    STATE_FIELD_NUMBER: _ClassVar[int]
+    TOTAL_FIELD_NUMBER: _ClassVar[int]
+    USAGE_FIELD_NUMBER: _ClassVar[int]
+    address: str
+    attributes: _containers.ScalarMap[str, str]
+    custom_resources: _containers.ScalarMap[str, int]
+    data: NodeDataStats
+    drain_deadline_time: _timestamp_pb2.Timestamp
+    drained: bool
+    free: _common_pb2.Resources
+    free_custom_resources: _containers.ScalarMap[str, int]
+    name: str
+    problem: str
+    rack: str
+    running_task_count: int
+    state: NodeState
+    total: _common_pb2.Resources
+    usage: NodeUsage
+    def __init__(self, name: _Optional[str] = ..., rack: _Optional[str] = ..., state: _Optional[_Union[NodeState, str]] = ..., problem: _Optional[str] = ..., drained: bool = ..., drain_deadline_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., running_task_count: _Optional[int] = ..., total: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., attributes: _Optional[_Mapping[str, str]] = ..., address: _Optional[str] = ..., usage: _Optional[_Union[NodeUsage, _Mapping]] = ..., data: _Optional[_Union[NodeDataStats, _Mapping]] = ..., custom_resources: _Optional[_Mapping[str, int]] = ..., free_custom_resources: _Optional[_Mapping[str, int]] = ...) -> None: ...
+
+class NodeDataStats(_message.Message):
+    __slots__ = ["cached_bytes", "fetched_bytes", "file_count", "local_bytes", "local_placement_count", "placement_count", "served_bytes", "stored_bytes"]
+    CACHED_BYTES_FIELD_NUMBER: _ClassVar[int]
+    FETCHED_BYTES_FIELD_NUMBER: _ClassVar[int]
+    FILE_COUNT_FIELD_NUMBER: _ClassVar[int]
+    LOCAL_BYTES_FIELD_NUMBER: _ClassVar[int]
+    LOCAL_PLACEMENT_COUNT_FIELD_NUMBER: _ClassVar[int]
+    PLACEMENT_COUNT_FIELD_NUMBER: _ClassVar[int]
+    SERVED_BYTES_FIELD_NUMBER: _ClassVar[int]
+    STORED_BYTES_FIELD_NUMBER: _ClassVar[int]
+    cached_bytes: int
+    fetched_bytes: int
+    file_count: int
+    local_bytes: int
+    local_placement_count: int
+    placement_count: int
+    served_bytes: int
+    stored_bytes: int
+    def __init__(self, file_count: _Optional[int] = ..., stored_bytes: _Optional[int] = ..., cached_bytes: _Optional[int] = ..., local_bytes: _Optional[int] = ..., fetched_bytes: _Optional[int] = ..., served_bytes: _Optional[int] = ..., placement_count: _Optional[int] = ..., local_placement_count: _Optional[int] = ...) -> None: ...
+
+class NodeUsage(_message.Message):
+    __slots__ = ["cpu_pressure", "cpus", "disk_available_bytes", "io_pressure", "load", "memory_bytes", "memory_pressure", "receive_byte_rate", "send_byte_rate"]
+    CPUS_FIELD_NUMBER: _ClassVar[int]
+    CPU_PRESSURE_FIELD_NUMBER: _ClassVar[int]
+    DISK_AVAILABLE_BYTES_FIELD_NUMBER: _ClassVar[int]
+    IO_PRESSURE_FIELD_NUMBER: _ClassVar[int]
+    LOAD_FIELD_NUMBER: _ClassVar[int]
+    MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
+    MEMORY_PRESSURE_FIELD_NUMBER: _ClassVar[int]
+    RECEIVE_BYTE_RATE_FIELD_NUMBER: _ClassVar[int]
+    SEND_BYTE_RATE_FIELD_NUMBER: _ClassVar[int]
+    cpu_pressure: float
+    cpus: float
+    disk_available_bytes: int
+    io_pressure: float
+    load: float
+    memory_bytes: int
+    memory_pressure: float
+    receive_byte_rate: int
+    send_byte_rate: int
+    def __init__(self, cpus: _Optional[float] = ..., memory_bytes: _Optional[int] = ..., disk_available_bytes: _Optional[int] = ..., load: _Optional[float] = ..., cpu_pressure: _Optional[float] = ..., memory_pressure: _Optional[float] = ..., io_pressure: _Optional[float] = ..., receive_byte_rate: _Optional[int] = ..., send_byte_rate: _Optional[int] = ...) -> None: ...
+
+class Rack(_message.Message):
+    __slots__ = ["address", "assigned_task_count", "free", "generation", "name", "node_count", "state", "total"]
+    ADDRESS_FIELD_NUMBER: _ClassVar[int]
+    ASSIGNED_TASK_COUNT_FIELD_NUMBER: _ClassVar[int]
+    FREE_FIELD_NUMBER: _ClassVar[int]
+    GENERATION_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    NODE_COUNT_FIELD_NUMBER: _ClassVar[int]
+    STATE_FIELD_NUMBER: _ClassVar[int]
+    TOTAL_FIELD_NUMBER: _ClassVar[int]
+    address: str
+    assigned_task_count: int
+    free: _common_pb2.Resources
+    generation: str
+    name: str
+    node_count: int
+    state: RackState
+    total: _common_pb2.Resources
+    def __init__(self, name: _Optional[str] = ..., state: _Optional[_Union[RackState, str]] = ..., node_count: _Optional[int] = ..., assigned_task_count: _Optional[int] = ..., total: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., address: _Optional[str] = ..., generation: _Optional[str] = ...) -> None: ...
+
+class RemoveNodeRequest(_message.Message):
+    __slots__ = ["node"]
+    NODE_FIELD_NUMBER: _ClassVar[int]
+    node: str
+    def __init__(self, node: _Optional[str] = ...) -> None: ...
+
+class RemoveNodeResponse(_message.Message):
+    __slots__ = ["running_task_count"]
+    RUNNING_TASK_COUNT_FIELD_NUMBER: _ClassVar[int]
+    running_task_count: int
+    def __init__(self, running_task_count: _Optional[int] = ...) -> None: ...
+
+class ResumeNodesRequest(_message.Message):
+    __slots__ = ["nodes"]
+    NODES_FIELD_NUMBER: _ClassVar[int]
+    nodes: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, nodes: _Optional[_Iterable[str]] = ...) -> None: ...
+
+class ResumeNodesResponse(_message.Message):
+    __slots__ = ["resumed_count"]
+    RESUMED_COUNT_FIELD_NUMBER: _ClassVar[int]
+    resumed_count: int
+    def __init__(self, resumed_count: _Optional[int] = ...) -> None: ...
+
+class NodeState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class RackState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []

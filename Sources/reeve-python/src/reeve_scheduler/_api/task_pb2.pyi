@@ -1,0 +1,267 @@
+from google.protobuf import duration_pb2 as _duration_pb2
+from google.protobuf import timestamp_pb2 as _timestamp_pb2
+from reeve_scheduler._api import common_pb2 as _common_pb2
+from google.protobuf.internal import containers as _containers
+from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
+from google.protobuf import descriptor as _descriptor
+from google.protobuf import message as _message
+from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
+
+DESCRIPTOR: _descriptor.FileDescriptor
+EXPLANATION_CODE_ARRAY_LIMIT: ExplanationCode
+EXPLANATION_CODE_AWAITS_NODE: ExplanationCode
+EXPLANATION_CODE_BACK_OFF: ExplanationCode
+EXPLANATION_CODE_BEGIN_TIME: ExplanationCode
+EXPLANATION_CODE_CONSTRAINTS: ExplanationCode
+EXPLANATION_CODE_DEPENDENCY: ExplanationCode
+EXPLANATION_CODE_DISK_LOW: ExplanationCode
+EXPLANATION_CODE_DRAINED: ExplanationCode
+EXPLANATION_CODE_ENDED: ExplanationCode
+EXPLANATION_CODE_FAILING: ExplanationCode
+EXPLANATION_CODE_GATHERING: ExplanationCode
+EXPLANATION_CODE_HELD: ExplanationCode
+EXPLANATION_CODE_LIMIT: ExplanationCode
+EXPLANATION_CODE_LOCATING_DATA: ExplanationCode
+EXPLANATION_CODE_NOT_YET_CONSIDERED: ExplanationCode
+EXPLANATION_CODE_NO_RACK: ExplanationCode
+EXPLANATION_CODE_OFFERED: ExplanationCode
+EXPLANATION_CODE_PREEMPTING: ExplanationCode
+EXPLANATION_CODE_PRIORITY: ExplanationCode
+EXPLANATION_CODE_RESERVED: ExplanationCode
+EXPLANATION_CODE_RESOURCES: ExplanationCode
+EXPLANATION_CODE_RUNNING: ExplanationCode
+EXPLANATION_CODE_STARTING: ExplanationCode
+EXPLANATION_CODE_TOO_LARGE: ExplanationCode
+EXPLANATION_CODE_UNHEALTHY: ExplanationCode
+EXPLANATION_CODE_UNSPECIFIED: ExplanationCode
+EXPLANATION_CODE_WAITS_AT_RACK: ExplanationCode
+PENDING_PHASE_ASSIGNED: PendingPhase
+PENDING_PHASE_BACKING_OFF: PendingPhase
+PENDING_PHASE_BLOCKED: PendingPhase
+PENDING_PHASE_QUEUED: PendingPhase
+PENDING_PHASE_UNSPECIFIED: PendingPhase
+TASK_STATE_CANCELLED: TaskState
+TASK_STATE_COMPLETED: TaskState
+TASK_STATE_FAILED: TaskState
+TASK_STATE_PENDING: TaskState
+TASK_STATE_RUNNING: TaskState
+TASK_STATE_UNSPECIFIED: TaskState
+
+class Attempt(_message.Message):
+    __slots__ = ["attempt_id", "end_time", "ended", "exit_code", "node", "rack", "reason", "signal", "start_time"]
+    ATTEMPT_ID_FIELD_NUMBER: _ClassVar[int]
+    ENDED_FIELD_NUMBER: _ClassVar[int]
+    END_TIME_FIELD_NUMBER: _ClassVar[int]
+    EXIT_CODE_FIELD_NUMBER: _ClassVar[int]
+    NODE_FIELD_NUMBER: _ClassVar[int]
+    RACK_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    SIGNAL_FIELD_NUMBER: _ClassVar[int]
+    START_TIME_FIELD_NUMBER: _ClassVar[int]
+    attempt_id: str
+    end_time: _timestamp_pb2.Timestamp
+    ended: bool
+    exit_code: int
+    node: str
+    rack: str
+    reason: _common_pb2.FailureReason
+    signal: int
+    start_time: _timestamp_pb2.Timestamp
+    def __init__(self, attempt_id: _Optional[str] = ..., node: _Optional[str] = ..., rack: _Optional[str] = ..., ended: bool = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., exit_code: _Optional[int] = ..., signal: _Optional[int] = ..., start_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
+
+class Explanation(_message.Message):
+    __slots__ = ["code", "message", "queue_position", "racks", "rank_terms", "task", "unmet_dependencies", "unmet_dependency_count"]
+    CODE_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_FIELD_NUMBER: _ClassVar[int]
+    QUEUE_POSITION_FIELD_NUMBER: _ClassVar[int]
+    RACKS_FIELD_NUMBER: _ClassVar[int]
+    RANK_TERMS_FIELD_NUMBER: _ClassVar[int]
+    TASK_FIELD_NUMBER: _ClassVar[int]
+    UNMET_DEPENDENCIES_FIELD_NUMBER: _ClassVar[int]
+    UNMET_DEPENDENCY_COUNT_FIELD_NUMBER: _ClassVar[int]
+    code: ExplanationCode
+    message: str
+    queue_position: int
+    racks: _containers.RepeatedCompositeFieldContainer[RackFit]
+    rank_terms: _containers.RepeatedCompositeFieldContainer[RankTerm]
+    task: Task
+    unmet_dependencies: _containers.RepeatedScalarFieldContainer[str]
+    unmet_dependency_count: int
+    def __init__(self, task: _Optional[_Union[Task, _Mapping]] = ..., code: _Optional[_Union[ExplanationCode, str]] = ..., message: _Optional[str] = ..., queue_position: _Optional[int] = ..., unmet_dependencies: _Optional[_Iterable[str]] = ..., unmet_dependency_count: _Optional[int] = ..., racks: _Optional[_Iterable[_Union[RackFit, _Mapping]]] = ..., rank_terms: _Optional[_Iterable[_Union[RankTerm, _Mapping]]] = ...) -> None: ...
+
+class RackFit(_message.Message):
+    __slots__ = ["available_nodes", "connected", "drained_nodes", "failing_nodes", "free", "free_slots", "large_enough_nodes", "matching_nodes", "rack", "unhealthy_nodes"]
+    AVAILABLE_NODES_FIELD_NUMBER: _ClassVar[int]
+    CONNECTED_FIELD_NUMBER: _ClassVar[int]
+    DRAINED_NODES_FIELD_NUMBER: _ClassVar[int]
+    FAILING_NODES_FIELD_NUMBER: _ClassVar[int]
+    FREE_FIELD_NUMBER: _ClassVar[int]
+    FREE_SLOTS_FIELD_NUMBER: _ClassVar[int]
+    LARGE_ENOUGH_NODES_FIELD_NUMBER: _ClassVar[int]
+    MATCHING_NODES_FIELD_NUMBER: _ClassVar[int]
+    RACK_FIELD_NUMBER: _ClassVar[int]
+    UNHEALTHY_NODES_FIELD_NUMBER: _ClassVar[int]
+    available_nodes: int
+    connected: bool
+    drained_nodes: int
+    failing_nodes: int
+    free: _common_pb2.Resources
+    free_slots: int
+    large_enough_nodes: int
+    matching_nodes: int
+    rack: str
+    unhealthy_nodes: int
+    def __init__(self, rack: _Optional[str] = ..., connected: bool = ..., available_nodes: _Optional[int] = ..., matching_nodes: _Optional[int] = ..., large_enough_nodes: _Optional[int] = ..., free_slots: _Optional[int] = ..., drained_nodes: _Optional[int] = ..., unhealthy_nodes: _Optional[int] = ..., failing_nodes: _Optional[int] = ..., free: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ...) -> None: ...
+
+class RankTerm(_message.Message):
+    __slots__ = ["name", "value", "weight"]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    VALUE_FIELD_NUMBER: _ClassVar[int]
+    WEIGHT_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    value: float
+    weight: float
+    def __init__(self, name: _Optional[str] = ..., value: _Optional[float] = ..., weight: _Optional[float] = ...) -> None: ...
+
+class Task(_message.Message):
+    __slots__ = ["array_index", "attempt_count", "attempt_id", "create_time", "details", "end_time", "exit_code", "held", "job_id", "labels", "node", "pending_phase", "priority", "rack", "reason", "resources", "signal", "start_time", "state", "task_id", "usage"]
+    class LabelsEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: str
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    ARRAY_INDEX_FIELD_NUMBER: _ClassVar[int]
+    ATTEMPT_COUNT_FIELD_NUMBER: _ClassVar[int]
+    ATTEMPT_ID_FIELD_NUMBER: _ClassVar[int]
+    CREATE_TIME_FIELD_NUMBER: _ClassVar[int]
+    DETAILS_FIELD_NUMBER: _ClassVar[int]
+    END_TIME_FIELD_NUMBER: _ClassVar[int]
+    EXIT_CODE_FIELD_NUMBER: _ClassVar[int]
+    HELD_FIELD_NUMBER: _ClassVar[int]
+    JOB_ID_FIELD_NUMBER: _ClassVar[int]
+    LABELS_FIELD_NUMBER: _ClassVar[int]
+    NODE_FIELD_NUMBER: _ClassVar[int]
+    PENDING_PHASE_FIELD_NUMBER: _ClassVar[int]
+    PRIORITY_FIELD_NUMBER: _ClassVar[int]
+    RACK_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    RESOURCES_FIELD_NUMBER: _ClassVar[int]
+    SIGNAL_FIELD_NUMBER: _ClassVar[int]
+    START_TIME_FIELD_NUMBER: _ClassVar[int]
+    STATE_FIELD_NUMBER: _ClassVar[int]
+    TASK_ID_FIELD_NUMBER: _ClassVar[int]
+    USAGE_FIELD_NUMBER: _ClassVar[int]
+    array_index: int
+    attempt_count: int
+    attempt_id: str
+    create_time: _timestamp_pb2.Timestamp
+    details: TaskDetails
+    end_time: _timestamp_pb2.Timestamp
+    exit_code: int
+    held: bool
+    job_id: str
+    labels: _containers.ScalarMap[str, str]
+    node: str
+    pending_phase: PendingPhase
+    priority: int
+    rack: str
+    reason: _common_pb2.FailureReason
+    resources: _common_pb2.Resources
+    signal: int
+    start_time: _timestamp_pb2.Timestamp
+    state: TaskState
+    task_id: str
+    usage: TaskUsage
+    def __init__(self, job_id: _Optional[str] = ..., task_id: _Optional[str] = ..., array_index: _Optional[int] = ..., state: _Optional[_Union[TaskState, str]] = ..., pending_phase: _Optional[_Union[PendingPhase, str]] = ..., held: bool = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., exit_code: _Optional[int] = ..., signal: _Optional[int] = ..., node: _Optional[str] = ..., rack: _Optional[str] = ..., attempt_id: _Optional[str] = ..., attempt_count: _Optional[int] = ..., priority: _Optional[int] = ..., resources: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., labels: _Optional[_Mapping[str, str]] = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., start_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., usage: _Optional[_Union[TaskUsage, _Mapping]] = ..., details: _Optional[_Union[TaskDetails, _Mapping]] = ...) -> None: ...
+
+class TaskDetails(_message.Message):
+    __slots__ = ["array_value", "attempts", "begin_time", "cancelling_user", "command", "constraints", "custom_resources", "dependencies", "env", "inputs", "max_memory_bytes", "message", "outputs", "progress", "progress_message", "redacted", "results", "stderr_path", "stderr_tail", "stdout_path", "stdout_tail", "time_limit"]
+    class CustomResourcesEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: int
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[int] = ...) -> None: ...
+    class EnvEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: str
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    class ResultsEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: str
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    ARRAY_VALUE_FIELD_NUMBER: _ClassVar[int]
+    ATTEMPTS_FIELD_NUMBER: _ClassVar[int]
+    BEGIN_TIME_FIELD_NUMBER: _ClassVar[int]
+    CANCELLING_USER_FIELD_NUMBER: _ClassVar[int]
+    COMMAND_FIELD_NUMBER: _ClassVar[int]
+    CONSTRAINTS_FIELD_NUMBER: _ClassVar[int]
+    CUSTOM_RESOURCES_FIELD_NUMBER: _ClassVar[int]
+    DEPENDENCIES_FIELD_NUMBER: _ClassVar[int]
+    ENV_FIELD_NUMBER: _ClassVar[int]
+    INPUTS_FIELD_NUMBER: _ClassVar[int]
+    MAX_MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_FIELD_NUMBER: _ClassVar[int]
+    OUTPUTS_FIELD_NUMBER: _ClassVar[int]
+    PROGRESS_FIELD_NUMBER: _ClassVar[int]
+    PROGRESS_MESSAGE_FIELD_NUMBER: _ClassVar[int]
+    REDACTED_FIELD_NUMBER: _ClassVar[int]
+    RESULTS_FIELD_NUMBER: _ClassVar[int]
+    STDERR_PATH_FIELD_NUMBER: _ClassVar[int]
+    STDERR_TAIL_FIELD_NUMBER: _ClassVar[int]
+    STDOUT_PATH_FIELD_NUMBER: _ClassVar[int]
+    STDOUT_TAIL_FIELD_NUMBER: _ClassVar[int]
+    TIME_LIMIT_FIELD_NUMBER: _ClassVar[int]
+    array_value: str
+    attempts: _containers.RepeatedCompositeFieldContainer[Attempt]
+    begin_time: _timestamp_pb2.Timestamp
+    cancelling_user: str
+    command: _containers.RepeatedScalarFieldContainer[str]
+    constraints: _containers.RepeatedCompositeFieldContainer[_common_pb2.Constraint]
+    custom_resources: _containers.ScalarMap[str, int]
+    dependencies: _containers.RepeatedScalarFieldContainer[str]
+    env: _containers.ScalarMap[str, str]
+    inputs: _containers.RepeatedScalarFieldContainer[str]
+    max_memory_bytes: int
+    message: str
+    outputs: _containers.RepeatedScalarFieldContainer[str]
+    progress: float
+    progress_message: str
+    redacted: bool
+    results: _containers.ScalarMap[str, str]
+    stderr_path: str
+    stderr_tail: bytes
+    stdout_path: str
+    stdout_tail: bytes
+    time_limit: _duration_pb2.Duration
+    def __init__(self, redacted: bool = ..., command: _Optional[_Iterable[str]] = ..., env: _Optional[_Mapping[str, str]] = ..., array_value: _Optional[str] = ..., results: _Optional[_Mapping[str, str]] = ..., message: _Optional[str] = ..., stdout_tail: _Optional[bytes] = ..., stderr_tail: _Optional[bytes] = ..., dependencies: _Optional[_Iterable[str]] = ..., attempts: _Optional[_Iterable[_Union[Attempt, _Mapping]]] = ..., progress: _Optional[float] = ..., progress_message: _Optional[str] = ..., cancelling_user: _Optional[str] = ..., time_limit: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., begin_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., max_memory_bytes: _Optional[int] = ..., custom_resources: _Optional[_Mapping[str, int]] = ..., constraints: _Optional[_Iterable[_Union[_common_pb2.Constraint, _Mapping]]] = ..., inputs: _Optional[_Iterable[str]] = ..., outputs: _Optional[_Iterable[str]] = ..., stdout_path: _Optional[str] = ..., stderr_path: _Optional[str] = ...) -> None: ...
+
+class TaskUsage(_message.Message):
+    __slots__ = ["cpu_time", "peak_memory_bytes", "read_bytes", "write_bytes"]
+    CPU_TIME_FIELD_NUMBER: _ClassVar[int]
+    PEAK_MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
+    READ_BYTES_FIELD_NUMBER: _ClassVar[int]
+    WRITE_BYTES_FIELD_NUMBER: _ClassVar[int]
+    cpu_time: _duration_pb2.Duration
+    peak_memory_bytes: int
+    read_bytes: int
+    write_bytes: int
+    def __init__(self, cpu_time: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., peak_memory_bytes: _Optional[int] = ..., read_bytes: _Optional[int] = ..., write_bytes: _Optional[int] = ...) -> None: ...
+
+class TaskState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class PendingPhase(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class ExplanationCode(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []

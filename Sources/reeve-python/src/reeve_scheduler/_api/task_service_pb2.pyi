@@ -1,0 +1,200 @@
+from google.protobuf import timestamp_pb2 as _timestamp_pb2
+from reeve_scheduler._api import common_pb2 as _common_pb2
+from reeve_scheduler._api import task_pb2 as _task_pb2
+from google.protobuf.internal import containers as _containers
+from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
+from google.protobuf import descriptor as _descriptor
+from google.protobuf import message as _message
+from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
+
+DESCRIPTOR: _descriptor.FileDescriptor
+LOG_STREAM_STDERR: LogStream
+LOG_STREAM_STDOUT: LogStream
+LOG_STREAM_UNSPECIFIED: LogStream
+
+class CancelTasksRequest(_message.Message):
+    __slots__ = ["selectors"]
+    SELECTORS_FIELD_NUMBER: _ClassVar[int]
+    selectors: _containers.RepeatedCompositeFieldContainer[TaskSelector]
+    def __init__(self, selectors: _Optional[_Iterable[_Union[TaskSelector, _Mapping]]] = ...) -> None: ...
+
+class ChangeTasksResponse(_message.Message):
+    __slots__ = ["changed_count"]
+    CHANGED_COUNT_FIELD_NUMBER: _ClassVar[int]
+    changed_count: int
+    def __init__(self, changed_count: _Optional[int] = ...) -> None: ...
+
+class ExplainTaskRequest(_message.Message):
+    __slots__ = ["job_id", "task_id"]
+    JOB_ID_FIELD_NUMBER: _ClassVar[int]
+    TASK_ID_FIELD_NUMBER: _ClassVar[int]
+    job_id: str
+    task_id: str
+    def __init__(self, job_id: _Optional[str] = ..., task_id: _Optional[str] = ...) -> None: ...
+
+class GetTaskRequest(_message.Message):
+    __slots__ = ["job_id", "task_id"]
+    JOB_ID_FIELD_NUMBER: _ClassVar[int]
+    TASK_ID_FIELD_NUMBER: _ClassVar[int]
+    job_id: str
+    task_id: str
+    def __init__(self, job_id: _Optional[str] = ..., task_id: _Optional[str] = ...) -> None: ...
+
+class HoldTasksRequest(_message.Message):
+    __slots__ = ["selectors"]
+    SELECTORS_FIELD_NUMBER: _ClassVar[int]
+    selectors: _containers.RepeatedCompositeFieldContainer[TaskSelector]
+    def __init__(self, selectors: _Optional[_Iterable[_Union[TaskSelector, _Mapping]]] = ...) -> None: ...
+
+class ListTasksRequest(_message.Message):
+    __slots__ = ["include_details", "job_id", "label", "node", "order_by", "page_size", "page_token", "reasons", "since", "states", "task_id", "text", "until", "user"]
+    INCLUDE_DETAILS_FIELD_NUMBER: _ClassVar[int]
+    JOB_ID_FIELD_NUMBER: _ClassVar[int]
+    LABEL_FIELD_NUMBER: _ClassVar[int]
+    NODE_FIELD_NUMBER: _ClassVar[int]
+    ORDER_BY_FIELD_NUMBER: _ClassVar[int]
+    PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
+    PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    REASONS_FIELD_NUMBER: _ClassVar[int]
+    SINCE_FIELD_NUMBER: _ClassVar[int]
+    STATES_FIELD_NUMBER: _ClassVar[int]
+    TASK_ID_FIELD_NUMBER: _ClassVar[int]
+    TEXT_FIELD_NUMBER: _ClassVar[int]
+    UNTIL_FIELD_NUMBER: _ClassVar[int]
+    USER_FIELD_NUMBER: _ClassVar[int]
+    include_details: bool
+    job_id: str
+    label: str
+    node: str
+    order_by: str
+    page_size: int
+    page_token: str
+    reasons: _containers.RepeatedScalarFieldContainer[_common_pb2.FailureReason]
+    since: _timestamp_pb2.Timestamp
+    states: _containers.RepeatedScalarFieldContainer[_task_pb2.TaskState]
+    task_id: str
+    text: str
+    until: _timestamp_pb2.Timestamp
+    user: str
+    def __init__(self, job_id: _Optional[str] = ..., task_id: _Optional[str] = ..., states: _Optional[_Iterable[_Union[_task_pb2.TaskState, str]]] = ..., reasons: _Optional[_Iterable[_Union[_common_pb2.FailureReason, str]]] = ..., node: _Optional[str] = ..., user: _Optional[str] = ..., label: _Optional[str] = ..., text: _Optional[str] = ..., since: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., until: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., include_details: bool = ..., order_by: _Optional[str] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ...) -> None: ...
+
+class ListTasksResponse(_message.Message):
+    __slots__ = ["next_page_token", "tasks"]
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    TASKS_FIELD_NUMBER: _ClassVar[int]
+    next_page_token: str
+    tasks: _containers.RepeatedCompositeFieldContainer[_task_pb2.Task]
+    def __init__(self, tasks: _Optional[_Iterable[_Union[_task_pb2.Task, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
+
+class ReleaseTasksRequest(_message.Message):
+    __slots__ = ["selectors"]
+    SELECTORS_FIELD_NUMBER: _ClassVar[int]
+    selectors: _containers.RepeatedCompositeFieldContainer[TaskSelector]
+    def __init__(self, selectors: _Optional[_Iterable[_Union[TaskSelector, _Mapping]]] = ...) -> None: ...
+
+class ResizeTaskRequest(_message.Message):
+    __slots__ = ["cpus", "disk_bytes", "job_id", "memory_bytes", "relative", "task_id"]
+    CPUS_FIELD_NUMBER: _ClassVar[int]
+    DISK_BYTES_FIELD_NUMBER: _ClassVar[int]
+    JOB_ID_FIELD_NUMBER: _ClassVar[int]
+    MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
+    RELATIVE_FIELD_NUMBER: _ClassVar[int]
+    TASK_ID_FIELD_NUMBER: _ClassVar[int]
+    cpus: float
+    disk_bytes: int
+    job_id: str
+    memory_bytes: int
+    relative: bool
+    task_id: str
+    def __init__(self, job_id: _Optional[str] = ..., task_id: _Optional[str] = ..., cpus: _Optional[float] = ..., memory_bytes: _Optional[int] = ..., disk_bytes: _Optional[int] = ..., relative: bool = ...) -> None: ...
+
+class ResizeTaskResponse(_message.Message):
+    __slots__ = ["resources"]
+    RESOURCES_FIELD_NUMBER: _ClassVar[int]
+    resources: _common_pb2.Resources
+    def __init__(self, resources: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ...) -> None: ...
+
+class RetryTasksRequest(_message.Message):
+    __slots__ = ["include_cancelled", "request_id", "selectors"]
+    INCLUDE_CANCELLED_FIELD_NUMBER: _ClassVar[int]
+    REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    SELECTORS_FIELD_NUMBER: _ClassVar[int]
+    include_cancelled: bool
+    request_id: str
+    selectors: _containers.RepeatedCompositeFieldContainer[TaskSelector]
+    def __init__(self, selectors: _Optional[_Iterable[_Union[TaskSelector, _Mapping]]] = ..., include_cancelled: bool = ..., request_id: _Optional[str] = ...) -> None: ...
+
+class StreamLogsRequest(_message.Message):
+    __slots__ = ["attempt_id", "follow", "job_id", "stream", "tail_lines", "task_id"]
+    ATTEMPT_ID_FIELD_NUMBER: _ClassVar[int]
+    FOLLOW_FIELD_NUMBER: _ClassVar[int]
+    JOB_ID_FIELD_NUMBER: _ClassVar[int]
+    STREAM_FIELD_NUMBER: _ClassVar[int]
+    TAIL_LINES_FIELD_NUMBER: _ClassVar[int]
+    TASK_ID_FIELD_NUMBER: _ClassVar[int]
+    attempt_id: str
+    follow: bool
+    job_id: str
+    stream: LogStream
+    tail_lines: int
+    task_id: str
+    def __init__(self, job_id: _Optional[str] = ..., task_id: _Optional[str] = ..., stream: _Optional[_Union[LogStream, str]] = ..., follow: bool = ..., tail_lines: _Optional[int] = ..., attempt_id: _Optional[str] = ...) -> None: ...
+
+class StreamLogsResponse(_message.Message):
+    __slots__ = ["attempt_id", "data", "offset", "stream", "task", "warning"]
+    ATTEMPT_ID_FIELD_NUMBER: _ClassVar[int]
+    DATA_FIELD_NUMBER: _ClassVar[int]
+    OFFSET_FIELD_NUMBER: _ClassVar[int]
+    STREAM_FIELD_NUMBER: _ClassVar[int]
+    TASK_FIELD_NUMBER: _ClassVar[int]
+    WARNING_FIELD_NUMBER: _ClassVar[int]
+    attempt_id: str
+    data: bytes
+    offset: int
+    stream: LogStream
+    task: _task_pb2.Task
+    warning: str
+    def __init__(self, data: _Optional[bytes] = ..., stream: _Optional[_Union[LogStream, str]] = ..., attempt_id: _Optional[str] = ..., offset: _Optional[int] = ..., task: _Optional[_Union[_task_pb2.Task, _Mapping]] = ..., warning: _Optional[str] = ...) -> None: ...
+
+class TaskSelector(_message.Message):
+    __slots__ = ["job_id", "label", "state", "task_id", "user"]
+    JOB_ID_FIELD_NUMBER: _ClassVar[int]
+    LABEL_FIELD_NUMBER: _ClassVar[int]
+    STATE_FIELD_NUMBER: _ClassVar[int]
+    TASK_ID_FIELD_NUMBER: _ClassVar[int]
+    USER_FIELD_NUMBER: _ClassVar[int]
+    job_id: str
+    label: str
+    state: _task_pb2.TaskState
+    task_id: str
+    user: str
+    def __init__(self, job_id: _Optional[str] = ..., task_id: _Optional[str] = ..., state: _Optional[_Union[_task_pb2.TaskState, str]] = ..., label: _Optional[str] = ..., user: _Optional[str] = ...) -> None: ...
+
+class UpdateTasksRequest(_message.Message):
+    __slots__ = ["priority", "selectors"]
+    PRIORITY_FIELD_NUMBER: _ClassVar[int]
+    SELECTORS_FIELD_NUMBER: _ClassVar[int]
+    priority: int
+    selectors: _containers.RepeatedCompositeFieldContainer[TaskSelector]
+    def __init__(self, selectors: _Optional[_Iterable[_Union[TaskSelector, _Mapping]]] = ..., priority: _Optional[int] = ...) -> None: ...
+
+class WatchTasksRequest(_message.Message):
+    __slots__ = ["include_details", "job_id", "states", "task_id"]
+    INCLUDE_DETAILS_FIELD_NUMBER: _ClassVar[int]
+    JOB_ID_FIELD_NUMBER: _ClassVar[int]
+    STATES_FIELD_NUMBER: _ClassVar[int]
+    TASK_ID_FIELD_NUMBER: _ClassVar[int]
+    include_details: bool
+    job_id: str
+    states: _containers.RepeatedScalarFieldContainer[_task_pb2.TaskState]
+    task_id: str
+    def __init__(self, job_id: _Optional[str] = ..., task_id: _Optional[str] = ..., states: _Optional[_Iterable[_Union[_task_pb2.TaskState, str]]] = ..., include_details: bool = ...) -> None: ...
+
+class WatchTasksResponse(_message.Message):
+    __slots__ = ["tasks"]
+    TASKS_FIELD_NUMBER: _ClassVar[int]
+    tasks: _containers.RepeatedCompositeFieldContainer[_task_pb2.Task]
+    def __init__(self, tasks: _Optional[_Iterable[_Union[_task_pb2.Task, _Mapping]]] = ...) -> None: ...
+
+class LogStream(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
