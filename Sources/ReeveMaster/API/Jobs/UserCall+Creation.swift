@@ -18,7 +18,10 @@ extension UserCall {
       throw request.hasSpec ? .both("job_file", and: "spec") : .missing("spec", hint: "set spec or job_file")
     }
     let key = try creationKey(jobID: request.jobID, requestID: request.requestID)
-    let source: JobSource = request.hasSpec ? .message(request.spec, field: "spec") : .file(request.jobFile)
+    if request.hasSpec, request.hasSubmitter { throw .both("submitter", and: "spec") }
+    let submitter = request.hasSubmitter ? try SubmitterContext(request.submitter) : nil
+    let source: JobSource =
+      request.hasSpec ? .message(request.spec, field: "spec") : .file(request.jobFile, submitter: submitter)
     let spec = try await submit(source, id: request.jobID, key: key, addition: "")
     return Reeve_Api_V1_Job(try await job(spec.id.text))
   }
@@ -118,7 +121,7 @@ extension UserCall {
     let isLarge =
       switch source {
       case .message(let spec, _): spec.tasks.count > Self.smallTasksMax
-      case .file(let text): text.utf8.count > Self.smallFileBytesMax
+      case .file(let text, _): text.utf8.count > Self.smallFileBytesMax
       }
     let pass = isLarge ? await cluster.admitLargeJob() : nil
     defer { pass?.release() }
@@ -145,11 +148,26 @@ extension UserCall {
   }
 }
 
+extension SubmitterContext {
+  fileprivate init(_ message: Reeve_Api_V1_Submitter) throws(Refusal) {
+    guard message.directory.hasPrefix("/") else {
+      throw Refusal(
+        .invalid,
+        field: "submitter.directory",
+        "invalid directory \(message.directory.quoted)",
+        hint: "use an absolute path"
+      )
+    }
+    let variables = message.env.map { TaskTemplate.Variable(name: $0.key, value: $0.value) }
+    self.init(directory: message.directory, environment: variables.sorted { $0.name < $1.name })
+  }
+}
+
 /// The description of a job in a request.
 private enum JobSource: Sendable {
   /// `field` is the path of the message in the request.
   case message(Reeve_Api_V1_JobSpec, field: String)
-  case file(String)
+  case file(String, submitter: SubmitterContext? = nil)
 
   func read(id: String, addition: String) throws(Refusal) -> JobSpec {
     switch self {
@@ -160,13 +178,14 @@ private enum JobSource: Sendable {
       }
       job.id = JobID(id)
       return job
-    case .file(let text):
+    case .file(let text, let submitter):
       do throws(Refusal) {
         return try readJobFile(
           Array(text.utf8),
           id: id.isEmpty ? nil : JobID(id),
           addition: addition,
-          user: ""
+          user: "",
+          submitter: submitter
         )
       } catch { throw locate(error) }
     }
