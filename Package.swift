@@ -172,7 +172,7 @@ let package = Package(
       name: "ReeveMaster",
       dependencies: [
         "ReeveModel", "ReeveCore", "ReeveRuntime", "ReeveWire", "ReeveReplication", "ReeveEtcd",
-        "ReeveGateway", "ReeveAPI",
+        "ReeveGateway", "ReeveAPI", "ReeveOutput",
         collections[0], log, metrics,
       ] + grpc + protobuf
         + nio,

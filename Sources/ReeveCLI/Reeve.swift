@@ -1,4 +1,5 @@
 package import ArgumentParser
+import ReeveRuntime
 
 /// The list of commands.
 package struct Reeve: ParsableCommand {
@@ -12,8 +13,7 @@ package struct Reeve: ParsableCommand {
         reeve submit -- ./job.sh     Run a command in the background
         reeve logs last              Print the output of your newest job
       """,
-    // The Python package has the same version.
-    version: "0.1.0",
+    version: releaseVersion,
     groupedSubcommands: [
       CommandGroup(
         name: "Run jobs",

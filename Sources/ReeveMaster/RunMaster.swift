@@ -131,6 +131,7 @@ private struct Ending {
     log.info("listening", metadata: ["address": "\(own)", "http": "\(http)"])
     defer { group.cancelAll() }
     try await group.next()
+    entrances.health.stop()
     runtime.stop()
     await onThread {
       let isClosed = writer.close()

@@ -6,6 +6,7 @@ import ReeveWire
 /// Creates the leader's servers for gRPC and HTTP, which share one gate.
 struct LeaderEntrances: Sendable {
   let gate: Gate
+  let health = HealthService()
   private let leader: LeaderAPI
   private let feed: EventHub
   private let tokens: TokenVerifier
@@ -41,7 +42,7 @@ struct LeaderEntrances: Sendable {
     methods += PublicMethod.jobService + PublicMethod.taskService
 
     // NodeService, ClusterService and FrameworkService.
-    methods += []
+    methods += NodeMethods.all + ClusterMethods.all + PublicFrameworkSession.methods
 
     return PublicServices(methods: methods, gate: LeaderGate(leader, feed: feed, gate: gate))
   }
@@ -63,7 +64,8 @@ struct LeaderEntrances: Sendable {
         RackSessionService(runtime: runtime), DirectoryService(runtime: runtime),
         SchedulerService(gate: users), FrameworkSessionService(gate: users),
         AccessService(gate: users, runtime: runtime, audit: gate.audit),
-        MastersService(gate: users, sessions: sessions, web: web), publicServices,
+        MastersService(gate: users, sessions: sessions, web: web), publicServices, health,
+        ReflectionService(gate: users),
       ],
       check: check
     )
@@ -76,6 +78,7 @@ struct LeaderEntrances: Sendable {
       (Reeve_V1_Directory.Method.descriptors, [.process(.node)]),
       ([Reeve_V1_Access.Method.Join.descriptor], [.anonymous]),
       ([Reeve_V1_Access.Method.Renew.descriptor], [.process(.node)]),
+      ([HealthService.check, HealthService.watch], [.anonymous, .user]),
       // The service allows agents only one kind of query.
       ([Reeve_V1_Scheduler.Method.Ask.descriptor], [.user, .process(.node)]),
     ]

@@ -42,11 +42,13 @@ extension AccessService {
     }
     let join = AccessRequest.join(
       invitation: request.invitation,
-      id: Self.randomID(),
+      id: CredentialRecord.randomID(),
       node: request.node,
       keyDigest: digest
     )
-    guard let record = try await ask(join).first else { throw Refusal(.unavailable, "No record was made.") }
+    guard let record = try await runtime.access(join).first else {
+      throw Refusal(.unavailable, "No record was made.")
+    }
     return record
   }
 
@@ -55,7 +57,8 @@ extension AccessService {
   {
     let key = Array(request.publicKey)
     guard let process = context.peer.process, let digest = ProcessKey.digest(ofPublic: key),
-      try await ask(.renew(process.id)).first?.purpose == .node(name: process.name.name, keyDigest: digest)
+      try await runtime.access(.renew(process.id)).first?.purpose
+        == .node(name: process.name.name, keyDigest: digest)
     else {
       throw Refusal(
         .denied,

@@ -25,11 +25,7 @@ struct MastersService: Reeve_V1_Masters.SimpleServiceProtocol {
   {
     var answer = Reeve_V1_PromoteReply()
     do throws(Refusal) {
-      let call = try gate.enter(context, for: .manageCluster)
-      answer.address = try await call.permit.audited("promote", object: request.address) {
-        () async throws(Refusal) in
-        try await call.masters.promote(request.address)
-      }
+      answer.address = try await gate.enter(context, for: .manageCluster).promote(request.address)
     } catch { answer.problem = Reeve_V1_Problem(error) }
     return answer
   }

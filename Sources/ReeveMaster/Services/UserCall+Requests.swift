@@ -53,6 +53,13 @@ extension UserCall {
     }
   }
 
+  /// - Returns: The address of the next leader.
+  func promote(_ address: String) async throws(Refusal) -> String {
+    try await permit.audited("promote", object: address) { () async throws(Refusal) in
+      try await masters.promote(address)
+    }
+  }
+
   private func kept<Value>(_ value: Value) -> Promise<Value> {
     let promise = Promise<Value>()
     promise.give(value)

@@ -14,7 +14,7 @@ package struct NodeRow: Row {
     return node.status.doubt.isEmpty ? "up" : "failing"
   }
   /// Why the node is lost, gets no tasks, or gets only one at a time.
-  private var problem: String {
+  package var problem: String {
     node.status.health.isWell || node.status.state == .lost ? node.status.doubt : node.status.health.problem
   }
   package static var stateColumn: Int { 2 }

@@ -9,8 +9,10 @@ final class StreamMeter: ChannelInboundHandler {
 
   /// Smaller messages aren't counted. The limit on calls bounds them.
   private static let smallBytes = 64 << 10
-  /// The only method that reads a message without a login. Its messages must be small.
-  private static let anonymousPath = "reeve.internal.v1.Access/Join"
+  /// The only methods that read a message without a login. Their messages must be small.
+  private static let anonymousPaths = [
+    "reeve.internal.v1.Access/Join", "grpc.health.v1.Health/Check", "grpc.health.v1.Health/Watch",
+  ]
   /// Each gRPC message begins with a flag and four bytes for its length.
   private static let prefixBytes = 5
 
@@ -33,7 +35,9 @@ final class StreamMeter: ChannelInboundHandler {
     case .headers(var frame):
       // This also removes any value that the client has sent.
       frame.headers.replaceOrAdd(name: ConnectionTable.header, value: "\(connection)")
-      if frame.headers.first(name: ":path")?.hasSuffix(Self.anonymousPath) == true { isAnonymous = true }
+      if let path = frame.headers.first(name: ":path"), Self.anonymousPaths.contains(where: path.hasSuffix) {
+        isAnonymous = true
+      }
       return context.fireChannelRead(wrapInboundOut(.headers(frame)))
     case .data(let frame):
       if case .byteBuffer(let bytes) = frame.data, !admit(bytes) { return context.close(promise: nil) }

@@ -1,0 +1,94 @@
+import GRPCCore
+import ReeveAPI
+import ReeveModel
+import ReeveRuntime
+import SwiftProtobuf
+
+// The caller, tokens and invitations.
+extension ClusterMethods {
+  static let access: [PublicMethod] = [
+    .unary(Method.GetCaller.descriptor, .view) { (_: Reeve_Api_V1_GetCallerRequest, call) in
+      Reeve_Api_V1_Caller.with {
+        ($0.user, $0.accessLevel) = (call.caller.user, Reeve_Api_V1_AccessLevel(call.caller.access))
+      }
+    },
+    .unary(Method.CreateToken.descriptor, .manageAccess) { try await createToken($0, $1) },
+    .unary(Method.CreateInvitation.descriptor, .manageAccess) { try await createInvitation($0, $1) },
+    .unary(Method.ListTokens.descriptor, .manageAccess) { try await listTokens($0, $1) },
+    .unary(Method.RevokeToken.descriptor, .manageAccess) { try await revokeToken($0, $1) },
+  ]
+
+  private static let defaultTokenLifetime = TimeSpan.seconds(30 * 86_400)
+  private static let defaultInvitationLifetime = TimeSpan.seconds(3_600)
+
+  private static func createToken(_ request: Reeve_Api_V1_CreateTokenRequest, _ call: UserCall) async throws
+    -> Reeve_Api_V1_CreateTokenResponse
+  {
+    let level = AccessLevel.allCases.first { Reeve_Api_V1_AccessLevel($0) == request.accessLevel } ?? .user
+    let (record, login) = try await call.createToken(
+      for: Caller(user: request.user, access: level),
+      lifetime: request.hasLifetime
+        ? try TimeSpan(request.lifetime, field: "lifetime") : defaultTokenLifetime,
+      field: "lifetime"
+    )
+    return .with { ($0.token, $0.secret, $0.login) = (Reeve_Api_V1_Token(record), login.token, login.text) }
+  }
+
+  private static func createInvitation(_ request: Reeve_Api_V1_CreateInvitationRequest, _ call: UserCall)
+    async throws -> Reeve_Api_V1_CreateInvitationResponse
+  {
+    let count = try Refusal.check(request.machineCount, in: 0 ... .max, field: "machine_count")
+    let (record, invitation) = try await call.invite(
+      count: UInt32(max(1, count)),
+      lifetime: request.hasLifetime
+        ? try TimeSpan(request.lifetime, field: "lifetime") : defaultInvitationLifetime,
+      field: "lifetime"
+    )
+    return .with { ($0.token, $0.invitation) = (Reeve_Api_V1_Token(record), invitation.text) }
+  }
+
+  private static func listTokens(_ request: Reeve_Api_V1_ListTokensRequest, _ call: UserCall) async throws
+    -> Reeve_Api_V1_ListTokensResponse
+  {
+    let pager = try NamePager("tokens", size: request.pageSize, token: request.pageToken)
+    let page = pager.page(of: try await call.tokens()) { String($0.id) }
+    return .with { ($0.tokens, $0.nextPageToken) = (page.items.map { Reeve_Api_V1_Token($0) }, page.next) }
+  }
+
+  private static func revokeToken(_ request: Reeve_Api_V1_RevokeTokenRequest, _ call: UserCall) async throws
+    -> Reeve_Api_V1_Token
+  {
+    guard let id = UInt64(request.tokenID, radix: 16) else {
+      let problem = "invalid token ID \(request.tokenID.quoted)"
+      throw Refusal(.invalid, field: "token_id", problem, hint: "use an ID from ListTokens")
+    }
+    do throws(Refusal) {
+      return try await call.revokeToken(id).map { Reeve_Api_V1_Token($0) } ?? Reeve_Api_V1_Token()
+    } catch { throw error.code == .notFound ? error.at("token_id") : error }
+  }
+}
+
+extension Reeve_Api_V1_AccessLevel {
+  fileprivate init(_ level: AccessLevel) {
+    switch level {
+    case .viewer: self = .viewer
+    case .user: self = .user
+    case .operator: self = .operator
+    }
+  }
+}
+
+extension Reeve_Api_V1_Token {
+  fileprivate init(_ record: CredentialRecord) {
+    self.init()
+    tokenID = CredentialRecord.text(ofID: record.id)
+    if record.expires != .none { expireTime = Google_Protobuf_Timestamp(record.expires) }
+    switch record.purpose {
+    case .user(let caller):
+      (kind, user, accessLevel) = (.user, caller.user, Reeve_Api_V1_AccessLevel(caller.access))
+    case .invitation(let usesLeft): (kind, remainingUses) = (.invitation, Int64(usesLeft))
+    // The core neither lists nor revokes the records of nodes.
+    case .node: break
+    }
+  }
+}

@@ -1,0 +1,93 @@
+import GRPCCore
+import ReeveAPI
+import ReeveModel
+import SwiftProtobuf
+
+// Roles, users, frameworks and offers.
+extension ClusterMethods {
+  static let sharing: [PublicMethod] = [
+    .unary(Method.ListRoles.descriptor, .view) { try await listRoles($0, $1) },
+    .unary(Method.UpdateRole.descriptor, .manageCluster) { try await updateRole($0, $1) },
+    .unary(Method.ResetRole.descriptor, .manageCluster) { try await resetRole($0, $1) },
+    .unary(Method.ListUsers.descriptor, .view) { try await listUsers($0, $1) },
+    .unary(Method.ListFrameworks.descriptor, .view) { try await listFrameworks($0, $1) },
+    .unary(Method.RemoveFramework.descriptor, .manageJob) { try await removeFramework($0, $1) },
+    .unary(Method.ListOffers.descriptor, .view) { try await listOffers($0, $1) },
+  ]
+
+  private static func roles(_ call: UserCall) async throws -> [RoleView] {
+    try await call.fetch(.roles) { if case .roles(let roles) = $0 { roles } else { nil } }
+  }
+
+  private static func listRoles(_ request: Reeve_Api_V1_ListRolesRequest, _ call: UserCall) async throws
+    -> Reeve_Api_V1_ListRolesResponse
+  {
+    let pager = try NamePager("roles", size: request.pageSize, token: request.pageToken)
+    let page = pager.page(of: try await roles(call), name: \.role.name)
+    return .with { ($0.roles, $0.nextPageToken) = (page.items.map { Reeve_Api_V1_Role($0) }, page.next) }
+  }
+
+  private static func updateRole(_ request: Reeve_Api_V1_UpdateRoleRequest, _ call: UserCall) async throws
+    -> Reeve_Api_V1_Role
+  {
+    let change = RoleChange(
+      name: request.role,
+      weight: request.hasWeight ? request.weight : nil,
+      guarantee: request.hasGuarantee ? try RoleChange.Quota(request.guarantee, field: "guarantee") : nil,
+      limit: request.hasLimit ? try RoleChange.Quota(request.limit, field: "limit") : nil
+    )
+    try await call.perform(.role(change))
+    // Another operator may have reset the role meanwhile.
+    let role = try await roles(call).first { $0.role.name == request.role }
+    return Reeve_Api_V1_Role(role ?? RoleView(role: Role(name: request.role)))
+  }
+
+  private static func resetRole(_ request: Reeve_Api_V1_ResetRoleRequest, _ call: UserCall) async throws
+    -> Reeve_Api_V1_ResetRoleResponse
+  {
+    try TaskName.validate(request.role, of: "role", field: "role")
+    try await call.perform(.forgetRole(request.role))
+    return Reeve_Api_V1_ResetRoleResponse()
+  }
+
+  private static func listUsers(_ request: Reeve_Api_V1_ListUsersRequest, _ call: UserCall) async throws
+    -> Reeve_Api_V1_ListUsersResponse
+  {
+    let pager = try NamePager("users", size: request.pageSize, token: request.pageToken)
+    let users = try await call.fetch(.users) { if case .users(let users) = $0 { users } else { nil } }
+    let page = pager.page(of: users, name: \.name)
+    return .with { ($0.users, $0.nextPageToken) = (page.items.map { Reeve_Api_V1_User($0) }, page.next) }
+  }
+
+  private static func listFrameworks(_ request: Reeve_Api_V1_ListFrameworksRequest, _ call: UserCall)
+    async throws
+    -> Reeve_Api_V1_ListFrameworksResponse
+  {
+    let pager = try NamePager("frameworks", size: request.pageSize, token: request.pageToken)
+    let all = try await call.fetch(.frameworks) { if case .frameworks(let all) = $0 { all } else { nil } }
+    let page = pager.page(of: all, name: \.info.id.text)
+    return .with {
+      ($0.frameworks, $0.nextPageToken) = (page.items.map { Reeve_Api_V1_Framework($0) }, page.next)
+    }
+  }
+
+  private static func removeFramework(_ request: Reeve_Api_V1_RemoveFrameworkRequest, _ call: UserCall)
+    async throws -> Reeve_Api_V1_RemoveFrameworkResponse
+  {
+    let (id, field) = (JobID(request.frameworkID), "framework_id")
+    try id.validate(field: field)
+    let cancelled = try await call.perform(.removeFramework(id), fields: ["framework": field, "job": field])
+    return .with { $0.cancelledTaskCount = Int64(cancelled) }
+  }
+
+  private static func listOffers(_ request: Reeve_Api_V1_ListOffersRequest, _ call: UserCall) async throws
+    -> Reeve_Api_V1_ListOffersResponse
+  {
+    let pager = try NamePager("offers", size: request.pageSize, token: request.pageToken)
+    let offers = try await call.fetch(.offers) { if case .offers(let offers) = $0 { offers } else { nil } }
+    let page = pager.page(of: offers) { String($0.id.rawValue) }
+    return .with {
+      ($0.offers, $0.nextPageToken) = (page.items.map { Reeve_Api_V1_OpenOffer($0) }, page.next)
+    }
+  }
+}

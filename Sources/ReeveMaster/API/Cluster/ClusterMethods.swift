@@ -1,0 +1,103 @@
+import GRPCCore
+import ReeveAPI
+import ReeveGateway
+import ReeveModel
+import ReeveRuntime
+import SwiftProtobuf
+
+/// The handlers of the public `ClusterService`.
+enum ClusterMethods {
+  typealias Method = Reeve_Api_V1_ClusterService.Method
+
+  static let all = status + sharing + access
+
+  private static let status: [PublicMethod] = [
+    .unary(Method.GetVersion.descriptor, .view) { (_: Reeve_Api_V1_GetVersionRequest, _) in
+      Reeve_Api_V1_Version.with {
+        ($0.version, $0.apiPackages) = (releaseVersion, [Method.GetVersion.descriptor.service.package])
+      }
+    },
+    .unary(Method.GetOverview.descriptor, .view) { try await getOverview($0, $1) },
+    .serverStream(Method.WatchOverview.descriptor, .view) { try await watchOverview($0, $1, $2) },
+    .unary(Method.GetQueue.descriptor, .view) { try await getQueue($0, $1) },
+    .unary(Method.GetPolicy.descriptor, .view) { (_: Reeve_Api_V1_GetPolicyRequest, call) in
+      try await policy(call)
+    },
+    .unary(Method.SetPolicy.descriptor, .manageCluster) { try await setPolicy($0, $1) },
+    .unary(Method.ListMasters.descriptor, .view) { await listMasters($0, $1) },
+    .unary(Method.PromoteMaster.descriptor, .manageCluster) { try await promoteMaster($0, $1) },
+  ]
+
+  private static let defaultQueueLimit = 100
+  /// The most queued tasks that the core returns.
+  private static let queueLimitMax: Int32 = 10_000
+
+  private static func getOverview(_ request: Reeve_Api_V1_GetOverviewRequest, _ call: UserCall) async throws
+    -> Reeve_Api_V1_Overview
+  {
+    try await call.fetch(.overview) {
+      if case .overview(let overview) = $0 { Reeve_Api_V1_Overview(overview) } else { nil }
+    }
+  }
+
+  private static func watchOverview(
+    _ request: Reeve_Api_V1_WatchOverviewRequest,
+    _ call: UserCall,
+    _ writer: RPCWriter<Reeve_Api_V1_WatchOverviewResponse>
+  ) async throws {
+    let listener = call.cluster.listen(to: [.cluster])
+    defer { call.cluster.leave(listener) }
+    while !Task.isCancelled {
+      for event in await call.cluster.events(for: listener) {
+        guard case .cluster(var overview) = event.said else { continue }
+        // Events have no time, so that equal states can be skipped.
+        overview.at = .machine
+        try await writer.write(.with { $0.overview = Reeve_Api_V1_Overview(overview) })
+      }
+    }
+  }
+
+  private static func getQueue(_ request: Reeve_Api_V1_GetQueueRequest, _ call: UserCall) async throws
+    -> Reeve_Api_V1_Queue
+  {
+    let limit = Int(try Refusal.check(request.limit, in: 0...queueLimitMax, field: "limit"))
+    let tasks = try await call.fetch(.queue(limit: limit == 0 ? defaultQueueLimit : limit)) {
+      if case .tasks(let tasks, _) = $0 { tasks } else { nil }
+    }
+    return .with { $0.tasks = tasks.map { Reeve_Api_V1_Task($0) } }
+  }
+
+  private static func policy(_ call: UserCall) async throws -> Reeve_Api_V1_Policy {
+    try await call.fetch(.policy) {
+      if case .policy(let setting) = $0 { Reeve_Api_V1_Policy(setting) } else { nil }
+    }
+  }
+
+  private static func setPolicy(_ request: Reeve_Api_V1_SetPolicyRequest, _ call: UserCall) async throws
+    -> Reeve_Api_V1_Policy
+  {
+    guard request.hasPolicy else { throw Refusal.missing("policy") }
+    let fields = [
+      "shares": "user_shares", "per": "unit", "values": "label_values", "otherwise": "label_default",
+    ]
+    do throws(Refusal) { try await call.perform(try OperatorCommand(request.policy), fields: fields) } catch {
+      throw error.field.isEmpty ? error : error.below("policy")
+    }
+    return try await policy(call)
+  }
+
+  private static func listMasters(_ request: Reeve_Api_V1_ListMastersRequest, _ call: UserCall) async
+    -> Reeve_Api_V1_ListMastersResponse
+  {
+    let masters = await call.masters.masters
+    return .with { $0.masters = masters.map { Reeve_Api_V1_Master($0) } }
+  }
+
+  private static func promoteMaster(_ request: Reeve_Api_V1_PromoteMasterRequest, _ call: UserCall)
+    async throws
+    -> Reeve_Api_V1_PromoteMasterResponse
+  {
+    let address = try await call.promote(request.address)
+    return .with { $0.address = address }
+  }
+}

@@ -1,0 +1,61 @@
+import Foundation
+import ReeveModel
+import ReeveOutput
+
+/// Cuts one page out of a list that is ordered by unique names.
+///
+/// A token contains the last name of its page, so it stays valid while items come and go.
+struct NamePager {
+  private static let defaultSize = 1_000
+  private static let sizeMax = 10_000
+
+  private let size: Int
+  private let prefix: String
+  /// The last name of the previous page. `nil`: this is the first page.
+  private let after: String?
+
+  /// - Parameters:
+  ///   - list: Describes the list with its filters and its order. Tokens of other lists are rejected.
+  ///   - size: The request's `page_size`.
+  ///   - token: The request's `page_token`.
+  /// - Throws: `invalid` for a negative size or a token of another list.
+  init(_ list: String, size: Int32, token: String) throws(Refusal) {
+    let size = Int(try Refusal.check(size, in: 0 ... .max, field: "page_size"))
+    self.size = size == 0 ? Self.defaultSize : min(size, Self.sizeMax)
+    prefix = list + "\n"
+    guard !token.isEmpty else {
+      after = nil
+      return
+    }
+    // Tokens use the alphabet of base64 for URLs, without padding.
+    let padding = String(repeating: "=", count: (4 - token.utf8.count % 4) % 4)
+    let bytes = Data(base64Encoded: token.replacing("-", with: "+").replacing("_", with: "/") + padding)
+    guard let bytes, bytes.starts(with: prefix.utf8) else {
+      throw Refusal(
+        .invalid,
+        field: "page_token",
+        "page token \(token.quoted) doesn't belong to this list",
+        hint: "keep the filters and the order of the previous page, or start without a token"
+      )
+    }
+    after = String(decoding: bytes.dropFirst(prefix.utf8.count), as: UTF8.self)
+  }
+
+  /// Sorts the items by name, and returns the page with the token of the next one.
+  func page<Item>(of items: [Item], isDescending: Bool = false, name: (Item) -> String)
+    -> (items: [Item], next: String)
+  {
+    func precedes(_ a: String, _ b: String) -> Bool {
+      let (a, b) = isDescending ? (b, a) : (a, b)
+      // The natural order doesn't distinguish `n1` from `n01`.
+      return byName(a, b) || !byName(b, a) && a < b
+    }
+    let rest = items.map { (name: name($0), item: $0) }
+      .filter { named in after.map { precedes($0, named.name) } ?? true }
+      .sorted { precedes($0.name, $1.name) }
+    let page = rest.prefix(size).map(\.item)
+    guard rest.count > size else { return (page, "") }
+    let token = Data((prefix + rest[size - 1].name).utf8).base64EncodedString()
+    return (page, token.replacing("+", with: "-").replacing("/", with: "_").filter { $0 != "=" })
+  }
+}

@@ -1,0 +1,75 @@
+import ReeveAPI
+import ReeveModel
+import ReeveOutput
+import SwiftProtobuf
+
+extension Reeve_Api_V1_Node {
+  init(_ node: NodeView) {
+    self.init()
+    let status = node.status
+    (name, rack, address) = (status.name, node.rack, status.address)
+    state = Reeve_Api_V1_NodeState(node)
+    problem = NodeRow(node).problem
+    drained = node.drain != nil
+    if let end = node.drain?.endsAt { drainDeadlineTime = Google_Protobuf_Timestamp(end) }
+    runningTaskCount = Int32(clamping: status.running)
+    (total, free) = (Reeve_Api_V1_Resources(status.total), Reeve_Api_V1_Resources(status.free))
+    attributes = status.attributes.byName
+    if let use = status.use { usage = Reeve_Api_V1_NodeUsage(use) }
+    data = Reeve_Api_V1_NodeDataStats(status.data)
+    for unit in status.units {
+      customResources[unit.name] = unit.count
+      freeCustomResources[unit.name] = status.unitsFree[unit.name]?.count ?? 0
+    }
+  }
+}
+
+extension Reeve_Api_V1_NodeState {
+  init(_ node: NodeView) {
+    switch node.status.state {
+    case .suspect: self = .suspect
+    case .lost: self = .lost
+    case .unknown: self = .unknown
+    case .up where node.drain != nil: self = node.status.running > 0 ? .draining : .drained
+    case .up where !node.status.health.isWell: self = .unhealthy
+    case .up: self = node.status.doubt.isEmpty ? .up : .failing
+    }
+  }
+}
+
+extension Reeve_Api_V1_NodeUsage {
+  fileprivate init(_ use: NodeUse) {
+    self.init()
+    cpus = Double(use.cpuMillis) / 1_000
+    (memoryBytes, diskAvailableBytes) = (use.memory, use.diskFree)
+    load = Double(use.load) / 1_000
+    cpuPressure = Double(use.pressure.cpu) / 1_000
+    memoryPressure = Double(use.pressure.memory) / 1_000
+    ioPressure = Double(use.pressure.io) / 1_000
+    (receiveByteRate, sendByteRate) = (use.received, use.sent)
+  }
+}
+
+extension Reeve_Api_V1_NodeDataStats {
+  fileprivate init(_ data: DataFigures) {
+    self.init()
+    (fileCount, storedBytes, cachedBytes) = (data.files, data.bytes, data.cachedBytes)
+    (localBytes, fetchedBytes, servedBytes) = (data.localBytes, data.fetchedBytes, data.servedBytes)
+    (placementCount, localPlacementCount) = (data.placements, data.localPlacements)
+  }
+}
+
+extension Reeve_Api_V1_Rack {
+  init(_ rack: RackView) {
+    self.init()
+    (name, address, generation) = (rack.name, rack.address, rack.generation.description)
+    switch rack.state {
+    case .connected: state = .connected
+    case .recovering: state = .recovering
+    case .away: state = .away
+    }
+    nodeCount = Int32(clamping: rack.nodes)
+    assignedTaskCount = Int64(rack.assigned)
+    (total, free) = (Reeve_Api_V1_Resources(rack.total), Reeve_Api_V1_Resources(rack.free))
+  }
+}

@@ -1,0 +1,129 @@
+import GRPCCore
+import ReeveAPI
+import ReeveModel
+import SwiftProtobuf
+
+/// The handlers of the public `NodeService`.
+enum NodeMethods {
+  private typealias Method = Reeve_Api_V1_NodeService.Method
+
+  static let all: [PublicMethod] = [
+    .unary(Method.GetNode.descriptor, .view) { try await getNode($0, $1) },
+    .unary(Method.ListNodes.descriptor, .view) { try await listNodes($0, $1) },
+    .unary(Method.DrainNodes.descriptor, .manageCluster) { try await drainNodes($0, $1) },
+    .unary(Method.ResumeNodes.descriptor, .manageCluster) { try await resumeNodes($0, $1) },
+    .unary(Method.MoveNodes.descriptor, .manageCluster) { try await moveNodes($0, $1) },
+    .unary(Method.RemoveNode.descriptor, .manageAccess) { try await removeNode($0, $1) },
+    .unary(Method.ForgetNode.descriptor, .manageCluster) { try await forgetNode($0, $1) },
+    .unary(Method.ListRacks.descriptor, .view) { try await listRacks($0, $1) },
+    .unary(Method.MoveRack.descriptor, .manageCluster) { try await moveRack($0, $1) },
+  ]
+
+  private static func nodes(_ call: UserCall) async throws -> [NodeView] {
+    try await call.fetch(.nodes) { if case .nodes(let nodes) = $0 { nodes } else { nil } }
+  }
+
+  private static func getNode(_ request: Reeve_Api_V1_GetNodeRequest, _ call: UserCall) async throws
+    -> Reeve_Api_V1_Node
+  {
+    try TaskName.validate(request.node, of: "node", field: "node")
+    guard let node = try await nodes(call).first(where: { $0.status.name == request.node }) else {
+      throw Refusal(
+        .notFound,
+        field: "node",
+        "node \(request.node.quoted) not found",
+        hint: "list the nodes with ListNodes"
+      )
+    }
+    return Reeve_Api_V1_Node(node)
+  }
+
+  private static func listNodes(_ request: Reeve_Api_V1_ListNodesRequest, _ call: UserCall) async throws
+    -> Reeve_Api_V1_ListNodesResponse
+  {
+    guard ["", "name", "name desc"].contains(request.orderBy) else {
+      throw Refusal(
+        .invalid,
+        field: "order_by",
+        "invalid order \(request.orderBy.quoted)",
+        hint: #"use "name" or "name desc""#
+      )
+    }
+    if let i = request.states.firstIndex(of: .unspecified) {
+      throw Refusal.invalidEnum(request.states[i], field: "states[\(i)]")
+    }
+    if !request.rack.isEmpty { try TaskName.validate(request.rack, of: "rack", field: "rack") }
+    let (isDescending, states) = (request.orderBy == "name desc", Set(request.states))
+    let list = "nodes \(isDescending) \(states.map(\.rawValue).sorted()) \(request.rack)"
+    let pager = try NamePager(list, size: request.pageSize, token: request.pageToken)
+    let matching = try await nodes(call).filter {
+      (request.rack.isEmpty || $0.rack == request.rack)
+        && (states.isEmpty || states.contains(Reeve_Api_V1_NodeState($0)))
+    }
+    let page = pager.page(of: matching, isDescending: isDescending, name: \.status.name)
+    return .with { ($0.nodes, $0.nextPageToken) = (page.items.map { Reeve_Api_V1_Node($0) }, page.next) }
+  }
+
+  private static func drainNodes(_ request: Reeve_Api_V1_DrainNodesRequest, _ call: UserCall) async throws
+    -> Reeve_Api_V1_DrainNodesResponse
+  {
+    let deadline = request.hasDeadline ? try TimeSpan(request.deadline, field: "deadline") : nil
+    let running = try await call.perform(
+      .drain(request.nodes, within: deadline),
+      fields: ["within": "deadline"]
+    )
+    return .with { $0.runningTaskCount = Int64(running) }
+  }
+
+  private static func resumeNodes(_ request: Reeve_Api_V1_ResumeNodesRequest, _ call: UserCall) async throws
+    -> Reeve_Api_V1_ResumeNodesResponse
+  {
+    let resumed = try await call.perform(.resume(request.nodes))
+    return .with { $0.resumedCount = Int32(clamping: resumed) }
+  }
+
+  private static func moveNodes(_ request: Reeve_Api_V1_MoveNodesRequest, _ call: UserCall) async throws
+    -> Reeve_Api_V1_MoveNodesResponse
+  {
+    guard request.rack.isEmpty == request.asLabelled else {
+      throw request.asLabelled
+        ? Refusal.both("as_labelled", and: "rack")
+        : Refusal.missing("rack", hint: "name a rack, or set as_labelled")
+    }
+    let moved = try await call.perform(.moveNodes(request.nodes, to: request.asLabelled ? nil : request.rack))
+    return .with { $0.movedCount = Int32(clamping: moved) }
+  }
+
+  private static func removeNode(_ request: Reeve_Api_V1_RemoveNodeRequest, _ call: UserCall) async throws
+    -> Reeve_Api_V1_RemoveNodeResponse
+  {
+    let running = try await call.perform(.removeNode(request.node))
+    return .with { $0.runningTaskCount = Int64(running) }
+  }
+
+  private static func forgetNode(_ request: Reeve_Api_V1_ForgetNodeRequest, _ call: UserCall) async throws
+    -> Reeve_Api_V1_ForgetNodeResponse
+  {
+    let waiting = try await call.forget(node: request.node)
+    return .with { $0.waitingTaskCount = Int64(waiting) }
+  }
+
+  private static func listRacks(_ request: Reeve_Api_V1_ListRacksRequest, _ call: UserCall) async throws
+    -> Reeve_Api_V1_ListRacksResponse
+  {
+    let pager = try NamePager("racks", size: request.pageSize, token: request.pageToken)
+    let racks = try await call.fetch(.racks) { if case .racks(let racks) = $0 { racks } else { nil } }
+    let page = pager.page(of: racks, name: \.name)
+    return .with { ($0.racks, $0.nextPageToken) = (page.items.map { Reeve_Api_V1_Rack($0) }, page.next) }
+  }
+
+  private static func moveRack(_ request: Reeve_Api_V1_MoveRackRequest, _ call: UserCall) async throws
+    -> Reeve_Api_V1_MoveRackResponse
+  {
+    guard !request.address.isEmpty else {
+      throw Refusal.missing("address", hint: "use the address of a rack scheduler")
+    }
+    let moved = try await call.perform(.moveRack(request.rack, to: request.address))
+    return .with { $0.moved = moved > 0 }
+  }
+}

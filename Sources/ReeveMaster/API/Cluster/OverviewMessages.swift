@@ -1,0 +1,40 @@
+import ReeveAPI
+import ReeveModel
+import SwiftProtobuf
+
+extension Reeve_Api_V1_Overview {
+  init(_ overview: ClusterOverview) {
+    self.init()
+    sampleTime = Google_Protobuf_Timestamp(overview.at)
+    (nodeCount, upNodeCount) = (Int32(clamping: overview.nodes), Int32(clamping: overview.nodesUp))
+    (rackCount, connectedRackCount) = (
+      Int32(clamping: overview.racks), Int32(clamping: overview.racksConnected)
+    )
+    frameworkCount = Int32(clamping: overview.frameworks)
+    (total, free) = (Reeve_Api_V1_Resources(overview.total), Reeve_Api_V1_Resources(overview.free))
+    (jobCount, activeJobCount) = (Int64(overview.jobs), Int64(overview.openJobs))
+    taskCounts = Reeve_Api_V1_TaskCounts(overview.tasks)
+    queueOrder = Reeve_Api_V1_QueueOrder(overview.policy)
+    counters.assignedCount = Int64(overview.tally.assigned)
+    counters.startedCount = Int64(overview.tally.started)
+    counters.completedCount = Int64(overview.tally.ended[.none])
+    counters.unsuccessful = overview.tally.ended.failures
+    counters.retried = overview.tally.retried.failures
+  }
+}
+
+extension ReasonCounts {
+  fileprivate var failures: [Reeve_Api_V1_ReasonCount] {
+    all.filter { $0.reason != .none }.map { reason, count in
+      .with { ($0.reason, $0.count) = (Reeve_Api_V1_FailureReason(reason), Int64(count)) }
+    }
+  }
+}
+
+extension Reeve_Api_V1_Master {
+  init(_ master: MasterView) {
+    self.init()
+    (address, httpAddress, leader) = (master.address, master.http, master.isLeading)
+    (lag, pid) = (Int64(master.behind), Int32(clamping: master.pid))
+  }
+}

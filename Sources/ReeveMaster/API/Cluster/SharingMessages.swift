@@ -1,0 +1,147 @@
+import ReeveAPI
+import ReeveModel
+import SwiftProtobuf
+
+extension Reeve_Api_V1_Role {
+  init(_ view: RoleView) {
+    self.init()
+    (name, weight) = (view.role.name, view.role.weight)
+    if let amounts = view.role.guarantee { guarantee = Reeve_Api_V1_Quota(amounts) }
+    if view.role.limit != .unlimited { limit = Reeve_Api_V1_Quota(view.role.limit) }
+    frameworkCount = Int32(clamping: view.frameworks)
+    (used, offered) = (Reeve_Api_V1_Resources(view.used), Reeve_Api_V1_Resources(view.offered))
+    share = Reeve_Api_V1_Share(SharePair(share: view.share, fairShare: view.fairShare))
+    history = Reeve_Api_V1_ShareHistory(view.history)
+    if let blocked = view.blocked {
+      (blockedRequest, blockedFrameworkID) = (
+        Reeve_Api_V1_Resources(blocked.resources), blocked.framework.text
+      )
+    }
+    preemptedCount = Int64(view.wasted.preempted)
+    preemptedCpuDuration = Google_Protobuf_Duration(view.wasted.coreTime)
+  }
+}
+
+extension Reeve_Api_V1_Quota {
+  fileprivate init(_ amounts: Resources) {
+    self.init()
+    if amounts.cpuMillis != .max { cpus = Double(amounts.cpuMillis) / 1_000 }
+    if amounts.memory != .max { memoryBytes = amounts.memory }
+    if amounts.disk != .max { diskBytes = amounts.disk }
+  }
+}
+
+extension RoleChange.Quota {
+  init(_ quota: Reeve_Api_V1_Quota, field: String) throws(Refusal) {
+    let named = try Resources(
+      .with { ($0.cpus, $0.memoryBytes, $0.diskBytes) = (quota.cpus, quota.memoryBytes, quota.diskBytes) },
+      in: Limits.amounts,
+      field: field
+    )
+    let amounts = Resources(
+      cpuMillis: quota.hasCpus ? named.cpuMillis : .max,
+      memory: quota.hasMemoryBytes ? named.memory : .max,
+      disk: quota.hasDiskBytes ? named.disk : .max
+    )
+    self = amounts == .unlimited ? .none : .amounts(amounts)
+  }
+}
+
+extension Resources {
+  /// Converts amounts that can't be negative. `bytes` bounds memory and disk.
+  init(_ message: Reeve_Api_V1_Resources, in bytes: ClosedRange<Int64>, field: String) throws(Refusal) {
+    let cpuMillis = try Quantity.cpuMillis(cpus: message.cpus, field: "\(field).cpus")
+    guard cpuMillis >= 0 else {
+      throw Refusal(
+        .invalid,
+        field: "\(field).cpus",
+        "invalid number of CPUs \(message.cpus)",
+        hint: "use a positive number"
+      )
+    }
+    self.init(
+      cpuMillis: cpuMillis,
+      memory: try Refusal.check(message.memoryBytes, in: bytes, field: "\(field).memory_bytes"),
+      disk: try Refusal.check(message.diskBytes, in: bytes, field: "\(field).disk_bytes")
+    )
+  }
+}
+
+extension Reeve_Api_V1_Share {
+  fileprivate init(_ pair: SharePair) {
+    self.init()
+    (actual, fair) = (pair.share, pair.fairShare)
+  }
+}
+
+extension Reeve_Api_V1_ShareHistory {
+  fileprivate init(_ history: ShareHistory) {
+    self.init()
+    mean = Reeve_Api_V1_Share(history.mean)
+    minutes = history.minutes.map { Reeve_Api_V1_Share($0) }
+  }
+}
+
+extension Reeve_Api_V1_User {
+  init(_ view: UserView) {
+    self.init()
+    (name, used) = (view.name, Reeve_Api_V1_Resources(view.used))
+    (share, history) = (Reeve_Api_V1_Share(view.now), Reeve_Api_V1_ShareHistory(view.history))
+  }
+}
+
+extension Reeve_Api_V1_Framework {
+  init(_ view: FrameworkView) {
+    self.init()
+    (frameworkID, displayName, role, user) = (
+      view.info.id.text, view.info.name, view.info.role, view.info.user
+    )
+    connected = view.state == .connected
+    failoverTimeout = Google_Protobuf_Duration(view.info.failover)
+    if !connected { remainingFailover = Google_Protobuf_Duration(view.leaves) }
+    (used, offered) = (Reeve_Api_V1_Resources(view.used), Reeve_Api_V1_Resources(view.offered))
+    share = Reeve_Api_V1_Share(SharePair(share: view.share, fairShare: view.fairShare))
+    taskCounts = Reeve_Api_V1_Job(view.job).taskCounts
+    demands = view.demands.map { Reeve_Api_V1_DemandStatus($0) }
+    (waitReason, waitMessage) = (Reeve_Api_V1_FrameworkWaitReason(view.code), view.sentence)
+  }
+}
+
+extension Reeve_Api_V1_FrameworkWaitReason {
+  fileprivate init(_ code: FrameworkView.Code) {
+    switch code {
+    case .away: self = .away
+    case .noDemand: self = .noDemand
+    case .offered: self = .offered
+    case .resting: self = .resting
+    case .limit: self = .limit
+    case .share: self = .share
+    case .gathering: self = .gathering
+    case .resources: self = .resources
+    case .noRack: self = .noRack
+    case .diskLow: self = .diskLow
+    case .notYetConsidered: self = .notYetConsidered
+    }
+  }
+}
+
+extension Reeve_Api_V1_DemandStatus {
+  fileprivate init(_ view: FrameworkView.DemandView) {
+    self.init()
+    (key, resources) = (view.key, Reeve_Api_V1_Resources(view.resources))
+    constraints = view.constraints.map { Reeve_Api_V1_Constraint($0) }
+    (count, offeredCount, declineCount) = (
+      Int64(view.count), Int64(view.offered), Int32(clamping: view.declines)
+    )
+    if view.rests > .zero { remainingDelay = Google_Protobuf_Duration(view.rests) }
+  }
+}
+
+extension Reeve_Api_V1_OpenOffer {
+  init(_ view: OfferView) {
+    self.init()
+    (offerID, frameworkID, role, rack) = (view.id.rawValue, view.framework.text, view.role, view.rack)
+    (resources, count) = (Reeve_Api_V1_Resources(view.resources), Int64(view.count))
+    (age, ttl) = (Google_Protobuf_Duration(view.age), Google_Protobuf_Duration(view.expires))
+  }
+}

@@ -1,0 +1,37 @@
+import ReeveGateway
+import ReeveModel
+
+// Queries and commands of the public API that concern the whole cluster.
+extension UserCall {
+  /// Asks the core, and takes the expected case out of its answer.
+  func fetch<Value>(_ query: Query, _ value: (Answer) -> Value?) async throws(Refusal) -> Value {
+    let answer = await cluster.answer(query)
+    if case .refused(let refusal) = answer { throw refusal }
+    guard let value = value(answer) else {
+      throw Refusal(.unavailable, "the master returned the wrong type of answer", hint: "report this bug")
+    }
+    return value
+  }
+
+  /// Performs a command that selects no tasks.
+  /// - Parameters:
+  ///   - command: The command. It is authorized, validated and audited.
+  ///   - fields: The request's name for each field that the model's errors call differently.
+  /// - Returns: The number that the command reports.
+  @discardableResult
+  func perform(_ command: OperatorCommand, fields: [String: String] = [:]) async throws(Refusal) -> Int {
+    do throws(Refusal) { return try await cluster.order(command, []) } catch { throw error.renaming(fields) }
+  }
+}
+
+extension Refusal {
+  /// Renames the first part of the field's path, and each part after an index. Other parts can be keys of maps.
+  func renaming(_ names: [String: String]) -> Refusal {
+    var parts = field.split(separator: ".", omittingEmptySubsequences: false).map(String.init)
+    for i in parts.indices where i == 0 || parts[i - 1].hasSuffix("]") {
+      let name = String(parts[i].prefix { $0 != "[" })
+      parts[i] = (names[name] ?? name) + parts[i].dropFirst(name.count)
+    }
+    return at(parts.joined(separator: "."))
+  }
+}

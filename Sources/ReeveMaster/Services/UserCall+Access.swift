@@ -1,0 +1,76 @@
+import ReeveCore
+import ReeveModel
+import ReeveRuntime
+
+// Tokens and invitations. The call must have passed the gate for `manageAccess`.
+extension UserCall {
+  /// Creates a user's token. `field` is the name of the lifetime in errors.
+  func createToken(for user: Caller, lifetime: TimeSpan, field: String) async throws(Refusal)
+    -> (CredentialRecord, ClusterLogin)
+  {
+    try TaskName.validate(user.user, of: "user", field: "user")
+    let record = try Self.record(.user(user), lifetime: lifetime, field: field)
+    let addresses = try await addresses()
+    let object = "\(CredentialRecord.text(ofID: record.id)) user=\(user.user) access=\(user.access.rawValue)"
+    try await change(.create(record), "create-token", object: object)
+    let token = UserToken(id: record.id, caller: user, expires: record.expires.wholeSeconds)
+    return (record, runtime.logins.login(token, at: addresses))
+  }
+
+  /// Creates an invitation for `count` machines. `field` is the name of the lifetime in errors.
+  func invite(count: UInt32, lifetime: TimeSpan, field: String) async throws(Refusal)
+    -> (CredentialRecord, Invitation)
+  {
+    let record = try Self.record(.invitation(usesLeft: count), lifetime: lifetime, field: field)
+    let addresses = try await addresses()
+    try await change(
+      .create(record),
+      "invite",
+      object: "\(CredentialRecord.text(ofID: record.id)) count=\(count)"
+    )
+    return (record, Invitation(id: record.id, at: addresses, signedBy: runtime.token))
+  }
+
+  func tokens() async throws(Refusal) -> [CredentialRecord] { try await runtime.access(.list) }
+
+  func revokeToken(_ id: UInt64) async throws(Refusal) -> CredentialRecord? {
+    try await change(.revoke(id), "revoke-token", object: CredentialRecord.text(ofID: id)).first
+  }
+
+  @discardableResult
+  private func change(_ request: AccessRequest, _ verb: String, object: String) async throws(Refusal)
+    -> [CredentialRecord]
+  {
+    try await permit.audited(verb, object: object) { () async throws(Refusal) in
+      try await runtime.access(request, by: caller.user)
+    }
+  }
+
+  private static func record(_ purpose: CredentialRecord.Subject, lifetime: TimeSpan, field: String)
+    throws(Refusal) -> CredentialRecord
+  {
+    try CredentialRecord.validate(lifetime: lifetime, field: field)
+    let expires = WallTime(microseconds: WallTime.machine.microseconds + lifetime.microseconds)
+    return CredentialRecord(id: CredentialRecord.randomID(), purpose, expires: expires)
+  }
+
+  /// The addresses at which other machines reach the masters, the leader first.
+  private func addresses() async throws(Refusal) -> [Address] {
+    let known = await masters.masters.compactMap { try? Address(parsing: $0.address) }.filter { $0.port != 0 }
+    guard !known.isEmpty else {
+      throw Refusal(.unavailable, "the master hasn't published its address yet", hint: "try again")
+    }
+    return known.map(\.reachable)
+  }
+}
+
+extension MasterRuntime {
+  /// Sends a request to the core. The answer comes when its changes are durable.
+  func access(_ request: AccessRequest, by user: String = "") async throws(Refusal) -> [CredentialRecord] {
+    try await ask(accessRequests) { .accessRequested($0, request, by: user) }.value.get()
+  }
+}
+
+extension CredentialRecord {
+  static func randomID() -> UInt64 { .random(in: 1 ... .max) }
+}
