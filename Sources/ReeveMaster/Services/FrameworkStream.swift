@@ -26,6 +26,7 @@ struct FrameworkStream: Sendable {
   ///   - write: Sends messages to the framework.
   ///   - subscribe: Decodes the first message.
   ///   - handle: Turns each further message into events for the core, with the help of `event`.
+  /// - Throws: The status of the call, unless the framework has closed the stream.
   @concurrent func run<Request: Sendable>(
     _ requests: RPCAsyncSequence<Request, any Error>,
     write: @escaping @concurrent @Sendable ([MasterRuntime.FrameworkMessage]) async throws -> Void,

@@ -18,6 +18,7 @@ extension UserCall {
   ///   - command: The command. It is authorized, validated and audited.
   ///   - fields: The request's name for each field that the model's errors call differently.
   /// - Returns: The number that the command reports.
+  /// - Throws: The reason why the command changed nothing.
   @discardableResult
   func perform(_ command: OperatorCommand, fields: [String: String] = [:]) async throws(Refusal) -> Int {
     do throws(Refusal) { return try await cluster.order(command, []) } catch { throw error.renaming(fields) }
