@@ -68,6 +68,12 @@ import Testing
     try expectLines(for: DependencyKind.Condition.allCases.map(\.word), on: "guides/")
   }
 
+  @Test func `every command is listed`() throws {
+    let help = SourceTree.root.appending(path: "Tests/TidyTests/Help").path
+    let names = try FileManager.default.contentsOfDirectory(atPath: help).map { String($0.prefix { $0 != "." }) }
+    try expectLines(for: names.filter { $0 != "reeve" && !$0.contains("-") }, on: "reference/commands.md")
+  }
+
   @Test func `every option of submit is described`() throws {
     let submit = try Program.run(["submit", "--help"]).output
     let text = try page("guides/") + page("reference/")
