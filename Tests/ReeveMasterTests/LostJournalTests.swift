@@ -136,7 +136,8 @@ import Testing
     reset = nil
     let files = try data.open()
     #expect(files.cluster == cluster && files.position == 4)
-    #expect(try files.nextTerm(after: Term(2)) == Term(4))
+    // The margin is for leaders that a restored backup doesn't know.
+    #expect(try files.nextTerm(after: Term(2)) == Term(10_004))
   }
 
   @Test func `a reset is refused while a master runs`() async throws {

@@ -25,6 +25,11 @@ package struct StoreReset: Sendable {
   /// Contains the files of replaced clusters, each under its ID.
   private static let aside = "replaced"
 
+  /// The number of terms that `keep` skips.
+  ///
+  /// A backup doesn't know the leaders after it, but nodes do, and they reject lower terms.
+  private static let skippedTerms: UInt32 = 10_000
+
   /// - Parameters:
   ///   - data: The cluster's directory on this machine.
   ///   - store: The etcd store of the cluster. `nil`: the masters share the directory.
@@ -124,7 +129,7 @@ package struct StoreReset: Sendable {
     // The check comes first, because a damaged store may need the copies on this machine.
     let end = try await StoreCheck.run(on: store).position
     let highest = leases.compactMap { try? TermFile(under: $0, of: cluster).record?.highest }.max() ?? 0
-    try await store.passOver(highest)
+    try await store.passOver(max(highest, try await store.highestTerm()) + Self.skippedTerms)
     // The copies get a unique name. They may have the only copy of the latest entries, so a later reset must
     // not replace them.
     let kept = try makeAside("\(cluster)/kept-\(UUID().uuidString)")
@@ -149,7 +154,9 @@ package struct StoreReset: Sendable {
     try state.advance(through: end, of: journal)
     guard let lease = leases.first else { throw Self.nothingLeft(directory) }
     let hasJournal = end > state.position || (try? journal.hasSegments) ?? false
-    try TermFile(under: lease, of: cluster).accept(state.state.term.rawValue, at: hasJournal ? end : 0)
+    let terms = try TermFile(under: lease, of: cluster)
+    try terms.accept(state.state.term.rawValue, at: hasJournal ? end : 0)
+    try terms.skip(Self.skippedTerms)
     return end
   }
 

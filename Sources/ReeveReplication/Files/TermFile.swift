@@ -99,6 +99,11 @@ package final class TermFile: Sendable {
     }
   }
 
+  /// Treats the next `count` terms as used.
+  package func skip(_ count: UInt32) throws {
+    try change { $0?.highest += count }
+  }
+
   private func change(_ body: (inout Record?) -> Void) throws {
     try state.withLock { state in
       var new = state
