@@ -70,7 +70,9 @@ import Testing
 
   @Test func `every command is listed`() throws {
     let help = SourceTree.root.appending(path: "Tests/TidyTests/Help").path
-    let names = try FileManager.default.contentsOfDirectory(atPath: help).map { String($0.prefix { $0 != "." }) }
+    let names = try FileManager.default.contentsOfDirectory(atPath: help).map {
+      String($0.prefix { $0 != "." })
+    }
     try expectLines(for: names.filter { $0 != "reeve" && !$0.contains("-") }, on: "reference/commands.md")
   }
 
