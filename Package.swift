@@ -349,7 +349,7 @@ let package = Package(
     ),
     .testTarget(
       name: "TidyTests",
-      dependencies: ["ReeveModel", "ReeveJobFile", "ReeveRuntime"],
+      dependencies: ["ReeveModel", "ReeveJobFile", "ReeveOutput", "ReeveRuntime"],
       exclude: ["Help"],
       swiftSettings: tests
     ),

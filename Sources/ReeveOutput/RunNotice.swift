@@ -52,7 +52,7 @@ extension TaskView {
   /// Why the task ended, with the name of a program that couldn't be started. Empty: there is no message.
   var messageOfEnd: String {
     let message = details?.end?.message ?? ""
-    let start = "Its program "
+    let start = "The program "
     guard let program = RunNotice.failedProgram(of: self), message.hasPrefix(start) else { return message }
     return "The program \(program.quoted) \(message.dropFirst(start.count))"
   }

@@ -36,7 +36,7 @@ extension ClusterTests {
         let id = try #require(
           one?.split(separator: "\"").first { $0.hasPrefix("many.") || $0.contains("many/") }
         )
-        let shown = try await cluster.reeve("show", String(id)).stdout
+        let shown = try await cluster.reeve("show", String(id), "-o", "wide").stdout
         let history = shown.split(separator: "\n").filter { $0.contains("attempt=") }
         #expect(history.count == 2, "\(shown)")
         #expect(history[0].contains("node=node-0") && history[0].contains("cause="), "\(shown)")

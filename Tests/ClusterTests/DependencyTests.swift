@@ -65,7 +65,7 @@ extension ClusterTests.ParallelTests {
         let again = [
           "submit", "--job", "last", "--id", "once", "--name", "join", "--after", "survey/part:ended",
         ]
-        for known in ["", " (known already)"] {
+        for known in ["", " (already submitted)"] {
           let ended = try await cluster.reeve(again + ["--", "echo", "joined"])
           #expect(ended.stdout == "added to job survey: 1 task\(known)\n", "\(ended)")
         }

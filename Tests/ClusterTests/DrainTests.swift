@@ -31,7 +31,7 @@ extension ClusterTests.ParallelTests {
         #expect(try await state(first) == "up")
 
         let drained = try await cluster.reeve("nodes", "drain", first, "--deadline", "1s")
-        #expect(drained.status == 0 && drained.stdout.contains("1 node out of service"), "\(drained)")
+        #expect(drained.status == 0 && drained.stdout.hasPrefix("drain"), "\(drained)")
         try await waitUntil("it is empty") { try await state(first) == "drained" }
         _ = try cluster.write("", to: "go")
         #expect(try await cluster.reeve("wait", "moved").status == 0)
@@ -39,7 +39,7 @@ extension ClusterTests.ParallelTests {
         #expect(why.stdout.contains("out of service"), "\(why)")
 
         let resumed = try await cluster.reeve("nodes", "resume", first, second)
-        #expect(resumed.status == 0 && resumed.stdout.contains("1 node in service"), "\(resumed)")
+        #expect(resumed.status == 0 && resumed.stdout.contains("resumed 1 node"), "\(resumed)")
         try await waitUntil("it runs again") { try await cluster.task("long/sh").phase == "running" }
         #expect(try await state(first) == "up")
         #expect(try await cluster.reeve("cancel", "long").status == 0)

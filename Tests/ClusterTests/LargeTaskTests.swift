@@ -57,7 +57,7 @@ extension ClusterTests.ParallelTests {
         #expect(submitted.status == 0, "\(submitted.stderr)")
         let shown: [Task] = try await cluster.reeve("ps", "inputs", "--json").decoded()
         #expect(shown.map(\.id) == (0..<30).map { "inputs/t\($0)" })
-        let one = try await cluster.reeve("show", "inputs/t7")
+        let one = try await cluster.reeve("show", "inputs/t7", "-o", "wide")
         #expect(one.status == 0 && one.stdout.contains("7-99-xxx"), "\(one.stderr)")
       }
     }

@@ -72,7 +72,7 @@ extension ClusterTests.ParallelTests {
         }
         #expect(outputs[0] == outputs[3] && Set(outputs).count == 3, "\(outputs)")
         let missing = try await cluster.reeve("logs", "again", "--attempt", "4")
-        let message = "has had 3 attempts. `reeve retry` starts the count again."
+        let message = "has had 3 attempts\nhint: use a lower number"
         #expect(missing.status == 4 && missing.stderr.contains(message), "\(missing)")
       }
     }

@@ -43,7 +43,7 @@ extension ClusterTests {
         #expect(try await cluster.reeve("submit", "--id", "long", "--", "sleep", "1000").status == 0)
         try await waitUntil("it runs", within: .seconds(20)) { try await cluster.job("long").running == 1 }
         let busy = try await cluster.reeve("store", "reset", "--yes", "--data", cluster.data)
-        #expect(busy.status != 0 && busy.stderr.contains("A cluster is up"), "\(busy)")
+        #expect(busy.status != 0 && busy.stderr.contains("a cluster is already running"), "\(busy)")
         // The task continues without any other process of the cluster.
         cluster.killUp()
         try await waitUntil("the master is gone", within: .seconds(20)) {

@@ -113,7 +113,7 @@ extension ClusterTests {
       try await Self.run(store) { cluster in
         let wanted = try await settled(cluster)[2].address
         let promoted = try await cluster.reeve("masters", "promote", wanted)
-        #expect(promoted.status == 0 && promoted.stdout == "\(wanted) leads from now on\n", "\(promoted)")
+        #expect(promoted.status == 0 && promoted.stdout == "\(wanted) is now the leader\n", "\(promoted)")
         let ended = try await cluster.reeve("run", "--", "true")
         #expect(ended.status == 0, "\(ended)")
         #expect(try await settled(cluster)[0].address == wanted)
@@ -124,7 +124,7 @@ extension ClusterTests {
         )
         guard store == .files else { return }
         let checked = try await cluster.reeve("store", "check", "--data", cluster.data)
-        #expect(checked.status == 0 && checked.stdout.contains("all is as it was written"), "\(checked)")
+        #expect(checked.status == 0 && checked.stdout.contains("no damage found"), "\(checked)")
       }
     }
 

@@ -22,12 +22,14 @@ extension ClusterTests.ParallelTests {
         guard !cluster.log("node-0").contains("may take more than they ask for") else {
           return print("skipped: no control groups can be made here")
         }
-        #expect(try await cluster.reeve("show", "jump/bash").stdout.contains(/memory +(128|256)MiB/))
+        #expect(
+          try await cluster.reeve("show", "jump/bash", "-o", "wide").stdout.contains(/memory +(128|256)MiB/)
+        )
         try await waitUntil("it has more", within: .seconds(60)) {
-          try await cluster.reeve("show", "slow/bash").stdout.contains(/memory +(96|144)MiB/)
+          try await cluster.reeve("show", "slow/bash", "-o", "wide").stdout.contains(/memory +(96|144)MiB/)
         }
         #expect(try await cluster.reeve("wait", "slow").status == 0)
-        #expect(try await cluster.reeve("show", "slow/bash").stdout.contains(/attempts +1\n/))
+        #expect(try await cluster.reeve("show", "slow/bash", "-o", "wide").stdout.contains(/attempts +1\n/))
       }
     }
   }

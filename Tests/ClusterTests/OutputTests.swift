@@ -22,7 +22,7 @@ extension ClusterTests.ParallelTests {
         let logs = try await cluster.reeve("logs", "long")
         #expect(logs.status == 0 && logs.output.count < 1_300_000, "\(logs.output.count)")
         #expect(logs.stdout.hasPrefix("1\n2\n3\n") && logs.stdout.hasSuffix("999999\n1000000\n"))
-        #expect(logs.stderr.contains("MiB of output were too much to keep"), "\(logs.stderr)")
+        #expect(logs.stderr.contains("MiB of output left out here"), "\(logs.stderr)")
       }
     }
 
@@ -119,7 +119,7 @@ extension ClusterTests.ParallelTests {
         #expect(try await cluster.tasks("once").count == 1)
         for known in [false, true] {
           let ended = try await cluster.reeve("submit", "--id", "long", "--", "sleep", "60")
-          let isFound = ended.stdout.hasPrefix("nothing submitted: job long exists already (")
+          let isFound = ended.stdout.hasPrefix("nothing submitted: job long already exists (")
           #expect(ended.status == 0 && isFound == known, "\(ended)")
         }
       }
@@ -136,11 +136,14 @@ extension ClusterTests.ParallelTests {
           #expect(try await cluster.reeve(words).status == 0)
           let again = try await cluster.reeve(words)
           #expect(again.status == 3 && again.stdout.isEmpty, "\(again)")
-          #expect(again.stderr.contains("exists already (completed). To run it again, submit it"), "\(again)")
+          #expect(
+            again.stderr.contains("already exists (completed)\nhint: to run it again, submit it"),
+            "\(again)"
+          )
         }
         _ = try await cluster.reeve("submit", "--id", "bad", "--wait", "--", "false")
         let bad = try await cluster.reeve("submit", "--id", "bad", "--", "false")
-        #expect(bad.status == 3 && bad.stderr.contains("`reeve retry --failed bad`"), "\(bad)")
+        #expect(bad.status == 3 && bad.stderr.contains("`reeve retry bad`"), "\(bad)")
       }
     }
 

@@ -81,7 +81,7 @@ extension ClusterTests {
         try await waitUntil("both run") { byHand.cluster.lines("ran").count == 2 }
 
         let moved = try await byHand.reeve("nodes", "move", "n1", "--rack", "east")
-        #expect(moved.stdout == "1 node moved to rack east\n", "\(moved)")
+        #expect(moved.stdout == "moved 1 node to rack east\n", "\(moved)")
         try await waitUntil("it is there", within: .seconds(30)) {
           try await byHand.rows("nodes", "name", "rack", "state", "running")
             == [["n1", "east", "up", "2"], ["n2", "east", "up", "0"]]

@@ -17,9 +17,9 @@ extension ClusterTests.ParallelTests {
           to: "ada"
         )
         let installed = try await remote(cluster, "login", file)
-        #expect(installed.stdout.contains("as ada with the access level user"), "\(installed)")
+        #expect(installed.stdout.contains("as ada with access level user"), "\(installed)")
         let copy = try FileManager.default.attributesOfItem(
-          atPath: "\(cluster.directory)/.config/reeve/login"
+          atPath: "\(cluster.directory)/.config/reeve/clusters/127.0.0.1"
         )
         #expect(copy[.posixPermissions] as? Int == 0o600)
         #expect(try await remote(cluster, "submit", "--id", "mine", "--hold", "--", "true").status == 0)
@@ -38,7 +38,50 @@ extension ClusterTests.ParallelTests {
         let rejected = try await remote(cluster, "ps")
         #expect(rejected.status == 5 && rejected.stderr.contains("revoked"), "\(rejected)")
         #expect(try await cluster.reeve("token", "revoke", id).status == 4)
-        #expect(try await remote(cluster, "logout").stdout == "logged out\n")
+        #expect(try await remote(cluster, "logout").stdout == "logged out of cluster 127.0.0.1\n")
+      }
+    }
+
+    @Test func `options, variables and the default choose among named clusters`() async throws {
+      try await TemporaryCluster.run(nodes: 1) { cluster in
+        func login(_ user: String) async throws -> String {
+          try await cluster.reeve("token", "create", "--user", user).stdout
+        }
+        // The owner of a new job shows which login was used.
+        func owner(_ words: [String], _ variables: [String: String] = [:]) async throws -> String {
+          let none = ["REEVE_ADDRESS": "", "REEVE_TOKEN_FILE": ""].merging(variables) { $1 }
+          let submitted = try await cluster.reeve(words + ["-q", "--hold", "--", "true"], environment: none)
+          try #require(submitted.status == 0, "\(submitted)")
+          let shown = try await cluster.reeve("show", submitted.stdout.filter(\.isNumber), "-o", "wide")
+            .stdout
+          return shown.firstMatch(of: /user +(\w+)/).map { String($0.1) } ?? ""
+        }
+        // Earlier versions kept a single login in this file.
+        let old = "\(cluster.directory)/.config/reeve"
+        try FileManager.default.createDirectory(atPath: old, withIntermediateDirectories: true)
+        try writeWhole(try await login("old"), to: "\(old)/login")
+        #expect(try await owner(["submit"]) == "old")
+        for user in ["ada", "bob"] {
+          let file = try cluster.write(try await login(user), to: user)
+          #expect(try await remote(cluster, "login", file, "--name", "of-\(user)").status == 0)
+        }
+        let names = try await remote(cluster, "clusters", "-o", "name").stdout
+        #expect(names == "local\n127.0.0.1\nof-ada\nof-bob\n")
+        #expect(try await owner(["submit"]) == "bob")
+        #expect(try await owner(["submit"], ["REEVE_CLUSTER": "127.0.0.1"]) == "old")
+        let others = [
+          "REEVE_CLUSTER": "of-bob", "REEVE_ADDRESS": "127.0.0.1:1", "REEVE_TOKEN_FILE": cluster.token,
+        ]
+        #expect(try await owner(["submit", "--cluster", "of-ada"], others) == "ada")
+        #expect(try await owner(["--cluster=of-ada", "submit"]) == "ada")
+
+        #expect(try await remote(cluster, "clusters", "use", "of-eve").status == 4)
+        #expect(try await remote(cluster, "clusters", "use", "of-ada").status == 0)
+        #expect(try await remote(cluster, "logout", "of-bob").status == 0)
+        #expect(try await remote(cluster, "ps", "--cluster", "of-bob").status == 4)
+        #expect(try await owner(["submit"]) == "ada")
+        #expect(try await remote(cluster, "clusters", "use", "local").status == 0)
+        #expect(try await remote(cluster, "clusters").stdout.contains(/local +yes/))
       }
     }
 

@@ -38,7 +38,7 @@ extension ClusterTests {
           let run = try await cluster.reeve(command, environment: environment)
           #expect(run.status == 0 && run.stdout == "\(role)\n", "\(run)")
         }
-        #expect(server.stderr.contains("master was ended by signal 9"))
+        #expect(server.stderr.contains("master was killed by signal 9"))
         let roles = Processes.roles(of: server.pid)
         #expect(roles.count == 2)
         server.send(SIGTERM)
@@ -66,7 +66,7 @@ extension ClusterTests {
         try await first.says("server is up")
         let second = try await Self.begin(cluster, data: "second").end()
         #expect(second.status == 6 && second.stdout.isEmpty, "\(second)")
-        #expect(second.stderr.contains("The master doesn't start"), "\(second)")
+        #expect(second.stderr.contains("the master doesn't start"), "\(second)")
       }
     }
   }

@@ -59,7 +59,7 @@ extension ClusterTests.ParallelTests {
         let said = ended.stdout.split(separator: "\n").dropFirst()
         #expect(said.count == Self.verbs.count)
         for (verb, said) in zip(Self.verbs, said) {
-          #expect(said == "125 reeve: standard output can't be written: No space left on device", "\(verb)")
+          #expect(said == "125 reeve: can't write standard output: No space left on device", "\(verb)")
         }
         let errors = try await cluster.shell(
           "reeve run -- sh -c 'echo a >&2' 2>/dev/full; echo $?; reeve-spawn --help >/dev/full; echo $?"

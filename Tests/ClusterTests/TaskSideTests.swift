@@ -85,7 +85,7 @@ extension ClusterTests.ParallelTests {
         #expect(try await cluster.reeve("logs", "sums/all").stdout == "10 20 30 20\n")
         let shown = try await cluster.reeve("show", "sums/part.3", "--json").stdout
         #expect(shown.contains(#""n": "30""#), "\(shown)")
-        let failed = try await cluster.reeve("show", "sums/none").stdout
+        let failed = try await cluster.reeve("show", "sums/none", "-o", "wide").stdout
         #expect(
           failed.contains("dependency-failed") && failed.contains(#"task "part.1" has not set "missing""#)
         )

@@ -109,7 +109,7 @@ extension ClusterTests {
         let large = try await cluster.reeve("up", "--memory", "900TiB")
         #expect(large.status == 2 && large.stderr.contains("--memory: 900TiB is more"), "\(large)")
         let ended = try await cluster.reeve("up", "--nodes", "2", "--virtual", "2")
-        #expect(ended.status == 2 && ended.stderr.contains("give one of them"), "\(ended)")
+        #expect(ended.status == 2 && ended.stderr.contains("use only one of them"), "\(ended)")
       }
     }
   }

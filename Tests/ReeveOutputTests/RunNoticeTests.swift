@@ -17,15 +17,15 @@ import Testing
   }
 
   @Test func `a program that can't be started is named, with the next step`() {
-    let message = "Its program could not be started: No such file or directory."
-    let named = "could not be started: No such file or directory."
+    let message = "The program couldn't be started: No such file or directory."
+    let named = "couldn't be started: No such file or directory."
     let missing = task("calc.py", .couldNotStart, status: 127, message)
     let start = "job 3: could-not-start: The program \"calc.py\" \(named)"
     #expect(RunNotice.end(of: missing) == start)
     #expect(RunNotice.end(of: missing, file: .executable).hasSuffix("use ./calc.py"))
-    #expect(RunNotice.end(of: missing, file: .notExecutable).hasSuffix("+x calc.py, and then ./calc.py"))
+    #expect(RunNotice.end(of: missing, file: .notExecutable).hasSuffix("+x calc.py`, and then ./calc.py"))
     let denied = task("./calc.py", .couldNotStart, status: 126, message)
-    #expect(RunNotice.end(of: denied, file: .notExecutable).hasSuffix("chmod +x ./calc.py"))
+    #expect(RunNotice.end(of: denied, file: .notExecutable).hasSuffix("`chmod +x ./calc.py`"))
     #expect(RunNotice.end(of: denied, file: .executable).hasSuffix(named))
   }
 
@@ -37,7 +37,7 @@ import Testing
 
   @Test func `only a task that hasn't started is queued`() {
     var task = TaskView(number: TaskNumber(1), name: "t", job: JobID("3"), state: .queued)
-    #expect(RunNotice.queue(task) == "job 3 is queued. To see why: reeve explain 3")
+    #expect(RunNotice.queue(task) == "job 3 is queued\nhint: see why with `reeve explain 3`")
     (task.state, task.attempts) = (.running, 1)
     #expect(RunNotice.queue(task) == nil)
   }

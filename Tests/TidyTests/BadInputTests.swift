@@ -4,7 +4,7 @@ import Testing
 /// Input that is refused before `reeve` asks a master.
 ///
 /// The error is one message with the field, the value and a correction. Standard output stays empty, and the
-/// status is 2 or 3.
+/// status is 2, 3 or 4.
 @Suite("Bad input", .timeLimit(.minutes(5))) struct BadInputTests {
   @Test(arguments: BadInput.onTheCommandLine + BadInput.inJobFiles + BadInput.inScripts)
   func `bad input is refused with a helpful message`(input: BadInput) throws {
@@ -21,6 +21,7 @@ import Testing
     for part in input.says {
       #expect(run.errors.contains(part), "no \(part.debugDescription) in: \(run.errors)")
     }
+    #expect(ErrorLimits.violations(in: run.errors) == [], "\(run.errors)")
     #expect(run.errors.utf8.count < 4_000, "\(run.errors.utf8.count) bytes are no message")
     #expect(
       run.errors.unicodeScalars.allSatisfy { $0 == "\n" || $0.value >= 0x20 },
@@ -45,18 +46,18 @@ import Testing
   /// This finds an option that `TaskOptions.ofTask` doesn't list. `#REEVE` lines would ignore it.
   @Test func `each option of a task is refused with a job file`() throws {
     let others: Set = [
-      "--name", "--id", "--label", "--hold", "--allow-pending", "--connect-timeout", "--version",
+      "--name", "--id", "--label", "--hold", "--allow-pending", "--connect-timeout", "--cluster",
       // These also apply to job files, or are for `run` only.
-      "--env-all", "--sandbox", "--keep", "--upload",
+      "--env-all", "--sandbox", "--keep", "--no-stdin", "--upload",
     ]
     let options = try Program.run(["run", "--help"]).output.split(separator: "\n").compactMap {
-      $0.firstMatch(of: /^  (--[a-z-]+)( <)?/)?.output
+      $0.firstMatch(of: /^  (?:-\w, )?(--[a-z-]+)( <)?/)?.output
     }
     #expect(options.count > 25)
     for (_, option, value) in options where !others.contains(String(option)) {
       let samples = value == nil ? [[]] : ["1", "1s", "1MiB", "node", "pack", "wait", "now"].map { [$0] }
       let isRefused = try samples.contains {
-        try Program.run(["submit", "-f", "job", String(option)] + $0).errors.contains("is for a command")
+        try Program.run(["submit", "-f", "job", String(option)] + $0).errors.contains("with a job file")
       }
       #expect(isRefused, "\(option)")
     }

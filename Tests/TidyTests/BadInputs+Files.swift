@@ -19,7 +19,7 @@ extension BadInput {
   ]
 
   static let inScripts: [BadInput] = [
-    .script("echo hello\n", 2, "\"run.sh\"", "does not begin with #!"),
+    .script("echo hello\n", 2, "\"run.sh\"", "must start with #!"),
     .script("#!\n", 2, "line 1", "names no interpreter"),
     .script("#!/bin/sh\r\n", 2, "line 1", "Windows"),
     .script("#!/bin/sh\n#REEVE --cpuz 4\n", 3, "line 2: #REEVE", "--cpuz", "--cpus"),

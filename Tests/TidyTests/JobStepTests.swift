@@ -63,11 +63,11 @@ import Testing
 
   @Test(
     arguments: [
-      (["-n4"], "no command."), (["-N2", "true"], "--nodes=2: the job has one node."),
-      (["-n", "x", "true"], "--ntasks=x: use a whole number"),
-      (["-i", "file", "cat"], "--input: use < FILE instead."),
+      (["-n4"], "missing command"), (["-N2", "true"], "--nodes=2: the job has one node"),
+      (["-n", "x", "true"], "--ntasks=x is invalid; use a whole number"),
+      (["-i", "file", "cat"], "--input isn't supported; use < FILE instead"),
       (["/no/such/program"], "/no/such/program: No such"),
-      (["--mpi=pmix", "-n2", "true"], "--mpi=pmix: Reeve's srun doesn't connect MPI processes. Use mpirun"),
+      (["--mpi=pmix", "-n2", "true"], "--mpi=pmix: Reeve's srun doesn't connect MPI processes; use mpirun"),
     ] as [([String], String)]
   )
   func `a wrong call is refused`(arguments: [String], message: String) throws {

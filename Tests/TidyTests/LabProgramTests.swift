@@ -11,8 +11,8 @@ import Testing
 
   @Test func `reeve-lab prints its errors and its version like reeve`() throws {
     let wrong = try Program.run(["bench", "--repeats", "0"])
-    #expect(wrong.status == 2 && wrong.errors.hasPrefix("reeve: --repeats is at least 1."), "\(wrong)")
-    #expect(wrong.errors.contains("See 'reeve bench --help' for more information."), "\(wrong)")
+    #expect(wrong.status == 2 && wrong.errors == "reeve: --repeats 0 is out of range\nhint: use 1 or more\n")
+    #expect(try Program.run(["bench", "--zzz"]).errors.contains("`reeve bench --help`"))
     #expect(try Program.run(["bench", "--version"]).output == Program.run(["--version"]).output)
   }
 

@@ -65,7 +65,7 @@ import Testing
   @Test func `a mistake before thousands of words is reported in a short message`() throws {
     for (mistake, said) in [
       (["--cpuz", "2"], "--cpuz"), (["--cpus", "two"], "\"two\""), (["--env"], "--env"),
-      (["-f", "x"], "not both"),
+      (["-f", "x"], "can't be combined"),
     ] {
       let run = try Program.run(["submit"] + mistake + ["--", "true"] + Self.words { ["\($0)"] })
       #expect(

@@ -1,0 +1,75 @@
+import ReeveModel
+import ReeveOutput
+import Testing
+
+@Suite("Output for people") struct SummaryTests {
+  private static func time(_ seconds: Int64) -> WallTime { WallTime(microseconds: seconds * 1_000_000) }
+
+  private var job: JobProgress {
+    var counts = TaskCounts()
+    (counts[.succeeded], counts[.failed]) = (58, 2)
+    return JobProgress(
+      id: JobID("pack"),
+      name: "gzip",
+      user: "ada",
+      submitted: Self.time(1),
+      ended: Self.time(3),
+      counts: counts
+    )
+  }
+
+  @Test func `a failed task shows its state first, each attempt, and its last lines without escapes`() {
+    var task = TaskView(number: TaskNumber(1), name: "gzip.8", job: JobID("pack"), state: .failed)
+    (task.reason, task.status, task.attempts, task.node, task.rack) = (.exitCode, 2, 2, "n1", "east")
+    task.resources = Resources(cpuMillis: 1_000, memory: 64 << 20, disk: 0)
+    (task.submitted, task.started, task.ended) = (Self.time(1), Self.time(2), Self.time(3))
+    var end = TaskEnd.Detail(message: "")
+    end.stderrTail = Array("first\n\u{1b}[31mred\u{1b}[0m\n".utf8)
+    let attempts = [
+      AttemptView(attempt: AttemptID(1), node: "n0", rack: "east", reason: .nodeLost, isOver: true),
+      AttemptView(
+        attempt: AttemptID(2),
+        node: "n1",
+        rack: "east",
+        reason: .exitCode,
+        status: 2,
+        isOver: true
+      ),
+    ]
+    task.details = TaskView.Details(
+      command: ["gzip", "a b"],
+      environment: [],
+      after: [],
+      end: end,
+      attempts: attempts
+    )
+    #expect(
+      Summary(task, of: job, at: Self.time(9)).text == """
+        task       pack/gzip.8
+        state      failed (exit code 2)
+        command    gzip 'a b'
+        node       n1 (east)
+        resources  1 CPU, 64MiB memory
+        attempts   1. lost on n0
+                   2. failed (exit code 2) on n1
+        submitted  1970-01-01T00:00:01.000Z
+        started    1970-01-01T00:00:02.000Z
+        ended      1970-01-01T00:00:03.000Z (after 1s)
+        stderr     first
+                   red
+
+        """
+    )
+  }
+
+  @Test func `a job shows only the states that its tasks have`() {
+    #expect(Summary(job).text.contains("state      failed\ntasks      58 completed, 2 failed\n"))
+    #expect(JobRow(job).cells(at: Self.time(11)) == ["pack", "gzip", "failed", "58/60", "2", "10s", "2s"])
+  }
+
+  @Test func `a part of a size repeats the unit only if it differs`() {
+    #expect(Amounts.size(3 << 29, of: 2 << 30) == "1.5/2GiB")
+    #expect(Amounts.size(512 << 20, of: 2 << 30) == "512MiB/2GiB")
+    #expect(Amounts.size(0, of: 2 << 30) == "0/2GiB")
+  }
+}
