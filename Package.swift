@@ -318,7 +318,8 @@ let package = Package(
       name: "ReeveMasterTests",
       dependencies: [
         "ReeveModel", "ReeveCore", "ReeveReplication", "ReeveRuntime", "ReeveMaster", "ReeveTestSupport",
-      ],
+        "ReeveAPI", "ReeveJobFile",
+      ] + protobuf,
       swiftSettings: tests
     ),
     .testTarget(

@@ -1,11 +1,13 @@
 import ReeveModel
 
 /// The position of a job or task in a sorted list.
-struct ListPosition: Equatable, Sendable {
+package struct ListPosition: Equatable, Sendable {
   /// The time that the list is sorted by, in microseconds. 0: it is sorted by number.
-  var key: Int64 = 0
+  var key: Int64
   /// The number of the job or task. It breaks ties.
   var number: UInt64
+
+  package init(key: Int64 = 0, number: UInt64) { (self.key, self.number) = (key, number) }
 }
 
 /// The value of `order_by` in a list request.

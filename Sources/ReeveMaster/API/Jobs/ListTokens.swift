@@ -1,19 +1,21 @@
-import ReeveModel
-import ReeveRuntime
+package import ReeveModel
+package import ReeveRuntime
 
 /// Creates and reads the page tokens of one listing of jobs or tasks.
 ///
 /// A token contains a position, so the master keeps no state, and tokens survive a change of leader. They grant no
 /// rights. Their checksum only detects mistakes.
-struct ListTokens: Sendable {
+package struct ListTokens: Sendable {
   /// Tokens expire, so that a later version can change their format.
-  static let lifetime = TimeSpan.seconds(86_400)
+  private static let lifetime = TimeSpan.seconds(86_400)
 
   /// The name of the listing and its encoded filters and order.
-  let listing: [UInt8]
-  let cluster: ClusterID
+  private let listing: [UInt8]
+  private let cluster: ClusterID
 
-  func token(for position: ListPosition, at now: WallTime) -> String {
+  package init(listing: [UInt8], cluster: ClusterID) { (self.listing, self.cluster) = (listing, cluster) }
+
+  package func token(for position: ListPosition, at now: WallTime) -> String {
     let numbers = [
       UInt64(bitPattern: position.key), position.number, UInt64(clamping: now.microseconds), clusterTag,
     ]
@@ -23,7 +25,7 @@ struct ListTokens: Sendable {
 
   /// - Returns: `nil` for an empty token, which stands for the first page.
   /// - Throws: if the token is damaged, too old, or belongs to another listing or cluster.
-  func position(of token: String, at now: WallTime) throws(Refusal) -> ListPosition? {
+  package func position(of token: String, at now: WallTime) throws(Refusal) -> ListPosition? {
     guard !token.isEmpty else { return nil }
     let parts = token.split(separator: "-", maxSplits: 5, omittingEmptySubsequences: false)
     let numbers = parts.dropLast().compactMap { UInt64($0, radix: 36) }

@@ -1,0 +1,139 @@
+import ReeveAPI
+import ReeveMaster
+import ReeveModel
+import ReeveRuntime
+import SwiftProtobuf
+import Testing
+
+@Suite("Messages of the public API") struct PublicMessageTests {
+  private static func time(_ seconds: Int64) -> WallTime { WallTime(microseconds: seconds * 1_000_000) }
+
+  private func fullTask() throws -> TaskView {
+    var view = TaskView(number: TaskNumber(9), name: "tile.0", job: JobID("render"), state: .failed)
+    (view.index, view.reason, view.status, view.node, view.rack) = (0, .signal, -9, "n1", "r1")
+    (view.attempt, view.attempts, view.priority) = (AttemptID(term: Term(1), number: 17), 2, -3)
+    (view.resources, view.memoryMax) = (Resources(cpuMillis: 1_500, memory: 10, disk: 11), 12)
+    view.constraints = [AttributeConstraint("zone", in: ["a"], isNegated: true)]
+    view.placement.units = [CustomResourceAmount("gpu", 2)]
+    (view.timeLimit, view.beginTime, view.isHeld) = (.milliseconds(1_500), Self.time(4), true)
+    (view.labels, view.inputs, view.outputs) = (
+      [.init(name: "team", value: "blue")], ["secret-in"], ["secret-out"]
+    )
+    view.outputFiles = OutputFiles(stdout: "secret-1", stderr: "secret-2")
+    (view.submitted, view.started, view.ended) = (Self.time(1), Self.time(2), Self.time(3))
+    view.usage = TaskEnd.Usage(cpu: .seconds(5), memoryPeak: 6, readBytes: 7, writeBytes: 8)
+    let outputs = try TaskOutputs([.init(name: "rows", value: "secret")])
+    let end = TaskEnd.Detail(message: "secret", stdoutTail: [1], stderrTail: [2], outputs: outputs)
+    var past = AttemptView(attempt: AttemptID(term: Term(1), number: 3), node: "n2", rack: "r2", isOver: true)
+    (past.started, past.ended, past.reason, past.status) = (Self.time(5), Self.time(6), .exitCode, 3)
+    var details = TaskView.Details(
+      command: ["secret"],
+      environment: [.init(name: "A", value: "secret")],
+      after: ["fetch"],
+      end: end,
+      attempts: [past]
+    )
+    (details.value, details.cancelledBy, details.live) = ("secret", "ada", LiveUse())
+    details.live?.progress = try TaskProgress(fraction: 0.5, message: "secret")
+    view.details = details
+    return view
+  }
+
+  @Test func `a task has all its values`() throws {
+    let expected = """
+      {"jobId": "render", "taskId": "tile.0", "arrayIndex": 0, "state": "TASK_STATE_FAILED", "held": true,
+       "reason": "FAILURE_REASON_SIGNAL", "signal": 9, "node": "n1", "rack": "r1", "attemptId": "1.17",
+       "attemptCount": 2, "priority": -3, "resources": {"cpus": 1.5, "memoryBytes": 10, "diskBytes": 11},
+       "labels": {"team": "blue"}, "createTime": "1970-01-01T00:00:01Z", "startTime": "1970-01-01T00:00:02Z",
+       "endTime": "1970-01-01T00:00:03Z",
+       "usage": {"cpuTime": "5s", "peakMemoryBytes": 6, "readBytes": 7, "writeBytes": 8},
+       "details": {"command": ["secret"], "env": {"A": "secret"}, "arrayValue": "secret", "results": {"rows": "secret"},
+         "message": "secret", "stdoutTail": "AQ==", "stderrTail": "Ag==", "dependencies": ["fetch"],
+         "attempts": [{"attemptId": "1.3", "node": "n2", "rack": "r2", "ended": true, "exitCode": 3,
+           "reason": "FAILURE_REASON_EXIT_CODE", "startTime": "1970-01-01T00:00:05Z",
+           "endTime": "1970-01-01T00:00:06Z"}],
+         "progress": 0.5, "progressMessage": "secret", "cancellingUser": "ada", "timeLimit": "1.5s",
+         "beginTime": "1970-01-01T00:00:04Z", "maxMemoryBytes": 12, "customResources": {"gpu": 2},
+         "constraints": [{"attribute": "zone", "values": ["a"], "negated": true}], "inputs": ["secret-in"],
+         "outputs": ["secret-out"], "stdoutPath": "secret-1", "stderrPath": "secret-2"}}
+      """
+    #expect(try Reeve_Api_V1_Task(fullTask()) == Reeve_Api_V1_Task(jsonString: expected))
+  }
+
+  @Test func `a redacted task says so, and has no private value`() throws {
+    var view = try fullTask()
+    view.redact()
+    let task = Reeve_Api_V1_Task(view)
+    #expect(task.details.redacted && task.details.stdoutTail.isEmpty && task.details.stderrTail.isEmpty)
+    #expect(!task.textFormatString().contains("secret"))
+  }
+
+  @Test func `only a command that has exited has an exit code`() throws {
+    var view = try fullTask()
+    (view.state, view.reason, view.status) = (.succeeded, .none, 0)
+    #expect(Reeve_Api_V1_Task(view).hasExitCode)
+    (view.state, view.reason) = (.failed, .nodeLost)
+    #expect(!Reeve_Api_V1_Task(view).hasExitCode)
+    (view.state, view.reason, view.status, view.isInBackOff) = (.queued, .exitCode, 3, true)
+    #expect(!Reeve_Api_V1_Task(view).hasExitCode && Reeve_Api_V1_Task(view).pendingPhase == .backingOff)
+  }
+
+  @Test func `a job has all its values`() throws {
+    var job = JobProgress(id: JobID("7"), name: "n", user: "ada", labels: [.init(name: "a", value: "b")])
+    (job.submitted, job.ended, job.keptUntil) = (Self.time(1), Self.time(2), Self.time(3))
+    for state in TaskState.allCases { job.counts[state] = 1 << Int(state.rawValue) }
+    (job.isOpen, job.cancelledBy, job.dependencyFailures) = (true, ["bob"], 5)
+    let expected = """
+      {"jobId": "7", "name": "n", "user": "ada", "labels": {"a": "b"}, "state": "JOB_STATE_RUNNING", "open": true,
+       "taskCounts": {"total": 255, "pending": 7, "running": 8, "completed": 16, "failed": 32, "cancelled": 192,
+         "blocked": 1, "dependencyFailed": 5, "notNeeded": 128},
+       "createTime": "1970-01-01T00:00:01Z", "endTime": "1970-01-01T00:00:02Z",
+       "filesExpireTime": "1970-01-01T00:00:03Z", "cancellingUsers": ["bob"]}
+      """
+    #expect(try Reeve_Api_V1_Job(job) == Reeve_Api_V1_Job(jsonString: expected))
+  }
+
+  @Test func `enums have the same names as in the model`() {
+    for reason in FailureReason.allCases where reason != .none {
+      #expect("\(Reeve_Api_V1_FailureReason(reason))" == "\(reason)")
+    }
+    #expect(Reeve_Api_V1_FailureReason.allCases.count == FailureReason.allCases.count)
+    for code in Explanation.Code.allCases { #expect("\(Reeve_Api_V1_ExplanationCode(code))" == "\(code)") }
+    for state in TaskState.allCases {
+      #expect("\(Reeve_Api_V1_TaskState(state))" == state.shown)
+      var job = JobProgress(id: JobID("a"))
+      job.counts[state] = 1
+      #expect("\(Reeve_Api_V1_JobState(job))" == job.shown)
+    }
+  }
+
+  @Test(arguments: [0, 1, -1, 1_999_999, -1_999_999] as [Int64])
+  func `times and durations keep their microseconds`(microseconds: Int64) throws {
+    let (time, span) = (WallTime(microseconds: microseconds), TimeSpan(microseconds: microseconds))
+    #expect(try WallTime(Google_Protobuf_Timestamp(time), field: "") == time)
+    #expect(try TimeSpan(Google_Protobuf_Duration(span), field: "") == span)
+  }
+
+  @Test func `a page token is valid for a day, and only for its listing and cluster`() throws {
+    let tokens = ListTokens(listing: [1], cluster: ClusterID(value: 1))
+    let position = ListPosition(key: .max, number: 42)
+    let token = tokens.token(for: position, at: Self.time(10))
+    #expect(try tokens.position(of: token, at: Self.time(86_410)) == position)
+    func problem(_ tokens: ListTokens, _ token: String, at seconds: Int64 = 10) -> String {
+      #expect(throws: Refusal.self) { try tokens.position(of: token, at: Self.time(seconds)) }?.description
+        ?? ""
+    }
+    #expect(problem(tokens, token, at: 86_411).hasPrefix("page_token: the page token is older"))
+    #expect(problem(ListTokens(listing: [2], cluster: ClusterID(value: 1)), token).contains("other filters"))
+    #expect(
+      problem(ListTokens(listing: [1], cluster: ClusterID(value: 2)), token).contains("another cluster")
+    )
+    // The core would overflow with this number.
+    #expect(
+      problem(tokens, tokens.token(for: ListPosition(number: .max), at: Self.time(10))).contains("invalid")
+    )
+    for end in token.indices.dropFirst() {
+      #expect(problem(tokens, String(token[..<end])).hasPrefix("page_token"))
+    }
+  }
+}
