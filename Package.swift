@@ -171,6 +171,7 @@ let package = Package(
     .target(
       name: "ReeveMaster",
       dependencies: [
+        "ReeveJobFile",
         "ReeveModel", "ReeveCore", "ReeveRuntime", "ReeveWire", "ReeveReplication", "ReeveEtcd",
         "ReeveGateway", "ReeveAPI", "ReeveOutput",
         collections[0], log, metrics,
@@ -331,6 +332,7 @@ let package = Package(
     .testTarget(
       name: "ClusterTests",
       dependencies: [
+        "ReeveAPI",
         "ReeveModel", "ReeveProcess", "ReeveRuntime", "ReeveClient", "ReeveFaults", "ReeveFramework",
         "ReeveWire", "ReeveTestSupport",
         // Not imported. The programs are then compiled beside the tests, and not afterwards on one CPU.

@@ -139,7 +139,7 @@ import Testing
     (#""warning": {"signal": "KILL"}"#, "warning.signal"),
     (#""warning": {"signal": "HUP"}"#, "warning.lead_time"),
     (#""checkpoint": {}"#, "checkpoint.directory"), (#""dependencies": [{}]"#, "dependencies[0].task_id"),
-    (#""placement": 9"#, "placement"),
+    (#""placement": 9"#, "placement"), (#""beginTime": "9000-01-01T00:00:00Z""#, "begin_time"),
   ])
   func `a value that the model can't represent is rejected with its path`(fields: String, path: String) {
     let error = #expect(throws: Refusal.self) { try build(#"{"tasks": [{"command": ["a"], \#(fields)}]}"#) }

@@ -2,6 +2,7 @@ import ReeveAPI
 import ReeveMaster
 import ReeveModel
 import ReeveRuntime
+import ReeveTestSupport
 import SwiftProtobuf
 import Testing
 

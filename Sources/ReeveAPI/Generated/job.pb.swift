@@ -421,7 +421,7 @@ public nonisolated struct Reeve_Api_V1_TaskSpec: @unchecked Sendable {
   /// Clears the value of `deadline`. Subsequent reads from it will return its default value.
   public mutating func clearDeadline() {_uniqueStorage()._deadline = nil}
 
-  /// The earliest start. Default: as soon as possible.
+  /// The earliest start, at most 3,650 days from now. Default: as soon as possible.
   public var beginTime: SwiftProtobuf.Google_Protobuf_Timestamp {
     get {_storage._beginTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
     set {_uniqueStorage()._beginTime = newValue}

@@ -209,6 +209,7 @@ public nonisolated struct Reeve_Api_V1_WatchTasksResponse: Sendable {
   // methods supported on all messages.
 
   /// Tasks that are new to this stream, or have another `state`, `pending_phase` or `held` than before.
+  /// The first message can be empty.
   public var tasks: [Reeve_Api_V1_Task] = []
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()

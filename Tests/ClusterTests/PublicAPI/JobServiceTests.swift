@@ -1,3 +1,4 @@
+import Foundation
 import GRPCCore
 import ReeveAPI
 import SwiftProtobuf
@@ -108,7 +109,8 @@ extension ClusterTests.ParallelTests {
 
     private func checkCommands(_ api: JobAPI) async throws {
       let job = "'jobId': 'later'"
-      let task = "{'command': ['true'], 'array': {'count': 3}, 'beginTime': '2100-01-01T00:00:00Z'}"
+      let tomorrow = try Google_Protobuf_Timestamp(date: .now + 86_400).jsonString()
+      let task = "{'command': ['true'], 'array': {'count': 3}, 'beginTime': \(tomorrow)}"
       try await api.create("\(job), 'spec': {'tasks': [\(task)]}")
       let two = "'selectors': [{\(job), 'taskId': '0.0'}, {\(job), 'taskId': '0.2'}]"
       _ = try await api.jobs.holdJob(JobAPI.request(job))

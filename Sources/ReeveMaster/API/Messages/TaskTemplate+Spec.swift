@@ -1,4 +1,5 @@
 package import ReeveAPI
+import ReeveJobFile
 package import ReeveModel
 import SwiftProtobuf
 
@@ -51,6 +52,9 @@ extension TaskTemplate {
     if spec.hasDeadline { deadline = try TimeSpan(spec.deadline, field: "deadline") }
     if spec.hasBeginTime {
       let time = try WallTime(spec.beginTime, field: "begin_time")
+      guard time.microseconds - BeginTime.currentTime().microseconds <= Limits.timeLimit.microseconds else {
+        throw Refusal(.invalid, field: "begin_time", "the begin time is more than ten years away")
+      }
       // The journal has no times before 1970, and they delay nothing.
       beginTime = time > .none ? time : nil
     }
