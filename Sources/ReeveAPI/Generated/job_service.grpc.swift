@@ -238,7 +238,8 @@ extension Reeve_Api_V1_JobService {
     /// > programs/grpc-python.md shows where you find the address, the certificate and your token.
     /// > 
     /// > Every user can see all jobs. Only the owner and operators can change a job. A rejected call changes nothing.
-    /// > All methods return NOT_FOUND for an unknown job, and INVALID_ARGUMENT with the name of a wrong field.
+    /// > All methods return NOT_FOUND for an unknown job, INVALID_ARGUMENT with the name of a wrong field, and
+    /// > FAILED_PRECONDITION if the state of the job or of the cluster doesn't allow the call.
     public protocol ClientProtocol: Sendable {
         /// Call the "CreateJob" method.
         ///
@@ -246,7 +247,8 @@ extension Reeve_Api_V1_JobService {
         /// >
         /// > Submits a job. It returns when the job is on disk, usually before any task has started.
         /// > 
-        /// > A request can have 64 MiB. Use CreateJobFromStream for larger jobs.
+        /// > A request can have 64 MiB and 500,000 nested messages, such as tasks and dependencies. An array counts as one
+        /// > task. Use CreateJobFromStream for larger jobs.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_CreateJobRequest` message.
@@ -568,7 +570,8 @@ extension Reeve_Api_V1_JobService {
     /// > programs/grpc-python.md shows where you find the address, the certificate and your token.
     /// > 
     /// > Every user can see all jobs. Only the owner and operators can change a job. A rejected call changes nothing.
-    /// > All methods return NOT_FOUND for an unknown job, and INVALID_ARGUMENT with the name of a wrong field.
+    /// > All methods return NOT_FOUND for an unknown job, INVALID_ARGUMENT with the name of a wrong field, and
+    /// > FAILED_PRECONDITION if the state of the job or of the cluster doesn't allow the call.
     public struct Client<Transport>: ClientProtocol where Transport: GRPCCore.ClientTransport {
         private let client: GRPCCore.GRPCClient<Transport>
 
@@ -586,7 +589,8 @@ extension Reeve_Api_V1_JobService {
         /// >
         /// > Submits a job. It returns when the job is on disk, usually before any task has started.
         /// > 
-        /// > A request can have 64 MiB. Use CreateJobFromStream for larger jobs.
+        /// > A request can have 64 MiB and 500,000 nested messages, such as tasks and dependencies. An array counts as one
+        /// > task. Use CreateJobFromStream for larger jobs.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_CreateJobRequest` message.
@@ -1038,7 +1042,8 @@ extension Reeve_Api_V1_JobService.ClientProtocol {
     /// >
     /// > Submits a job. It returns when the job is on disk, usually before any task has started.
     /// > 
-    /// > A request can have 64 MiB. Use CreateJobFromStream for larger jobs.
+    /// > A request can have 64 MiB and 500,000 nested messages, such as tasks and dependencies. An array counts as one
+    /// > task. Use CreateJobFromStream for larger jobs.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Reeve_Api_V1_CreateJobRequest` message.
@@ -1424,7 +1429,8 @@ extension Reeve_Api_V1_JobService.ClientProtocol {
     /// >
     /// > Submits a job. It returns when the job is on disk, usually before any task has started.
     /// > 
-    /// > A request can have 64 MiB. Use CreateJobFromStream for larger jobs.
+    /// > A request can have 64 MiB and 500,000 nested messages, such as tasks and dependencies. An array counts as one
+    /// > task. Use CreateJobFromStream for larger jobs.
     ///
     /// - Parameters:
     ///   - message: request message to send.

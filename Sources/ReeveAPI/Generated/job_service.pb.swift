@@ -40,8 +40,8 @@ public nonisolated struct Reeve_Api_V1_CreateJobRequest: Sendable {
   public var jobFile: String = String()
 
   /// An ID of your choice: 1 to 64 letters, digits, "-", "_" and ".", but no number. If a job has this ID already,
-  /// it is returned if it has the same spec, and otherwise the call fails. Default: the ID in the job file, or else
-  /// Reeve assigns a number.
+  /// it is returned if it has the same spec, and otherwise you get ALREADY_EXISTS. Default: the ID in the job file, or
+  /// else Reeve assigns a number.
   public var jobID: String = String()
 
   /// A unique text of at most 128 bytes, such as a UUID. If you repeat the call with it, you get the job of the first

@@ -7,6 +7,7 @@ extension APISchema {
   /// Converts a request from JSON to the binary encoding.
   /// - Throws: A refusal with the path of the wrong field.
   func transcode(_ json: [UInt8], as type: any Message.Type) throws(Refusal) -> [UInt8] {
+    if json.count > 2 * Self.nestedMax { try Self.checkNested(Self.objectCount(in: json) - 1) }
     do { return try type.init(jsonUTF8Bytes: json).serializedBytes() } catch {
       // The library's error doesn't name the field.
       try findMistake(in: try JSONParser.parse(json), 0, as: message(type.protoMessageName), at: "")
@@ -15,6 +16,16 @@ extension APISchema {
         "invalid JSON for \(type.protoMessageName): \(error)",
         hint: Self.seeDescription
       )
+    }
+  }
+
+  /// Counts the opening braces outside of strings.
+  private static func objectCount(in json: [UInt8]) -> Int {
+    var (isInString, isEscaped) = (false, false)
+    return json.count { byte in
+      if byte == UInt8(ascii: "\""), !isEscaped { isInString.toggle() }
+      isEscaped = byte == UInt8(ascii: "\\") && !isEscaped
+      return byte == UInt8(ascii: "{") && !isInString
     }
   }
 

@@ -8,6 +8,8 @@ extension APISchema {
   /// - Throws: A refusal with the path of the field.
   package func decode<Request: Message>(_ bytes: [UInt8]) throws(Refusal) -> Request {
     let type = message(Request.protoMessageName)
+    // A nested message takes at least two bytes.
+    if bytes.count > 2 * Self.nestedMax { try Self.checkNested(nestedCount(in: bytes[...], of: type)) }
     guard let request = try? Request(serializedBytes: bytes) else {
       throw Refusal(
         .syntax,
@@ -19,6 +21,28 @@ extension APISchema {
       throw Refusal(error.code, field: error.field, "\(error.field): \(error.message)", hint: error.hint)
     }
     return request
+  }
+
+  /// The nested messages of one request. A task of four bytes takes about 700 when it is decoded, so the size of a
+  /// request alone doesn't protect the master's memory.
+  static let nestedMax = 500_000
+
+  static func checkNested(_ count: Int) throws(Refusal) {
+    guard count > nestedMax else { return }
+    throw Refusal(
+      .tooLarge,
+      "the request contains \(count) nested messages, and the limit is \(nestedMax)",
+      hint: "use an array, a job file or CreateJobFromStream, or split the request"
+    )
+  }
+
+  /// No message of the API contains itself, so the recursion is bounded.
+  private func nestedCount(in bytes: ArraySlice<UInt8>, of type: MessageSchema) -> Int {
+    WireFields(rest: bytes).reduce(0) { count, found in
+      guard let field = type.fields.first(where: { $0.number == found.number }), field.hasFields, !field.isMap
+      else { return count }
+      return count + 1 + nestedCount(in: found.payload, of: message(field.typeName))
+    }
   }
 
   /// The library has decoded the bytes before, so they are complete and their depth is limited.

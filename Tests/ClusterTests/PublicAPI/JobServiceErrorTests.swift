@@ -14,6 +14,7 @@ extension ClusterTests.ParallelTests {
           await checkTaskSpecs(api)
           await checkCreation(api)
           await checkStreams(api)
+          try await checkSize(api, Web(cluster), cluster)
           try await checkLists(api)
           await checkTasks(api)
           await checkCommands(api)
@@ -71,13 +72,30 @@ extension ClusterTests.ParallelTests {
       let tasks = "'tasks': [{'command': ['true']}]"
       let additions: [(String, RPCError.Code, String)] = [
         ("'jobId': 'held'", .invalidArgument, "tasks"),
-        ("'jobId': 'held', \(tasks)", .alreadyExists, "job_id"),
+        ("'jobId': 'held', \(tasks)", .failedPrecondition, "job_id"),
         ("'jobId': 'held', \(tasks), 'requestId': 'a b'", .invalidArgument, "request_id"),
         ("'jobId': 'held', 'hold': true, 'jobFile': 'a'", .invalidArgument, "job_file"),
       ]
       for (fields, code, path) in additions {
         await JobAPI.expect(code, path) { try await api.jobs.addTasks(JobAPI.request(fields)) }
       }
+    }
+
+    private func checkSize(_ api: JobAPI, _ web: Web, _ cluster: TemporaryCluster) async throws {
+      var request = Reeve_Api_V1_CreateJobRequest()
+      request.spec.tasks = Array(repeating: Reeve_Api_V1_TaskSpec(), count: 500_001)
+      await JobAPI.expect(.resourceExhausted, "") { [request] in try await api.jobs.createJob(request) }
+      let file = try cluster.write(request.jsonString(), to: "large.json")
+      let reply = try await web.ask(
+        "/v1/jobs",
+        "-H",
+        "Content-Type: application/json",
+        "-H",
+        "Expect:",
+        "--data-binary",
+        "@\(file)"
+      )
+      #expect(reply.status == 413 && reply.body.contains("nested messages"), "\(reply)")
     }
 
     private func checkStreams(_ api: JobAPI) async {
@@ -150,7 +168,7 @@ extension ClusterTests.ParallelTests {
         try await api.jobs.cancelJob(JobAPI.request("'jobId': 'held.1'"))
       }
       await JobAPI.expect(.invalidArgument, "job_id") { try await api.jobs.cancelJob(JobAPI.request("")) }
-      await JobAPI.expect(.alreadyExists, "job_id") {
+      await JobAPI.expect(.failedPrecondition, "job_id") {
         try await api.jobs.deleteJob(JobAPI.request("'jobId': 'held'"))
       }
       for fields in ["'jobId': 'held'", "'jobId': 'held', 'priority': 1000001"] {

@@ -82,7 +82,7 @@ extension ClusterTests.ParallelTests {
       }
       #expect(first != attempts[0] && attempts[0] == attempts[1] && attempts[1] != attempts[2])
       let retry = "'selectors': [{'jobId': 'array', 'taskId': 't.3'}]"
-      await JobAPI.expect(.alreadyExists, "request_id") {
+      await JobAPI.expect(.failedPrecondition, "request_id") {
         try await api.tasks.retryTasks(JobAPI.request("\(retry), 'requestId': 'a'"))
       }
       #expect(try await api.tasks.retryTasks(JobAPI.request(retry)).changedCount == 1)
