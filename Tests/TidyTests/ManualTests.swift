@@ -85,6 +85,16 @@ import Testing
     }
   }
 
+  @Test func `each message of the troubleshooting page occurs in the sources`() throws {
+    let rows = try page("operators/troubleshooting.md").split(separator: "\n").filter { $0.hasPrefix("| `") }
+    let messages = rows.flatMap { $0.dropFirst().prefix { $0 != "|" }.matches(of: /`([^`]+)`/) }
+    let parts = messages.flatMap { $0.output.1.components(separatedBy: " … ") }
+    let sources = try SourceTree.files(["swift"]).filter { !$0.isTest }
+    let lines = sources.flatMap { $0.lines(with: parts) }.map(\.element).filter { !$0.contains("// ") }
+    #expect(parts.count > 20)
+    for part in parts { #expect(lines.contains { $0.contains(part) }, "no source has the message \(part)") }
+  }
+
   @Test func `every metric is listed`() throws {
     try expectLines(for: Metric.allCases.map(\.rawValue), on: "reference/metrics.md")
   }
