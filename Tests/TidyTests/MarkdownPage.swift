@@ -8,7 +8,7 @@ struct MarkdownPage {
   var path: String
   var text: String
 
-  /// `guides/data.md` for that page of the manual. Empty: the page isn't part of the manual.
+  /// `guides/jobs.md` for that page of the manual. Empty: the page isn't part of the manual.
   var pathInManual: String {
     path.hasPrefix(Self.manualFolder) ? String(path.dropFirst(Self.manualFolder.count)) : ""
   }
