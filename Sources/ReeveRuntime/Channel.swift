@@ -108,6 +108,7 @@ package func makeChannel(
       config.backoff = .init(initial: .milliseconds(50), max: .seconds(2), multiplier: 1.6, jitter: 0.2)
       config.http2.targetWindowSize = 8 << 20
       config.http2.maxFrameSize = 1 << 20
+      config.channelDebuggingCallbacks.onCreateTCPConnection = { PlaintextCopier.add(toClient: $0) }
     }
   )
   return GRPCClient(transport: transport, interceptors: interceptors)

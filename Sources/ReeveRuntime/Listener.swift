@@ -124,5 +124,6 @@ package struct TLSListenerFactory: HTTP2ServerTransport.ListenerFactory {
       }
     )
     try channel.pipeline.syncOperations.addHandler(handler, name: ConnectionTable.tlsHandlerName)
+    try channel.pipeline.syncOperations.addHandler(PlaintextCopier())
   }
 }
