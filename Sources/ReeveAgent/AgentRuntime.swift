@@ -43,7 +43,7 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
     case .obey(let generation):
       do { try fence.obey(generation) } catch {
         log.critical(
-          "this agent ends, for it may not obey what it cannot write down",
+          "fencing record not written, exiting",
           metadata: ["reason": "\(error)"]
         )
         exit(1)
@@ -66,7 +66,7 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
     case .dropData(let names): tasks.drop(names)
     case .disconnect(let session, let reason):
       refused.increment()
-      log.warning("leaving the rack scheduler", metadata: ["reason": "\(reason)"])
+      log.warning("leaving rack scheduler", metadata: ["reason": "\(reason)"])
       racks[session]?.close()
     }
   }

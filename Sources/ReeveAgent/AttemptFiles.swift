@@ -36,7 +36,7 @@ final class AttemptFiles: Sendable {
     let (path, new) = (path(attempt), "\(path(attempt)).new")
     try bytes.write(to: URL(filePath: new))
     guard rename(new, path) == 0 else {
-      throw DataError(.system, "\(path) cannot be written: \(String(cString: strerror(errno)))")
+      throw DataError(.system, "can't write \(path): \(String(cString: strerror(errno)))")
     }
     known.withLock { _ = $0.insert(attempt) }
   }

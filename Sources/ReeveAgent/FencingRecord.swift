@@ -33,8 +33,9 @@ final class FencingRecord: Sendable {
       throw Refusal(
         .invalid,
         field: "data",
-        "\"\(path)\" is damaged, or of a newer Reeve: it should have the lines \"\(Self.format)\", the cluster's id and "
-          + "the last generation. Put it back; or, where nothing of this node runs any more, remove its directory."
+        "\"\(path)\" is damaged or from a newer version: expected the lines \"\(Self.format)\", the "
+          + "cluster ID and the last generation",
+        hint: "restore the file, or remove the node's directory if none of its tasks is running"
       )
     }
     state = Mutex(State(cluster: ClusterID(value: cluster), obeyed: obeyed))
@@ -57,7 +58,12 @@ final class FencingRecord: Sendable {
         return try write(State(cluster: cluster, obeyed: state.obeyed), to: &state)
       }
       guard known == cluster else {
-        throw Refusal(.conflict, field: "master", "The master is of cluster \(cluster), not of \(known).")
+        throw Refusal(
+          .conflict,
+          field: "master",
+          "the master belongs to cluster \(cluster), not to \(known)",
+          hint: "use another --data directory, or the node's own master"
+        )
       }
     }
   }

@@ -85,7 +85,7 @@ struct FileCleaner: Sendable {
         }
         isAnswered = true
       } catch {
-        if isAnswered { log.info("no master says which files are needed", metadata: ["reason": "\(error)"]) }
+        if isAnswered { log.info("file cleanup postponed", metadata: ["reason": "\(error)"]) }
         isAnswered = false
       }
       archive.emptyTrash()
@@ -191,7 +191,7 @@ struct FileCleaner: Sendable {
   private func ask(_ jobs: [JobID], withInputs: Bool) async throws -> FileNeeds {
     // The master of another cluster would know none of the jobs.
     guard node.value != nil else {
-      throw RPCError(code: .unavailable, message: "The node isn't registered yet.")
+      throw RPCError(code: .unavailable, message: "the node isn't registered yet")
     }
     // Directories with other names belong to no job.
     var rest = jobs.filter { (try? $0.validate(field: "")) != nil }[...]
@@ -220,7 +220,7 @@ struct FileCleaner: Sendable {
       switch try Answer(wire: answer, to: query) {
       case .fileNeeds(let needs): return needs
       case .refused(let refusal): throw refusal
-      default: throw RPCError(code: .internalError, message: "The master has answered another question.")
+      default: throw RPCError(code: .internalError, message: "the master sent the wrong type of answer")
       }
     }
   }

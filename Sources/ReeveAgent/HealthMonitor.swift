@@ -127,14 +127,14 @@ final class HealthMonitor: Sendable {
     guard room.available >= least else {
       return "disk full: \(Self.size(room.available)) free for \(path), less than \(Self.size(least))"
     }
-    return room.hasNoInodes && least > 0 ? "disk full: no file can be made any more for \(path)" : nil
+    return room.hasNoInodes && least > 0 ? "disk full: no inodes left for \(path)" : nil
   }
 
   private func noticeHanging() {
     guard let began = state.withLock({ $0.began }) else { return }
     let time = BootClock.boot() - began
     guard time >= options.timeout else { return }
-    tell(.directory, "a write to \(path) has not ended within \(options.timeout)")
+    tell(.directory, "a write to \(path) didn't finish within \(options.timeout)")
   }
 
   private func tell(_ check: HealthCheck, _ problem: String?) {
@@ -145,9 +145,9 @@ final class HealthMonitor: Sendable {
     }
     if isNew {
       if let problem {
-        log.warning("a check of the node fails", metadata: ["reason": "\(problem)"])
+        log.warning("health check failed", metadata: ["reason": "\(problem)"])
       } else {
-        log.notice("a check of the node passes again", metadata: ["check": "\(check)"])
+        log.notice("health check passed again", metadata: ["check": "\(check)"])
       }
     }
     post(.checked(check, problem: problem))

@@ -45,7 +45,7 @@ extension AgentOptions {
   func limitMemory(_ supervision: SupervisorWatch, log: Logger) {
     guard limits != .none, supervision.limitsMemory else { return }
     do { try NodeMemoryLimit.set(membership.resources.memory, in: data) } catch {
-      log.warning("tasks may use more memory than the node offers", metadata: ["reason": "\(error)"])
+      log.warning("node memory limit not enforced", metadata: ["reason": "\(error)"])
     }
   }
 }

@@ -19,7 +19,7 @@ extension NodeFilesService {
       do {
         let sandbox = try sandboxes.reader(of: AttemptID(request.attempt), name: request.keptAs)
         if sandbox == nil, let reason = sandboxes.absence(of: request.source) {
-          throw DataError(.missing, "its sandbox isn't there any more: \(reason)")
+          throw DataError(.missing, "the sandbox no longer exists: \(reason)")
         }
         if request.files.content {
           for path in request.files.paths { try await send(path, of: sandbox, to: response) }
@@ -36,7 +36,7 @@ extension NodeFilesService {
     to response: RPCWriter<Reeve_V1_LogChunk>
   ) async throws {
     guard var listing = try sandbox?.list(paths) else {
-      if let path = paths.first { throw DataError(.missing, "\(path.quoted) is not there") }
+      if let path = paths.first { throw DataError(.missing, "\(path.quoted) not found") }
       // Without any reply, the reader would take this for an agent of an older version.
       return try await response.write(Reeve_V1_LogChunk(Reeve_V1_FilesReply()))
     }
@@ -54,7 +54,7 @@ extension NodeFilesService {
     to response: RPCWriter<Reeve_V1_LogChunk>
   ) async throws {
     do {
-      guard let sandbox else { throw DataError(.missing, "it is not there any more") }
+      guard let sandbox else { throw DataError(.missing, "the file no longer exists") }
       let file = try sandbox.read(path)
       var offset: Int64 = 0
       var reply = Reeve_V1_FilesReply()

@@ -50,7 +50,7 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
       // The master doesn't ask again after this code.
       throw RPCError(code: .notFound, message: "\(error)")
     } catch is TaskAccounts.Unusable {
-      throw RPCError(code: .notFound, message: "its node doesn't run tasks of \(request.user.quoted)")
+      throw RPCError(code: .notFound, message: "the node doesn't run tasks of \(request.user.quoted)")
     }
   }
 
@@ -159,12 +159,12 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
     else {
       throw RPCError(
         code: .invalidArgument,
-        message: "\(request.name.quoted) with that checksum is no file's."
+        message: "invalid file name \(request.name.quoted) or checksum"
       )
     }
     try readers.count.withLock { count in
       guard count < Self.readersMax else {
-        throw RPCError(code: .resourceExhausted, message: "\(count) read from this node already.")
+        throw RPCError(code: .resourceExhausted, message: "the node is already serving \(count) transfers")
       }
       count += 1
     }

@@ -16,11 +16,11 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
   private static var heartbeatTimeout: TimeSpan { .seconds(3) }
 
   @concurrent func keep() async {
-    await keepOpen("the rack scheduler", log: log, timeout: Self.heartbeatTimeout) { timeout in
+    await keepOpen("rack scheduler", log: log, timeout: Self.heartbeatTimeout) { timeout in
       let pass = await connecting?.pass()
       let location = try await locate(within: timeout)
       guard let cluster = ClusterID(bytes: location.cluster) else {
-        throw RPCError(code: .dataLoss, message: "The master does not say which cluster it leads.")
+        throw RPCError(code: .dataLoss, message: "the master didn't send its cluster ID")
       }
       try runtime.fence.belong(to: cluster)
       runtime.node.value = NodeNumber(location.node)
@@ -66,7 +66,7 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
       if let now = try? await locate(within: Self.heartbeatTimeout),
         try Generation(wire: now.generation) > generation
       {
-        log.notice("the rack scheduler hangs or has lost its master, and this node has another by now")
+        log.notice("rack scheduler replaced, reconnecting")
         return
       }
       try await Task.sleep(for: backoff.delay())
@@ -147,7 +147,7 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
     case .orders(let wire): runtime.post(.rackOrdered(session, try NodeCommands(wire: wire)))
     case .heartbeat(let beat): if beat.withoutMaster { orphaned.post(()) }
     case nil:
-      throw RPCError(code: .invalidArgument, message: "The rack scheduler sent a message without content.")
+      throw RPCError(code: .invalidArgument, message: "the rack scheduler sent an empty message")
     }
   }
 }

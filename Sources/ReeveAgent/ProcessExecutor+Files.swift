@@ -22,7 +22,9 @@ extension ProcessExecutor {
           request.input = .file
         }
         restore(spawn, on: node, for: request)
-      } catch { start(spawn, on: node, request, problem: "Its uploaded files cannot be unpacked: \(error).") }
+      } catch {
+        start(spawn, on: node, request, problem: "The uploaded files couldn't be unpacked: \(error).")
+      }
     }
   }
 
@@ -39,7 +41,7 @@ extension ProcessExecutor {
           with: CheckpointArchive(of: request.rights.account)
         )
         start(spawn, on: node, request, problem: nil)
-      } catch { start(spawn, on: node, request, problem: "Its checkpoint cannot be read: \(error).") }
+      } catch { start(spawn, on: node, request, problem: "The checkpoint couldn't be read: \(error).") }
     }
   }
 

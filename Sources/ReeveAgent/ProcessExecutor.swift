@@ -164,7 +164,7 @@ final class ProcessExecutor: Executor {
     for message in messages {
       do { try sandboxes.tell(message) } catch {
         log.warning(
-          "a message to a task is lost",
+          "message to task lost",
           metadata: ["attempt": "\(message.attempt)", "reason": "\(error)"]
         )
       }
@@ -315,7 +315,7 @@ final class ProcessExecutor: Executor {
     }
     guard let saved = live.checkpoints[attempt]?.saved else { return }
     let tenths = max(0, end.ended.microseconds - saved.microseconds) / 100_000
-    let words = "Its state of \(Quantity.text(.milliseconds(tenths * 100))) before its end is saved."
+    let words = "A checkpoint from \(Quantity.text(.milliseconds(tenths * 100))) before the end is saved."
     end.detail = TaskEnd.Detail(
       message: [end.detail?.message, words].compactMap(\.self).joined(separator: " ")
     )

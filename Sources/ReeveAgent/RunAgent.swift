@@ -174,9 +174,9 @@ extension AgentOptions {
     let missingLimits = limits == .none ? [] : found.controls.missingLimits
     if !missingLimits.isEmpty {
       log.warning(
-        "tasks may take more than they ask for",
+        "task limits not enforced",
         metadata: [
-          "of": "\(missingLimits.joined(separator: ", "))",
+          "limits": "\(missingLimits.joined(separator: ", "))",
           "reason": "\(SupervisorLog.limitsProblem(in: data) ?? "see spawn.log")",
         ]
       )

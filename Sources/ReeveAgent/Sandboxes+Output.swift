@@ -51,7 +51,7 @@ extension Sandboxes {
       let chosen = OutputLog.ChosenFile(file, in: output.workDirectory(at: location), of: source.account)
       do { return try read(chosen, from: offset, count: count, isRunning: isRunning) } catch is MissingOutput
       {
-        throw MissingOutput(description: absence(ofOutput: source) ?? "\(file) isn't there any more")
+        throw MissingOutput(description: absence(ofOutput: source) ?? "\(file) no longer exists")
       }
     }
   }
@@ -64,7 +64,7 @@ extension Sandboxes {
   ) throws -> OutputLog.Piece {
     if let piece = try OutputLog.read(file, from: offset, atMost: count) { return piece }
     // A task that has just started may not have made the file.
-    guard isRunning else { throw MissingOutput(description: "\(file.path) isn't there any more") }
+    guard isRunning else { throw MissingOutput(description: "\(file.path) no longer exists") }
     return OutputLog.Piece(offset: offset, bytes: [])
   }
 

@@ -130,7 +130,7 @@ final class Sandboxes: Sendable {
           of: ArchivedAttempt(attempt, of: name, hasFailed: hasFailed)
         )
       } catch {
-        log.error("a slot is lost", metadata: ["attempt": "\(attempt)", "reason": "\(error)"])
+        log.error("task slot unusable", metadata: ["attempt": "\(attempt)", "reason": "\(error)"])
       }
       return state.readers.removeValue(forKey: attempt) ?? []
     }

@@ -56,8 +56,8 @@ final class SupervisorWatch: Sendable {
     guard files != .none, !controls.contains(.outputFiles) else { return }
     throw Refusal(
       .unavailable,
-      "The reeve-spawn of an older version still runs on its node, and can't write output to files. It is "
-        + "replaced as soon as no task runs there: drain the node."
+      "an older reeve-spawn on the node can't write output to files",
+      hint: "drain the node, so that it is replaced"
     )
   }
 
@@ -66,7 +66,7 @@ final class SupervisorWatch: Sendable {
     let isKeptForTasks = controls.areOutdated && !running.isEmpty
     while !Task.isCancelled {
       if isKeptForTasks, running.isEmpty, !state.withLock({ $0.isLeaving }) {
-        log.notice("the supervisor of an older version is replaced")
+        log.notice("replacing older supervisor")
         restartProgram()
       }
       if controls.contains(.answers) { look() }
@@ -87,7 +87,7 @@ final class SupervisorWatch: Sendable {
 
   private func problem(after unanswered: Int) -> String? {
     let process = supervisor.process
-    let name = "its supervisor (process \(process.pid))"
+    let name = "the supervisor (process \(process.pid))"
     switch process.state {
     case .stopped:
       process.resume()
@@ -95,7 +95,7 @@ final class SupervisorWatch: Sendable {
     case .traced: return "\(name) is held by a debugger"
     case .running where unanswered >= Self.unansweredMax:
       if unanswered == Self.hangingMax { process.replace() }
-      return "\(name) does not answer"
+      return "\(name) doesn't answer"
     case .running, .gone: return nil
     }
   }
@@ -107,9 +107,9 @@ final class SupervisorWatch: Sendable {
     }
     guard isNew else { return }
     if let problem {
-      log.warning("the node takes no tasks", metadata: ["reason": "\(problem)"])
+      log.warning("node not accepting tasks", metadata: ["reason": "\(problem)"])
     } else {
-      log.notice("the supervisor answers again")
+      log.notice("supervisor responsive again")
     }
     post(.checked(.supervisor, problem: problem))
   }
@@ -140,7 +140,7 @@ final class SupervisorWatch: Sendable {
       return (state.isLeaving, state.isShuttingDown)
     }
     if isLeaving { return }
-    log.warning("the supervisor is gone, this agent asks the next one what is left")
+    log.warning("supervisor lost, reconnecting")
     // If the whole node shuts down, the agent's own signal may arrive a little later.
     if isShuttingDown { usleep(Self.signalDelay) }
     if !state.withLock({ $0.isLeaving }) { restartProgram() }

@@ -48,8 +48,8 @@ final class TaskAccounts: Sendable {
     guard rights.allowsRoot else {
       throw Unusable(
         description:
-          "Its node doesn't run tasks \(owner.isEmpty ? "without an owner" : "of root"). Submit the job "
-          + "as another user, or start the agent with --allow-root."
+          "The node doesn't run tasks \(owner.isEmpty ? "without an owner" : "of root"). Submit the "
+          + "job as another user, or start the agent with --allow-root."
       )
     }
     return nil
@@ -78,23 +78,23 @@ final class TaskAccounts: Sendable {
   private func lookUp(_ name: String) throws(Unusable) -> Account {
     guard let account = Account(named: name) else {
       throw Unusable(
-        description: "The user \(name.quoted) has no account on its node. Create the account there, or start "
+        description: "The user \(name.quoted) has no account on the node. Create the account there, or start "
           + "the agent with --run-as USER."
       )
     }
     guard canChangeUser else {
       throw Unusable(
-        description: "The reeve-spawn of an older version still runs on its node, and can't change the user. "
-          + "It is replaced as soon as no task runs there: drain the node."
+        description: "An older reeve-spawn on the node can't change the user. Drain the node, so that it is "
+          + "replaced."
       )
     }
     do { try NodeDirectory(directory).openToTasks() } catch {
-      throw Unusable(description: "The agent of its node \(error).")
+      throw Unusable(description: "The node's agent \(error).")
     }
     guard let closed = account.firstClosed(onTheWayTo: "\(directory)/slots") else { return account }
     throw Unusable(
       description:
-        "The user \(name.quoted) can't enter \(closed) on its node, and the sandboxes are below it. "
+        "The user \(name.quoted) can't enter \(closed) on the node, which contains the sandboxes. "
         + "Start the agent with another --data, such as /var/lib/reeve, or run: chmod o+x \(closed)"
     )
   }

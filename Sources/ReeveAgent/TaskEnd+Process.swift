@@ -31,11 +31,11 @@ extension TaskEnd {
     case 0: break
     case ProcessEnd.shutdown:
       reason = .nodeLost
-      detail = Detail(message: "Its node was shut down.")
+      detail = Detail(message: "The node was shut down.")
     case ProcessEnd.unknown:
       (reason, status) = (.exitUnknown, 0)
       detail = Detail(
-        message: "Its node no longer knows how it ended: its supervisor was killed, or the machine restarted."
+        message: "The task's result is unknown, because its supervisor was killed or the machine restarted."
       )
     case ProcessEnd.outOfMemory, ProcessEnd.machineFull:
       reason = .outOfMemory
@@ -50,7 +50,7 @@ extension TaskEnd {
       detail = Detail(message: shortage.message)
     case FailureReason.outOfDisk.rawValue:
       reason = .outOfDisk
-      detail = Detail(message: "It had more in its directory than it had asked for with --disk.")
+      detail = Detail(message: "The task used more disk space than it requested. Request more with --disk.")
     default: reason = FailureReason(rawValue: process.reason) ?? .nodeLost
     }
   }
@@ -59,12 +59,12 @@ extension TaskEnd {
   init(_ failure: ProcessFailure, tag: AttemptMetadata) {
     let message =
       switch failure.step {
-      case .slot: "Its sandbox could not be made: \(failure.message)."
+      case .slot: "The sandbox couldn't be created: \(failure.message)."
       case .directory: failure.explainDirectory(tag.directory)
-      case .program: "Its program could not be started: \(failure.message)."
-      case .fork: "The node could not make a process: \(failure.message)."
+      case .program: "The program couldn't be started: \(failure.message)."
+      case .fork: "The node couldn't create a process: \(failure.message)."
       case .output:
-        "Its output could not be written to \(tag.outputFiles.description): \(failure.message)."
+        "The output couldn't be written to \(tag.outputFiles.description): \(failure.message)."
       }
     // A whole command in one word can be longer than any file name.
     let isMissing = [ENOENT, ENAMETOOLONG].contains(failure.errno)
@@ -79,7 +79,7 @@ extension TaskEnd {
       status: failure.step == .program ? (isMissing ? 127 : 126) : 125,
       started: now,
       ended: now,
-      detail: Detail(message: isShutdown ? "Its node was shut down." : message)
+      detail: Detail(message: isShutdown ? "The node was shut down." : message)
     )
   }
 }
@@ -88,12 +88,12 @@ extension ProcessFailure {
   /// - Parameter directory: the directory that the task has requested. `nil`: its sandbox, or unknown.
   /// - Returns: a sentence about it, with a solution if the node lacks it.
   fileprivate func explainDirectory(_ directory: String?) -> String {
-    guard let directory else { return "Its directory could not be entered: \(message)." }
+    guard let directory else { return "The working directory couldn't be entered: \(message)." }
     let problem =
       switch errno {
-      case ENOENT, ENOTDIR: "Its node has no directory \(directory.quoted)."
-      case EACCES: "The user that runs tasks on its node can't enter \(directory.quoted)."
-      default: "Its directory \(directory.quoted) could not be entered on its node: \(message)."
+      case ENOENT, ENOTDIR: "The node has no directory \(directory.quoted)."
+      case EACCES: "The user that runs tasks on the node can't enter \(directory.quoted)."
+      default: "The directory \(directory.quoted) couldn't be entered on the node: \(message)."
       }
     return
       "\(problem) Submit with --upload to send your files along, or with --sandbox to start in an empty directory."

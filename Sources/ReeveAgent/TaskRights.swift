@@ -27,15 +27,16 @@ package struct TaskRights: Sendable {
       throw Refusal(
         .denied,
         field: runAs == nil ? "--private-tmp" : "--run-as",
-        "Only an agent that runs as root can do that for its tasks. Start it as root, or leave it out."
+        "this option needs an agent that runs as root",
+        hint: "start the agent as root, or leave the option out"
       )
     }
     if let runAs, let closed = try account(named: runAs).firstClosed(onTheWayTo: data) {
       throw Refusal(
         .invalid,
         field: "--run-as",
-        "\(runAs) may not enter \(closed), or it is not there, and the files of tasks are to be below it. "
-          + "Choose another --data, such as /var/lib/reeve."
+        "the user \(runAs) can't enter \(closed), which must contain the tasks' files",
+        hint: "choose another --data, such as /var/lib/reeve"
       )
     }
     if hasOwnTmp { try checkOwnTmp(beside: data) }
@@ -43,7 +44,12 @@ package struct TaskRights: Sendable {
 
   private func account(named name: String) throws(Refusal) -> Account {
     if let account = Account(named: name) { return account }
-    throw Refusal(.notFound, field: "--run-as", "There is no user \(name.quoted) on this machine.")
+    throw Refusal(
+      .notFound,
+      field: "--run-as",
+      "user \(name.quoted) not found on this machine",
+      hint: "create the account, or name another user"
+    )
   }
 
   /// Checks that the running supervisor supports the settings. It may be older than this agent.
@@ -59,8 +65,8 @@ package struct TaskRights: Sendable {
       throw Refusal(
         .unavailable,
         field: runAs == nil ? "--private-tmp" : "--run-as",
-        "The reeve-spawn of an older version still runs here and cannot do that. Leave it out until "
-          + "its tasks have ended."
+        "an older reeve-spawn is still running and doesn't support this option",
+        hint: "leave the option out until its tasks have ended"
       )
     }
     // Local users need the data directory for `login.sock`, before their first task. That task reports a failure.
@@ -73,7 +79,8 @@ package struct TaskRights: Sendable {
       throw Refusal(
         .invalid,
         field: "--private-tmp",
-        "The files of tasks are in \(directory), and would not be seen any more. Choose a --data outside of /tmp."
+        "the tasks' files are in \(directory), which a private /tmp would hide",
+        hint: "choose a --data outside /tmp"
       )
     }
     let line = "unshare --mount mount -t tmpfs tmpfs /tmp"
@@ -81,7 +88,8 @@ package struct TaskRights: Sendable {
       throw Refusal(
         .unavailable,
         field: "--private-tmp",
-        "This machine lets nobody mount anything for himself, as `\(line)` shows. Leave it out."
+        "this machine doesn't allow private mounts (`\(line)` fails)",
+        hint: "leave the option out"
       )
     }
   }

@@ -8,7 +8,7 @@ package struct ClusterAddress: Sendable {
   package var addresses: [Address]
   package var credentials: Credentials
   /// The next step if none of the addresses answers.
-  private(set) var advice = "Is the cluster up?"
+  private(set) var advice = "check that the cluster is running"
 
   package init(addresses: [Address], credentials: Credentials) {
     precondition(!addresses.isEmpty, "a cluster without an address")
@@ -66,14 +66,15 @@ package struct ClusterAddress: Sendable {
     if ClusterLogin.isLogin(text) {
       let login = try ClusterLogin(parsing: text, from: file)
       let advice =
-        "Start the cluster, or replace the login in \(file). `reeve logout` removes an installed one."
+        "start the cluster, or replace the login in \(file); `reeve logout` removes an installed login"
       return try ClusterAddress(login, Credentials(login), advice: advice, environment)
     }
     guard UserToken(unverified: text) == nil else {
       throw Refusal(
         .denied,
         field: "token",
-        "\"\(file)\" has only the token of a login. Use the whole output of `reeve token create`."
+        "\"\(file)\" contains only the token of a login",
+        hint: "use the whole output of `reeve token create`"
       )
     }
     let (addresses, advice) = try findMasters(environment: environment)
@@ -87,7 +88,7 @@ package struct ClusterAddress: Sendable {
   {
     let login = try LoginSocket.request(at: socket)
     let credentials = Credentials(login) { try? LoginSocket.request(at: socket).token }
-    return try ClusterAddress(login, credentials, advice: "Is the cluster up?", environment)
+    return try ClusterAddress(login, credentials, advice: "check that the cluster is running", environment)
   }
 
   private init(
@@ -145,13 +146,13 @@ package struct ClusterAddress: Sendable {
   ) throws(Refusal) -> (addresses: [Address], advice: String) {
     if let named = environment("REEVE_ADDRESS") {
       return (
-        try [Address](parsing: named, field: "REEVE_ADDRESS"), "Start the cluster, or correct REEVE_ADDRESS."
+        try [Address](parsing: named, field: "REEVE_ADDRESS"), "start the cluster, or correct REEVE_ADDRESS"
       )
     }
     let data = dataDirectory(environment: environment)
     return (
       try readAddress("\(data)/address"),
-      "There the cluster of \(data) was last. Start it again with `reeve up`, or set REEVE_ADDRESS."
+      "start the cluster in \(data) again with `reeve up`, or set REEVE_ADDRESS"
     )
   }
 
@@ -177,8 +178,8 @@ package struct ClusterAddress: Sendable {
     guard let file = fopen(path, "re") else {
       throw Refusal(
         .unavailable,
-        "No cluster was found: REEVE_ADDRESS is not set, and there is no \"\(path)\". "
-          + "Start one with `reeve up`, or set REEVE_ADDRESS and REEVE_TOKEN_FILE."
+        "no cluster found: REEVE_ADDRESS isn't set, and \"\(path)\" doesn't exist",
+        hint: "start one with `reeve up`, or set REEVE_ADDRESS and REEVE_TOKEN_FILE"
       )
     }
     defer { fclose(file) }

@@ -69,7 +69,7 @@ final class QueryStream: Sendable {
           for try await answer in response.messages { take(on: outbox)?.give(.success(answer)) }
         }
       )
-      end(outbox, Refusal(.unavailable, "The master ended the stream."))
+      end(outbox, Refusal(.unavailable, "the master closed the stream"))
     } catch {
       end(outbox, error)
     }

@@ -121,7 +121,7 @@ extension ReeveClient {
   /// - Throws: `notFound` if the job doesn't exist.
   @concurrent package func job(_ id: JobID) async throws -> JobProgress {
     guard let job = try await jobs(Query.JobFilter(job: id, all: true, limit: 1)).first else {
-      throw Refusal(.notFound, "There is no job \"\(id)\". `reeve ps --all` lists what there is.")
+      throw Refusal(.notFound, "job \"\(id)\" not found", hint: "list all jobs with `reeve ps --all`")
     }
     return job
   }
@@ -135,7 +135,8 @@ extension ReeveClient {
       throw Refusal(
         .invalid,
         field: "task",
-        "\(what.description.quoted) is several tasks: say which, such as \(task.job)/\(task.name)."
+        "\(what.description.quoted) selects several tasks",
+        hint: "name one, such as \(task.job)/\(task.name)"
       )
     }
     return task
@@ -156,7 +157,12 @@ extension ReeveClient {
       filter.after = next
     } while found.count < count && filter.after != 0
     guard !found.isEmpty else {
-      throw Refusal(.notFound, field: "task", "No task is meant by \(what.description.quoted).")
+      throw Refusal(
+        .notFound,
+        field: "task",
+        "no task matches \(what.description.quoted)",
+        hint: "list the jobs with `reeve ps`"
+      )
     }
     return Array(found.prefix(count))
   }
@@ -187,14 +193,14 @@ extension ReeveClient {
 
   @concurrent package func explain(_ what: TaskSelector) async throws -> Explanation {
     guard case .explained(let explanation) = try await ask(.explain(what)) else {
-      throw Refusal(.unavailable, "The master did not explain \(what.description.quoted).")
+      throw Refusal(.unavailable, "the master sent no explanation for \(what.description.quoted)")
     }
     return explanation
   }
 
   @concurrent package func policy() async throws -> PolicySetting {
     guard case .policy(let setting) = try await ask(.policy) else {
-      throw Refusal(.unavailable, "The master did not say which policy it keeps to.")
+      throw Refusal(.unavailable, "the master sent no policy")
     }
     return setting
   }
@@ -263,7 +269,7 @@ extension ReeveClient {
     let request = Reeve_V1_WebLinkRequest()
     let reply = try await callOnConnection { try await $0.masters.webLink(request, options: callOptions) }
     guard !reply.address.isEmpty else {
-      throw Refusal(.unavailable, "the master hasn't opened its web page yet. Try again in a moment.")
+      throw Refusal(.unavailable, "the master hasn't opened its web page yet", hint: "try again in a moment")
     }
     return (try Address(parsing: reply.address), reply.https, reply.code)
   }

@@ -71,7 +71,7 @@ extension ReeveClient {
       }
       try reply.get()
       guard position.parts > parts else {
-        throw Refusal(.unavailable, "node \(sandbox.node.quoted) has sent nothing. Repeat the command.")
+        throw Refusal(.unavailable, "node \(sandbox.node.quoted) sent no data", hint: "try again")
       }
     }
   }
@@ -123,7 +123,7 @@ extension Reeve_V1_LogsReply {
     get throws {
       if hasProblem { return try Refusal(wire: problem) }
       guard !hasFiles else { return nil }
-      return Refusal(.conflict, "The master is of an older version, and can't send files. Restart it.")
+      return Refusal(.conflict, "the master is too old to send files", hint: "restart it with this version")
     }
   }
 }

@@ -108,7 +108,7 @@ extension ReeveClient {
           if message.hasMissing { end.missing = try Refusal(wire: message.missing) }
         }
         guard end.task != nil || !wanted.follow else {
-          throw Refusal(.unavailable, "The master ended the stream.")
+          throw Refusal(.unavailable, "the master closed the stream")
         }
         return end
       }

@@ -32,7 +32,7 @@ extension ReeveClient {
       let taken = min(Int64(clamping: reply.taken), archive.size)
       idleAnswers = taken > part.lowerBound ? 0 : idleAnswers + 1
       guard idleAnswers < Self.idleAnswersMax else {
-        throw Refusal(.unavailable, "The nodes don't take the uploaded files. Try again later.")
+        throw Refusal(.unavailable, "the nodes didn't accept the uploaded files", hint: "try again later")
       }
       part = taken..<min(taken + Self.uploadPartBytes, archive.size)
     }
@@ -43,6 +43,10 @@ extension Refusal {
   /// Masters of older versions look for a task that gets the data as its standard input.
   fileprivate var ofUpload: Refusal {
     guard field == "job" else { return self }
-    return Refusal(.conflict, "The master is of an older version, and can't keep uploaded files. Restart it.")
+    return Refusal(
+      .conflict,
+      "the master is too old to store uploaded files",
+      hint: "restart it with this version"
+    )
   }
 }

@@ -22,7 +22,7 @@ extension ReeveClient {
         onProgress(job)
       }
       if latest.open(of: jobs).isEmpty { return latest.jobs(jobs) }
-      throw Refusal(.unavailable, "The master ended the stream.")
+      throw Refusal(.unavailable, "the master closed the stream")
     }
   }
 
@@ -45,7 +45,7 @@ extension ReeveClient {
           }
         }
       }
-      throw Refusal(.unavailable, "The master ended the stream.")
+      throw Refusal(.unavailable, "the master closed the stream")
     }
   }
 

@@ -143,7 +143,7 @@ package final class ReeveClient: Sendable {
     do { try await outage.wait(after: error) } catch let failure as Refusal
       where failure.code == .unavailable
     {
-      throw Refusal(failure.code, "\(failure.message). \(cluster.advice)")
+      throw Refusal(failure.code, failure.message, hint: failure.hint.isEmpty ? cluster.advice : failure.hint)
     }
   }
 
@@ -165,7 +165,7 @@ package final class ReeveClient: Sendable {
     _ mayHaveArrived: inout Bool,
     _ body: @escaping @Sendable (Connection) async throws -> R
   ) async throws -> R {
-    var failure = Refusal(.unavailable, "No master was tried.")
+    var failure = Refusal(.unavailable, "no master address to connect to")
     for _ in endpoints.addresses {
       let connection = try connection()
       let start = ContinuousClock.now
@@ -181,7 +181,11 @@ package final class ReeveClient: Sendable {
         if !connection.contact.isMade { outage.begin(at: start) }
         mayHaveArrived = once && connection.contact.isMade
         guard !mayHaveArrived else {
-          throw Refusal(failure.code, "\(failure.message). It may have been done: look before you repeat it.")
+          throw Refusal(
+            failure.code,
+            failure.message,
+            hint: "the command may have succeeded, so check before you repeat it"
+          )
         }
       }
     }
@@ -196,7 +200,7 @@ package final class ReeveClient: Sendable {
     _ outage: Outage
   ) async throws -> R {
     let start = ContinuousClock.now
-    let silence = Refusal(.unavailable, "it takes connections and says nothing")
+    let silence = Refusal(.unavailable, "it accepts connections but sends nothing")
     let left = outage.left ?? OutagePolicy.usualLimit
     let limit = left == .zero ? Self.greetingMax : max(left, Outage.silentMax)
     return try await withThrowingTaskGroup(of: R?.self) { group in
@@ -246,7 +250,7 @@ package final class ReeveClient: Sendable {
     let reason =
       isPlain
       ? "" : ": \(refusal.message.hasSuffix(".") ? String(refusal.message.dropLast()) : refusal.message)"
-    return Refusal(refusal.code, "no answer from \(address)\(reason)")
+    return Refusal(refusal.code, "no answer from \(address)\(reason)", hint: refusal.hint)
   }
 
   /// Describes an answer of another program or another version of Reeve. Repeating the call doesn't help.
@@ -256,7 +260,8 @@ package final class ReeveClient: Sendable {
     else { return nil }
     return Refusal(
       .conflict,
-      "\(address) is no master of this version of Reeve: \(error.message) Correct REEVE_ADDRESS."
+      "\(address) isn't a master of this version of Reeve: \(error.message)",
+      hint: "correct REEVE_ADDRESS"
     )
   }
 

@@ -16,7 +16,8 @@ package struct TaskSocketClient: ~Copyable {
     guard let path = environment["REEVE_SOCKET"], let attempt = environment["REEVE_ATTEMPT"] else {
       throw Refusal(
         .invalid,
-        "this works inside a running task only, which has REEVE_SOCKET and REEVE_ATTEMPT in its environment."
+        "not inside a task: REEVE_SOCKET or REEVE_ATTEMPT isn't set",
+        hint: "run this command from a task"
       )
     }
     self.path = path
@@ -49,7 +50,7 @@ package struct TaskSocketClient: ~Copyable {
   package borrowing func resize(_ change: ResourceChange) throws(Refusal) -> Resources {
     let reply = try ask(.resize(Reeve_V1_ResourceChange(change)), once: change.isRelative)
     do throws(WireError) { return try Resources(wire: reply.resources) } catch {
-      throw Refusal(.unavailable, "the node's answer makes no sense: \(error)")
+      throw Refusal(.unavailable, "invalid answer from the node: \(error)")
     }
   }
 
@@ -81,14 +82,15 @@ package struct TaskSocketClient: ~Copyable {
         guard error.isBeforeRequest || !once else {
           throw Refusal(
             .unavailable,
-            "the node's agent has gone away. It may have done it: look before you repeat it."
+            "the node's agent disconnected",
+            hint: "the request may have succeeded, so check before you repeat it"
           )
         }
         // The agent had accepted the request, so the outage is over. Waiting for a warning may take days.
         if !error.isBeforeRequest, ContinuousClock.now - asked > Outage.silentMax { outage.end() }
         let failure = Refusal(
           .unavailable,
-          "the node's agent does not answer at \(path.quoted): \(error.reason)"
+          "the node's agent doesn't answer at \(path.quoted): \(error.reason)"
         )
         usleep(UInt32(try outage.pause(after: failure) / .microseconds(1)))
         continue

@@ -116,7 +116,7 @@ package final class EtcdClient: Sendable {
     within time: Duration,
     _ body: @Sendable (Channel, Metadata, CallOptions) async throws -> R
   ) async throws -> R {
-    var failure = RPCError(code: .unavailable, message: "nobody was asked")
+    var failure = RPCError(code: .unavailable, message: "no member was contacted")
     for _ in 0...url.endpoints.count {
       let connection = try connection()
       var token: String?
@@ -205,28 +205,31 @@ package final class EtcdClient: Sendable {
     case .unavailable, .deadlineExceeded, .unknown:
       return JournalError(
         .unreachable,
-        "No member of the etcd cluster at \(members) answers, or too few of them are up: \(error.message)\(cause)"
+        "the etcd cluster at \(members) doesn't answer or has no quorum: \(error.message)\(cause)",
+        hint: "check that most of its members are running"
       )
     case .notFound:
       return JournalError(
         .unreachable,
-        "The etcd cluster at \(members) no longer has the lease: \(error.message)"
+        "the lease has expired in the etcd cluster at \(members): \(error.message)"
       )
     case .resourceExhausted where error.message.contains("too many requests"):
-      return JournalError(.unreachable, "The etcd cluster at \(members) has too much to do: \(error.message)")
+      return JournalError(.unreachable, "the etcd cluster at \(members) is overloaded: \(error.message)")
     case .resourceExhausted:
       return JournalError(
         .diskFull,
-        "The etcd cluster at \(members) takes nothing more: \(error.message). Raise its quota, or defragment it and disarm "
-          + "its alarm (`etcdctl defrag`, `etcdctl alarm disarm`)."
+        "the etcd cluster at \(members) is full: \(error.message)",
+        hint: "raise its quota, or run `etcdctl defrag` and `etcdctl alarm disarm`"
       )
     case .unauthenticated, .permissionDenied,
       .invalidArgument where error.message.contains("authentication failed"):
       return JournalError(
         .unwritable,
-        "The etcd cluster at \(members) refuses this user: \(error.message). Name one with its password in the store's address."
+        "the etcd cluster at \(members) rejected the user: \(error.message)",
+        hint: "put a valid USER:PASSWORD into the store's address"
       )
-    default: return JournalError(.inputOutput, "The etcd cluster at \(members) says: \(error.message)")
+    default:
+      return JournalError(.inputOutput, "the etcd cluster at \(members) reported an error: \(error.message)")
     }
   }
 }

@@ -84,8 +84,8 @@ package final class EtcdLog: Sendable {
       guard try await store.use().hasRoom(for: bytes) else {
         throw JournalError(
           .diskFull,
-          "etcd has no room for a snapshot of \(bytes >> 20) MiB, and so the journal there cannot be trimmed. Raise its quota, "
-            + "and quota= in the store's address."
+          "etcd has no room for a snapshot of \(bytes >> 20) MiB, so its journal can't be trimmed",
+          hint: "raise its quota, and quota= in the store's address"
         )
       }
     }
@@ -166,7 +166,8 @@ package final class EtcdLog: Sendable {
     guard try await store.use().isNearlyFull else { return nil }
     return JournalError(
       .diskFull,
-      "etcd is nearly full. Raise its quota (and quota= in the store's address), or defragment it: `etcdctl defrag`."
+      "etcd is nearly full",
+      hint: "raise its quota and quota= in the store's address, or run `etcdctl defrag`"
     )
   }
 
@@ -193,9 +194,9 @@ package final class EtcdLog: Sendable {
         if isOwn, let position, found.last.flatMap(\.self)?.value == Self.text(position) {
           return answer.header.revision
         }
-        throw JournalError(.locked, "Another master leads by now: this one's lease was over.")
+        throw JournalError(.locked, "the leader lease expired, and another master is the leader")
       } catch let error as JournalError where [.unreachable, .diskFull].contains(error.code) && lease.isHeld {
-        if !isTold { warn("What was decided waits until it can be written: \(error)") }
+        if !isTold { warn("journal entries are waiting to be written: \(error)") }
         isTold = true
         try await Task.sleep(for: Self.pause)
       }
@@ -280,7 +281,7 @@ package final class EtcdLog: Sendable {
         guard let payload = codec.withLock({ $0.decode(frame.bytes, position: frame.position) }) else {
           throw JournalError(
             .damaged,
-            "Position \(frame.position) of the journal in etcd is not what was written."
+            "position \(frame.position) of the journal in etcd is damaged"
           )
         }
         try body(frame.position, payload)
@@ -293,9 +294,10 @@ package final class EtcdLog: Sendable {
     guard head < position else { return }
     throw JournalError(
       .otherCluster,
-      "The journal in etcd ends at position \(head), and this master has it up to \(position): etcd was put back to an earlier "
-        + "state, and what came after that is here only. Put it back to the latest. Where that is lost, `reeve store reset --keep` "
-        + "with the same --store and --data goes on with what etcd has."
+      "the journal in etcd ends at position \(head), but this master has position \(position): etcd "
+        + "was restored to an earlier state",
+      hint: "restore the latest state of etcd; without it, run `reeve store reset --keep` with the same "
+        + "--store and --data"
     )
   }
 
@@ -314,7 +316,8 @@ package final class EtcdLog: Sendable {
     guard content <= known else {
       throw JournalError(
         .newerFormat,
-        "The snapshot in etcd is of a later version of Reeve (\(content); this one knows \(known)). Start that one."
+        "the snapshot in etcd has version \(content), but this version of Reeve reads \(known)",
+        hint: "start the version that wrote it, or a later one"
       )
     }
     for number in 1...max(1, count) where count > 0 {
@@ -328,7 +331,7 @@ package final class EtcdLog: Sendable {
       guard let part = codec.withLock({ $0.decode(bytes, position: UInt64(number)) }) else {
         throw JournalError(
           .damaged,
-          "Part \(number) of the snapshot of position \(position) in etcd is not what was written."
+          "part \(number) of the snapshot at position \(position) in etcd is damaged"
         )
       }
       try body(part)
@@ -375,7 +378,7 @@ package final class EtcdLog: Sendable {
   private func missing(_ position: UInt64) -> JournalError {
     JournalError(
       .segmentMissing,
-      "The journal in etcd no longer has position \(position): a snapshot has it."
+      "position \(position) of the journal in etcd was replaced by a snapshot"
     )
   }
 }

@@ -77,8 +77,9 @@ package struct EtcdStore: Sendable {
     guard found.token == token else {
       throw JournalError(
         .otherCluster,
-        "This master has another token than the cluster whose store this is: whoever speaks to one would be refused by the other. "
-          + "Copy the file `token` from the data directory of another master, or name another prefix in the store's address."
+        "this master's token differs from the token of the cluster in this store",
+        hint: "copy the file `token` from another master's data directory, or use another prefix in the "
+          + "store's address"
       )
     }
     return found.cluster
@@ -124,13 +125,14 @@ package struct EtcdStore: Sendable {
   private func read(_ text: String) throws -> (cluster: UInt128, token: String) {
     let words = text.split(separator: " ").map(String.init)
     guard words.count >= 3, let cluster = UInt128(words[0], radix: 16), let version = Int(words[1]) else {
-      throw JournalError(.damaged, "The key \(prefix)cluster of etcd holds no cluster's id but \"\(text)\".")
+      throw JournalError(.damaged, "the etcd key \(prefix)cluster has the invalid cluster ID \"\(text)\"")
     }
     guard version <= Self.version else {
       throw JournalError(
         .newerFormat,
-        "The keys \(prefix)… of etcd are of version \(version), and this Reeve knows \(Self.version). Start the version that wrote "
-          + "them, or a later one."
+        "the etcd keys \(prefix)… have version \(version), but this version of Reeve reads "
+          + "\(Self.version)",
+        hint: "start the version that wrote them, or a later one"
       )
     }
     return (cluster, words[2])

@@ -33,7 +33,7 @@ package struct EtcdURL: Sendable {
   /// - Throws: `Refusal` with the reason why the URL is invalid. It never contains the password.
   package init(parsing text: String) throws(Refusal) {
     guard text.hasPrefix(Self.scheme) else {
-      throw Self.refusal("it does not begin with etcd://")
+      throw Self.refusal("it doesn't start with etcd://")
     }
     let parts = text.dropFirst(Self.scheme.count).split(
       separator: "?",
@@ -43,7 +43,7 @@ package struct EtcdURL: Sendable {
     var rest = parts[0]
     if let at = rest.lastIndex(of: "@") {
       let words = rest[..<at].split(separator: ":", maxSplits: 1).map(String.init)
-      guard words.count == 2 else { throw Self.refusal("before the @ there is no USER:PASSWORD") }
+      guard words.count == 2 else { throw Self.refusal("expected USER:PASSWORD before the @") }
       user = User(name: words[0], password: words[1])
       rest = rest[rest.index(after: at)...]
     }
@@ -53,7 +53,7 @@ package struct EtcdURL: Sendable {
       rest = rest[..<slash]
     }
     for endpoint in rest.split(separator: ",") { endpoints.append(try Address(parsing: String(endpoint))) }
-    guard !endpoints.isEmpty else { throw Self.refusal("it names no HOST:PORT") }
+    guard !endpoints.isEmpty else { throw Self.refusal("HOST:PORT is missing") }
     if parts.count > 1 { try take(options: parts[1]) }
   }
 
@@ -62,7 +62,9 @@ package struct EtcdURL: Sendable {
     for option in options.split(separator: "&") {
       let words = option.split(separator: "=", maxSplits: 1)
       guard words.count == 2, ["ca", "cert", "key", "quota"].contains(words[0]) else {
-        throw Self.refusal("\(String(option).quoted) is none of ca=FILE, cert=FILE, key=FILE and quota=SIZE")
+        throw Self.refusal(
+          "unknown option \(String(option).quoted) (known: ca=FILE, cert=FILE, key=FILE, quota=SIZE)"
+        )
       }
       if words[0] == "quota" {
         quota = try Quantity.bytes(String(words[1]), field: "store")
@@ -75,14 +77,14 @@ package struct EtcdURL: Sendable {
 
   private static func security(_ files: [Substring: String]) throws(Refusal) -> Security? {
     guard let authority = files["ca"] else {
-      guard files.isEmpty else { throw refusal("cert and key want a ca beside them") }
+      guard files.isEmpty else { throw refusal("cert and key need ca") }
       return nil
     }
     var security = Security(authority: authority)
     switch (files["cert"], files["key"]) {
     case (let certificate?, let key?): security.own = (certificate, key)
     case (nil, nil): break
-    default: throw refusal("cert and key go together")
+    default: throw refusal("cert and key must be set together")
     }
     return security
   }
@@ -91,7 +93,8 @@ package struct EtcdURL: Sendable {
     Refusal(
       .invalid,
       field: "store",
-      "The store cannot be understood: \(reason). Write it as etcd://HOST:PORT,HOST:PORT/PREFIX."
+      "invalid store address: \(reason)",
+      hint: "use etcd://HOST:PORT,HOST:PORT/PREFIX"
     )
   }
 }

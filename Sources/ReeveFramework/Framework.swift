@@ -203,7 +203,7 @@ public final class Framework: Sendable {
       masters.moveOn(from: address)
       try? await Task.sleep(for: backoff.delay())
     }
-    finish(FrameworkError(Refusal(.unavailable, "The framework has ended.")))
+    finish(FrameworkError(Refusal(.unavailable, "the framework has ended")))
   }
 
   private func finish(_ end: FrameworkError) {
@@ -291,7 +291,7 @@ public final class Framework: Sendable {
     case .reply(let wire): try handle(wire)
     case .heartbeat: break
     case .batch, nil:
-      throw RPCError(code: .invalidArgument, message: "The master sent a message without content.")
+      throw RPCError(code: .invalidArgument, message: "the master sent an empty message")
     }
   }
 

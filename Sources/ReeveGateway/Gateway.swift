@@ -144,15 +144,21 @@ private struct OriginMiddleware: RouterMiddleware {
     let methods = routes.methods(at: path)
     guard methods.isEmpty else {
       let list = methods.joined(separator: ", ")
-      let detail = "\(request.method) cannot be done to \(path.quoted). Use \(list)."
-      var response = Response.problem(.methodNotAllowed, detail, code: Refusal.Code.invalid.rawValue)
+      let detail = "method \(request.method) isn't allowed for \(path.quoted)"
+      var response = Response.problem(
+        .methodNotAllowed,
+        detail,
+        code: Refusal.Code.invalid.rawValue,
+        hint: "use \(list)"
+      )
       response.headers[.allow] = list
       return response
     }
     return .problem(
       .notFound,
-      "There is nothing at \(path.quoted). /api/v1/openapi.json says what there is.",
-      code: Refusal.Code.notFound.rawValue
+      "path \(path.quoted) not found",
+      code: Refusal.Code.notFound.rawValue,
+      hint: "/api/v1/openapi.json lists all paths"
     )
   }
 }

@@ -30,7 +30,7 @@ struct Login: Sendable {
     router.post("api/v1/login") { request, context in
       let body = try await readBody(of: request, upTo: Self.bodyMax, within: Self.bodyTime)
       guard let given = try? JSONDecoder().decode(Given.self, from: Data(body)) else {
-        throw Refusal(.invalid, field: "token", "the request has no token. Send {\"token\": \"…\"}.")
+        throw Refusal(.invalid, field: "token", "the request has no token", hint: "send {\"token\": \"…\"}")
       }
       let user: UserToken
       do throws(Refusal) { user = try authenticator.verifier.verify(given.token) } catch {

@@ -22,7 +22,7 @@ struct Pages: Sendable {
       router.get(path) { request, context in
         let name = context.parameters.get("name") ?? ""
         guard let file = WebFiles.all[name] else {
-          throw Refusal(.notFound, field: "path", "There is no file \(name.quoted).")
+          throw Refusal(.notFound, field: "path", "file \(name.quoted) not found")
         }
         return Self.send(file, name, request, context)
       }

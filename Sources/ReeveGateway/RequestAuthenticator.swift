@@ -34,17 +34,18 @@ struct RequestAuthenticator: Sendable {
       throw Refusal(
         .denied,
         field: "Host",
-        "unknown host name \(host.quoted). Use the address of this machine, or add the name with --http-name."
+        "unknown host name \(host.quoted)",
+        hint: "use the address of this machine, or add the name with --http-name"
       ).problem
     }
     if let origin = request.headers[.origin], origin != "http://\(host)", origin != "https://\(host)" {
-      throw Refusal(.denied, field: "Origin", "Pages of \(origin) may ask nothing here.").problem
+      throw Refusal(.denied, field: "Origin", "cross-site requests from \(origin) aren't allowed").problem
     }
     // Links on other sites may open a page, but do nothing else.
     if let site = request.headers[.secFetchSite], site == "cross-site" || site == "same-site",
       request.headers[.secFetchMode] != "navigate" || request.method != .get
     {
-      throw Refusal(.denied, field: "Sec-Fetch-Site", "Pages of other sites may ask nothing here.").problem
+      throw Refusal(.denied, field: "Sec-Fetch-Site", "cross-site requests aren't allowed").problem
     }
   }
 
@@ -59,7 +60,8 @@ struct RequestAuthenticator: Sendable {
     if let user = own.flatMap({ sessions.user(ofSession: $0) }) { return user }
     throw Refusal(
       .denied,
-      "You aren't logged in. Send your token as `Authorization: Bearer TOKEN`, or open the link of `reeve ui`."
+      "you aren't logged in",
+      hint: "send your token as `Authorization: Bearer TOKEN`, or open the link from `reeve ui`"
     )
   }
 

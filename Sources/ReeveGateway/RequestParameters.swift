@@ -34,14 +34,25 @@ struct RequestParameters: Sendable {
         throw Refusal(
           .unknownKey,
           field: name,
-          "There is no parameter \(name.quoted) here. \(known.isEmpty ? "There are none." : "Use one of: \(list).")"
+          "unknown parameter \(name.quoted)",
+          hint: known.isEmpty ? "this endpoint takes no parameters" : "use one of: \(list)"
         )
       }
       guard names.insert(name).inserted || parameter.isRepeated else {
-        throw Refusal(.duplicate, field: name, "The parameter \(name.quoted) is there twice.")
+        throw Refusal(
+          .duplicate,
+          field: name,
+          "duplicate parameter \(name.quoted)",
+          hint: "remove one of them"
+        )
       }
       guard !value.isEmpty else {
-        throw Refusal(.invalid, field: name, "The parameter \(name.quoted) says nothing. Leave it out.")
+        throw Refusal(
+          .invalid,
+          field: name,
+          "the parameter \(name.quoted) is empty",
+          hint: "give it a value, or leave it out"
+        )
       }
     }
   }
@@ -58,7 +69,7 @@ struct RequestParameters: Sendable {
   /// - Throws: if it is empty or not valid text.
   func part(_ name: String) throws(Refusal) -> String {
     guard let text = path.get(name)?.removingPercentEncoding, !text.isEmpty else {
-      throw Refusal(.invalid, field: name, "The \(name) in the path is no text.")
+      throw Refusal(.invalid, field: name, "invalid \(name) in the path", hint: "use percent-encoded UTF-8")
     }
     return text
   }
@@ -81,7 +92,8 @@ struct RequestParameters: Sendable {
       throw Refusal(
         .invalid,
         field: name,
-        "\(text.quoted) is no number from \(range.lowerBound) to \(range.upperBound)."
+        "invalid number \(text.quoted)",
+        hint: "use \(range.lowerBound) to \(range.upperBound)"
       )
     }
     return number
@@ -91,7 +103,8 @@ struct RequestParameters: Sendable {
     switch text(name) {
     case nil, "false": false
     case "true": true
-    case let other?: throw Refusal(.invalid, field: name, "\(other.quoted) is neither true nor false.")
+    case let other?:
+      throw Refusal(.invalid, field: name, "invalid value \(other.quoted)", hint: "use true or false")
     }
   }
 
@@ -103,7 +116,8 @@ struct RequestParameters: Sendable {
       throw Refusal(
         .invalid,
         field: "label",
-        "\(text.quoted) is no label. Write NAME=VALUE, such as team=blue."
+        "invalid label \(text.quoted)",
+        hint: "use NAME=VALUE, such as team=blue"
       )
     }
     return TaskTemplate.Variable(name: String(parts[0]), value: String(parts[1]))
@@ -119,7 +133,8 @@ struct RequestParameters: Sendable {
       throw Refusal(
         .invalid,
         field: "after",
-        "\(text.quoted) is no cursor. Use the `next` of the page before."
+        "invalid cursor \(text.quoted)",
+        hint: "use `next` from the previous page"
       )
     }
     return cursor
@@ -131,19 +146,19 @@ extension Endpoint.Parameter {
   static let limit = Self(
     name: "limit",
     schema: .integer(limits),
-    summary: "So many at most; 1000 if not said."
+    summary: "Maximum number of results (default: 1000)."
   )
-  static let after = Self(name: "after", schema: .text, summary: "The `next` of the page before.")
+  static let after = Self(name: "after", schema: .text, summary: "Cursor: `next` from the previous page.")
   static let state = Self(
     name: "state",
     schema: .words(["pending", "running", "completed", "failed", "cancelled"]),
-    summary: "Only what is in this state."
+    summary: "Filter by state."
   )
-  static let user = Self(name: "user", schema: .text, summary: "Only what is of this user.")
-  static let label = Self(name: "label", schema: .text, summary: "Only what bears this label, as NAME=VALUE.")
+  static let user = Self(name: "user", schema: .text, summary: "Filter by user.")
+  static let label = Self(name: "label", schema: .text, summary: "Filter by label, as NAME=VALUE.")
   static let text = Self(
     name: "text",
     schema: .text,
-    summary: "Only what has this in its id, name or command, in whatever case."
+    summary: "Filter by text in the ID, name or command, ignoring case."
   )
 }

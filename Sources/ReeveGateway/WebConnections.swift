@@ -30,7 +30,8 @@ final class WebConnections: Sendable {
         guard state.counts[caller.user, default: 0] < Self.userMax else {
           throw Refusal(
             .unavailable,
-            "You have \(Self.userMax) connections, which is the limit. Close some of them."
+            "you have reached the limit of \(Self.userMax) connections",
+            hint: "close some of them"
           )
         }
         state.users[connection] = caller.user

@@ -18,14 +18,16 @@ package struct WebSettings: Sendable {
       throw Refusal(
         .invalid,
         field: "--http-cert",
-        "can't read a certificate from \(certificate.quoted). Use a readable file in PEM format."
+        "can't read a certificate from \(certificate.quoted)",
+        hint: "use a readable file in PEM format"
       )
     }
     guard let privateKey = try? NIOSSLPrivateKey(file: key, format: .pem) else {
       throw Refusal(
         .invalid,
         field: "--http-key",
-        "can't read a private key from \(key.quoted). Use a readable file in PEM format, without a password."
+        "can't read a private key from \(key.quoted)",
+        hint: "use a readable file in PEM format, without a password"
       )
     }
     var tls = TLSConfiguration.makeServerConfiguration(
@@ -37,7 +39,8 @@ package struct WebSettings: Sendable {
       throw Refusal(
         .invalid,
         field: "--http-key",
-        "the key in \(key.quoted) doesn't match the certificate in \(certificate.quoted). Use the certificate's key."
+        "the key in \(key.quoted) doesn't match the certificate in \(certificate.quoted)",
+        hint: "use the certificate's key"
       )
     }
     (self.names, self.tls) = (names, tls)

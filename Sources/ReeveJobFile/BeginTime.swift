@@ -18,11 +18,17 @@ package enum BeginTime {
       throw Refusal(
         .invalid,
         field: field,
-        "invalid begin time \(text.quoted). Use a time such as 18:30, 2026-12-24T18:30, tomorrow or now+2h."
+        "invalid begin time \(text.quoted)",
+        hint: "use a time such as 18:30, 2026-12-24T18:30, tomorrow or now+2h"
       )
     }
     guard begin.microseconds - now.microseconds <= Limits.timeLimit.microseconds else {
-      throw Refusal(.invalid, field: field, "the begin time \(text.quoted) is more than ten years away.")
+      throw Refusal(
+        .invalid,
+        field: field,
+        "begin time \(text.quoted) is more than ten years away",
+        hint: "use an earlier time"
+      )
     }
     return begin
   }

@@ -73,17 +73,14 @@ private struct CriteriaReader {
           .invalid,
           at: node,
           field: "\(path).\(key.rawValue)",
-          "only a label has \(key.rawValue). Leave it out, or write \"label\" for \"term\"."
+          "only a label term can have \(key.rawValue)",
+          hint: "leave it out, or use \"label\" instead of \"term\""
         )
       }
       let word = document.string(term)
       guard let factor = PriorityCriteria.Factor.named.first(where: { $0.word == word }) else {
-        throw document.refusal(
-          .invalid,
-          at: term,
-          field: "\(path).term",
-          PriorityCriteria.Factor.unknown(word)
-        )
+        let unknown = PriorityCriteria.Factor.unknown(word)
+        throw document.refusal(.invalid, at: term, field: "\(path).term", unknown.message, hint: unknown.hint)
       }
       return factor
     case (nil, let label?):
@@ -122,7 +119,7 @@ private struct CriteriaReader {
     do throws(Refusal) {
       return try Quantity.duration(document.string(node), field: path).seconds
     } catch {
-      throw document.refusal(error.code, at: node, field: path, error.message)
+      throw document.refusal(error.code, at: node, field: path, error.message, hint: error.hint)
     }
   }
 
@@ -144,7 +141,13 @@ private struct CriteriaReader {
     do throws(Refusal) {
       try validate()
     } catch {
-      throw document.refusal(error.code, at: node(of: error.field), field: error.field, error.message)
+      throw document.refusal(
+        error.code,
+        at: node(of: error.field),
+        field: error.field,
+        error.message,
+        hint: error.hint
+      )
     }
   }
 
@@ -163,7 +166,8 @@ private struct CriteriaReader {
       .unknownKey,
       at: node,
       field: path,
-      "\(word.quoted) is no key here.\(suggestion(for: word, among: known)) Keys: \(known.joined(separator: ", "))."
+      "unknown key \(word.quoted)",
+      hint: suggestion(for: word, among: known) ?? "use one of: \(known.joined(separator: ", "))"
     )
   }
 
@@ -172,7 +176,8 @@ private struct CriteriaReader {
       .invalid,
       at: node,
       field: path,
-      "\(document.written(node).quoted) is wrong here. Write \(right)."
+      "invalid value \(document.written(node).quoted)",
+      hint: "use \(right)"
     )
   }
 }

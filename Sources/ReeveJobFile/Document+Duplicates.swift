@@ -40,7 +40,7 @@ extension Document {
   static func duplicate(_ key: Int, _ nodes: [Node], source: [UInt8], decoded: [UInt8]) -> Refusal {
     let name = String(decoding: nodes[key].text(source: source, decoded: decoded), as: UTF8.self)
     let position = TextPosition(of: Int(nodes[key].offset), in: source)
-    return Refusal(.duplicate, "\(position): the key \(name.quoted) comes twice. Keep one.")
+    return Refusal(.duplicate, "\(position): duplicate key \(name.quoted)", hint: "remove one of them")
   }
 }
 

@@ -112,9 +112,15 @@ package struct Document: Sendable {
 
 extension Document {
   /// Creates a refusal about a node. The message begins with the node's position.
-  package func refusal(_ code: Refusal.Code, at node: Int, field: String = "", _ message: String) -> Refusal {
+  package func refusal(
+    _ code: Refusal.Code,
+    at node: Int,
+    field: String = "",
+    _ message: String,
+    hint: String = ""
+  ) -> Refusal {
     let position = TextPosition(of: Int(nodes[node].offset), in: source)
-    return Refusal(code, field: field, "\(position): \(message)")
+    return Refusal(code, field: field, "\(position): \(message)", hint: hint)
   }
 }
 

@@ -11,10 +11,9 @@ package func clockWarning(_ clock: BootClock) -> String? {
   let lead = clock.lead
   guard lead > .seconds(60) else { return nil }
   let recorded = clock.now().wall.microseconds
-  return "the journal was last written at \(text(recorded)), and this machine's clock says "
-    + "\(text(recorded - lead.microseconds)): until it says so too, everything that happens is recorded as of the former. "
-    + "If this clock is wrong, set it; if that one was, times will be right again after "
-    + "\(Int(lead.seconds.rounded(.up))) s."
+  return "the journal was last written at \(text(recorded)), but this machine's clock shows "
+    + "\(text(recorded - lead.microseconds)); events get the later time for the next "
+    + "\(Int(lead.seconds.rounded(.up))) s, unless you correct the clock"
 }
 
 private func text(_ microseconds: Int64) -> String {

@@ -22,7 +22,7 @@ struct LocalLogins: Sendable {
     LoginSocket.serve(
       at: "\(isService ? LoginSocket.serviceDirectory : data)/\(LoginSocket.name)",
       isPublic: true,
-      onFailure: { log.error("no login socket for local users", metadata: ["reason": "\($0)"]) },
+      onFailure: { log.error("login socket for local users failed", metadata: ["reason": "\($0)"]) },
       handle: { request in request.answer(Result { () throws(Refusal) in try login(of: request.user) }) }
     )
   }
@@ -31,8 +31,8 @@ struct LocalLogins: Sendable {
     guard let access = user == 0 || user == geteuid() ? .operator : access else {
       throw Refusal(
         .denied,
-        "This cluster is only for \(userName(of: geteuid())). To share it with the users of this machine, "
-          + "start it with --local-access user."
+        "this cluster is only for the user \(userName(of: geteuid()))",
+        hint: "to share it with the users of this machine, start it with --local-access user"
       )
     }
     let token = UserToken(caller: Caller(user: userName(of: user), access: access), for: Self.lifetime)

@@ -75,8 +75,9 @@ extension WebSettings {
     throw Refusal(
       .invalid,
       field: "--http",
-      "\(http) isn't a loopback address, and the web page has no certificate. Add --http-cert and --http-key, or "
-        + "use --http 127.0.0.1:\(http.port) and a tunnel: ssh -L \(http.port):127.0.0.1:\(http.port) HOST"
+      "\(http) isn't a loopback address, and the web page has no certificate",
+      hint: "add --http-cert and --http-key, or use --http 127.0.0.1:\(http.port) and a tunnel: ssh -L "
+        + "\(http.port):127.0.0.1:\(http.port) HOST"
     )
   }
 }

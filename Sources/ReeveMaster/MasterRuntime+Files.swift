@@ -37,16 +37,16 @@ extension MasterRuntime {
     guard silent.isEmpty else {
       throw Refusal(
         .unavailable,
-        "Files may be left on \(silent.sorted().joined(separator: ", ")), which can't be reached. Run the command again when "
-          + "the nodes are back."
+        "files may be left on unreachable nodes: \(silent.sorted().joined(separator: ", "))",
+        hint: "run the command again when the nodes are back"
       )
     }
     guard let missing = jobs.first(where: { !found.contains($0) }) else { return }
     throw Refusal(
       .notFound,
       field: "job",
-      "No files of job \"\(missing)\" were found on any node that is up. If `reeve nodes` shows a lost "
-        + "node, run the command again when it is back."
+      "no files of job \"\(missing)\" found on any node that is up",
+      hint: "if `reeve nodes` shows a lost node, run the command again when it is back"
     )
   }
 

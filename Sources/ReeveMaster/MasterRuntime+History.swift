@@ -33,7 +33,7 @@ extension MasterRuntime {
       commitTimes.fill(&views)
       for i in views.indices where views[i].details != nil { try completeDetails(of: &views[i]) }
     } catch {
-      log.error("history", metadata: ["tasks": "\(views.count)", "reason": "\(error)"])
+      log.error("task history not readable", metadata: ["tasks": "\(views.count)", "reason": "\(error)"])
     }
   }
 
@@ -104,11 +104,12 @@ extension TaskView {
     let location = node.isEmpty ? "" : " on node \(node.quoted)"
     let message = details?.end?.message ?? ""
     return switch state {
-    case .succeeded: "It has completed\(location)."
+    case .succeeded: "The task completed\(location)."
     case .cancelled:
-      "It was cancelled\(reason == .jobStopped ? ": too many tasks of its job had failed" : "")."
-    case .skipped: "It was not needed: the failure that it waits for did not come."
-    case .failed where isSkipped: "It was \(message.isEmpty ? "not run: a dependency failed" : message)."
+      "The task was cancelled\(reason == .jobStopped ? " because too many tasks of its job failed" : "")."
+    case .skipped: "The task wasn't needed, because it only runs after a failure that didn't happen."
+    case .failed where isSkipped:
+      "The task was \(message.isEmpty ? "not run: a dependency failed" : message)."
     default: message.isEmpty ? sentenceOfFailure : "\(sentenceOfFailure) \(message)"
     }
   }

@@ -52,7 +52,11 @@ extension MasterRuntime {
     do {
       return try await nodes.call(address) { [options] in try await $0.resize(request, options: options) }
     } catch {
-      throw Refusal(.unavailable, "Node \(request.node.quoted) does not answer; nothing may have changed.")
+      throw Refusal(
+        .unavailable,
+        "node \(request.node.quoted) doesn't answer, so the change may not have been made",
+        hint: "check the task with `reeve show`"
+      )
     }
   }
 

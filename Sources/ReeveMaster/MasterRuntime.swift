@@ -142,7 +142,9 @@ final class MasterRuntime: Sendable {
       clock.goOn(after: wall)
       compactor.appended(bytes: bytes, at: position)
     }
-    if let warning = clockWarning(clock) { log.warning("clock", metadata: ["warning": "\(warning)"]) }
+    if let warning = clockWarning(clock) {
+      log.warning("clock behind journal", metadata: ["reason": "\(warning)"])
+    }
     activeCredentials.replace(with: Set(core.state.credentials.records.keys))
     let term = try files.nextTerm(after: core.state.term, given)
     let writer = JournalWriter(
@@ -152,14 +154,14 @@ final class MasterRuntime: Sendable {
       tellDisk: { [self] in diskChanged($0) },
       perform: { [self] in perform($0) }
     ) { [log] error in
-      log.critical("the journal cannot be written, this master ends", metadata: ["reason": "\(error)"])
+      log.critical("journal write failed, exiting", metadata: ["reason": "\(error)"])
       exit(1)
     }
     let snapshot = files.restored.position
     writer.start(files)
     compactor.start()
     log.info(
-      "leading",
+      "became leader",
       metadata: [
         "term": "\(term)", "snapshot": "\(snapshot)", "jobs": "\(core.state.jobs.jobs.count)",
         "tasks": "\(core.state.jobs.taskCount)",
@@ -172,9 +174,9 @@ final class MasterRuntime: Sendable {
 
   private func diskChanged(_ shortage: JournalError?) {
     if let shortage {
-      log.error("the disk is low: nothing new is taken or started", metadata: ["reason": "\(shortage)"])
+      log.error("disk nearly full, not accepting or starting tasks", metadata: ["reason": "\(shortage)"])
     } else {
-      log.info("the disk has room again")
+      log.info("disk space recovered")
     }
     post(.diskChanged(isLow: shortage != nil))
   }
@@ -234,8 +236,9 @@ final class MasterRuntime: Sendable {
     guard bytes > JournalCapacity.payloadBytesMax else { return nil }
     return Refusal(
       .tooLarge,
-      "The job takes up to \(bytes >> 20) MiB in the journal; the most is \(JournalCapacity.payloadBytesMax >> 20) MiB. Split "
-        + "it into several jobs."
+      "the job takes up to \(bytes >> 20) MiB in the journal, but the limit is "
+        + "\(JournalCapacity.payloadBytesMax >> 20) MiB",
+      hint: "split it into several jobs"
     )
   }
 
@@ -302,7 +305,7 @@ final class MasterRuntime: Sendable {
     case .record(let entry): commitTimes.note(entry)
     case .assign(let session, let assignment):
       log.notice(
-        "a rack is given out",
+        "rack assigned to scheduler",
         metadata: [
           "rack": "\(assignment.name)", "generation": "\(assignment.generation)", "session": "\(session)",
         ]

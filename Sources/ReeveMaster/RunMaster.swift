@@ -96,7 +96,7 @@ private struct Ending {
     replica: succession.replica,
     isCopy: succession.replica != nil
   ) {
-    log.warning("files", metadata: ["warning": "\($0)"])
+    log.warning("journal problem", metadata: ["reason": "\($0)"])
   }
   let runtime = MasterRuntime(
     cluster: files.cluster,
@@ -172,7 +172,7 @@ extension Gateway {
       group.addTask(priority: .high) {
         do { try await serve(at: address) { opened.give(.success($0)) } } catch {
           opened.give(.failure(error))
-          log.error("no HTTP", metadata: ["address": "\(address)", "reason": "\(error)"])
+          log.error("web server failed", metadata: ["address": "\(address)", "reason": "\(error)"])
         }
         for await _ in AsyncStream<Never>.makeStream().stream {}
       }

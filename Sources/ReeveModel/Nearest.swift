@@ -19,9 +19,9 @@ package func nearest(to word: String, among known: some Sequence<String>) -> Str
   return best
 }
 
-/// The end of a message about an unknown word: ` Did you mean "memory"?`. Empty: no word is near.
-package func suggestion(for word: String, among known: some Sequence<String>) -> String {
-  nearest(to: word, among: known).map { " Did you mean \($0.quoted)?" } ?? ""
+/// The hint for an unknown word: `did you mean "memory"?`. `nil`: no word is near.
+package func suggestion(for word: String, among known: some Sequence<String>) -> String? {
+  nearest(to: word, among: known).map { "did you mean \($0.quoted)?" }
 }
 
 /// Computes the optimal string alignment distance over bytes, with three rows in memory.

@@ -25,20 +25,19 @@ extension Quantity {
     return TimeSpan(microseconds: try sum(0, amount.scaled(by: 1_000_000), shown: text, field))
   }
 
-  private static let timeExamples = #"Write a time such as "90s", "10m", "1h30m" or "1:00:00"."#
+  private static let timeExamples =
+    "use a number with a unit, such as 90s, 10m or 1h30m, or a form such as 1:00:00"
 
   private static func notADuration(_ text: String, _ field: String) -> Refusal {
-    Refusal(.invalid, field: field, "\(text.quoted) is no length of time. \(timeExamples)")
+    Refusal(.invalid, field: field, "invalid duration \(text.quoted)", hint: timeExamples)
   }
 
   private static func withoutUnit(_ text: String, _ field: String) -> Refusal {
     Refusal(
       .invalid,
       field: field,
-      """
-      \(text.quoted) has no unit. Write \((text + "s").quoted) or \((text + "m").quoted); \
-      only a number without quotes in a file counts seconds.
-      """
+      "duration \(text.quoted) has no unit",
+      hint: "use \((text + "s").quoted) or \((text + "m").quoted)"
     )
   }
 
@@ -52,7 +51,7 @@ extension Quantity {
       let (sum, overflow) = total.addingReportingOverflow(more)
       if !overflow && sum <= Limits.timeLimit.microseconds { return sum }
     }
-    throw Refusal(.invalid, field: field, "\(shown()) is more than ten years. \(timeExamples)")
+    throw Refusal(.invalid, field: field, "duration \(shown()) is longer than ten years", hint: timeExamples)
   }
 
   private static func takeUnit(from text: inout Substring.UTF8View) -> String {
@@ -82,7 +81,8 @@ extension Quantity {
       throw Refusal(
         .invalid,
         field: field,
-        "\(text.quoted) could mean hours or minutes. Write \((text + ":00").quoted) or \(("0:" + text).quoted)."
+        "duration \(text.quoted) could mean hours or minutes",
+        hint: "use \((text + ":00").quoted) or \(("0:" + text).quoted)"
       )
     }
     var scales: [Int64] = [3_600_000_000, 60_000_000, 1_000_000]

@@ -12,6 +12,22 @@ extension Quantity {
     return "\(bytes)B"
   }
 
+  /// Formats a size for a message. If the exact form has more than four digits, it is rounded to one decimal.
+  package static func text(bytes: Int64, rounding rule: FloatingPointRoundingRule) -> String {
+    let units = [("EiB", 60), ("PiB", 50), ("TiB", 40), ("GiB", 30), ("MiB", 20), ("KiB", 10)]
+    let exact = text(bytes: bytes)
+    guard exact.utf8.prefix(while: { (0x30...0x39).contains($0) }).count > 4,
+      let (unit, shift) = units.first(where: { bytes >> $0.1 > 0 })
+    else { return exact }
+    let tenths = Int64((Double(bytes) / Double(Int64(1) << shift) * 10).rounded(rule))
+    return hundredths(whole: tenths / 10, tenths % 10 * 10) + unit
+  }
+
+  /// Formats a number of CPUs with its noun: `1 CPU`, `0.5 CPUs`.
+  package static func words(cpuMillis: Int64) -> String {
+    text(cpuMillis: cpuMillis) + (cpuMillis == 1_000 ? " CPU" : " CPUs")
+  }
+
   /// Formats a number of cores: `2`, `0.5`, `0.125`.
   package static func text(cpuMillis: Int64) -> String {
     let (whole, rest) = cpuMillis.magnitude.quotientAndRemainder(dividingBy: 1_000)

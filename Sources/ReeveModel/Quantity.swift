@@ -14,10 +14,8 @@ package enum Quantity {
       throw Refusal(
         .invalid,
         field: field,
-        """
-        \(text.quoted) has no unit. Write \((text + "MiB").quoted) or \((text + "B").quoted); \
-        only a number without quotes in a file counts bytes.
-        """
+        "size \(text.quoted) has no unit",
+        hint: "use \((text + "MiB").quoted) or \((text + "B").quoted)"
       )
     }
     guard let scale = scale(ofSizeUnit: unit) else { throw notASize(text, field) }
@@ -33,14 +31,15 @@ package enum Quantity {
   /// Parses a number of cores into thousandths: `2`, `0.5`, `500m`.
   package static func cpuMillis(_ text: String, field: String) throws(Refusal) -> Int64 {
     guard let (amount, unit) = split(text), unit.isEmpty || unit == "m" else {
-      throw Refusal(.invalid, field: field, "\(text.quoted) is no number of cores. \(cpuExamples)")
+      throw Refusal(.invalid, field: field, "invalid number of CPUs \(text.quoted)", hint: cpuExamples)
     }
     try refuseNegative(amount, text.quoted, field, cpuExamples)
     guard let millis = amount.scaled(by: unit == "m" ? 1 : 1_000), millis <= Limits.cpuMillis else {
       throw Refusal(
         .invalid,
         field: field,
-        "\(text.quoted) is more than a million cores. \(cpuExamples)"
+        "\(text.quoted) is more than a million CPUs",
+        hint: cpuExamples
       )
     }
     return millis
@@ -54,7 +53,7 @@ package enum Quantity {
     _ examples: String
   ) throws(Refusal) {
     guard amount.isNegative, !amount.isZero else { return }
-    throw Refusal(.invalid, field: field, "\(shown()) is negative. \(examples)")
+    throw Refusal(.invalid, field: field, "\(shown()) is negative", hint: examples)
   }
 
   /// Splits a text into a number and its unit. Spaces between them are dropped.
@@ -66,11 +65,11 @@ package enum Quantity {
   }
 
   private static let cpuExamples =
-    #"Write a number of cores such as 2 or 0.5, or thousandths such as "500m"."#
-  private static let sizeExamples = #"Write a size such as "512MiB", "1.5GiB" or "100MB"."#
+    "use a number such as 2 or 0.5, or thousandths such as 500m"
+  private static let sizeExamples = "use a number with a unit, such as 512MiB, 1.5GiB or 100MB"
 
   private static func notASize(_ text: String, _ field: String) -> Refusal {
-    Refusal(.invalid, field: field, "\(text.quoted) is no size. \(sizeExamples)")
+    Refusal(.invalid, field: field, "invalid size \(text.quoted)", hint: sizeExamples)
   }
 
   private static func bytes(
@@ -81,7 +80,7 @@ package enum Quantity {
   ) throws(Refusal) -> Int64 {
     try refuseNegative(amount, shown(), field, sizeExamples)
     guard let bytes = amount.scaled(by: scale), bytes <= Limits.bytes else {
-      throw Refusal(.invalid, field: field, "\(shown()) is more than 1EiB. \(sizeExamples)")
+      throw Refusal(.invalid, field: field, "size \(shown()) is more than 1EiB", hint: sizeExamples)
     }
     return bytes
   }

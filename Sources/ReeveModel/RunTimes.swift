@@ -26,7 +26,8 @@ package enum RunTimes: Hashable, Sendable {
         throw Refusal(
           .invalid,
           field: field,
-          "\(text.quoted) has its longer time first. Write \"uniform:\(ends[1])-\(ends[0])\"."
+          "the range \(text.quoted) is descending",
+          hint: "use \"uniform:\(ends[1])-\(ends[0])\""
         )
       }
       self = .uniform(least...most)
@@ -45,10 +46,8 @@ package enum RunTimes: Hashable, Sendable {
     Refusal(
       .invalid,
       field: field,
-      """
-      \(text.quoted) says no run time. Write a time such as "100ms", "uniform:1s-5s", "exponential:2s" or \
-      "trace:FILE" for recorded ones.
-      """
+      "invalid run time \(text.quoted)",
+      hint: "use a form such as \"100ms\", \"uniform:1s-5s\", \"exponential:2s\" or \"trace:FILE\""
     )
   }
 

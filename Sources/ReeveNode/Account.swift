@@ -85,7 +85,7 @@ package struct Account: Equatable, Sendable {
       }
     }
     guard lchown(directory, user, gid_t.max) == 0 else {
-      throw FileError(action: "give \(directory) to \(name)", errno: errno)
+      throw FileError(action: "change the owner of \(directory) to \(name)", errno: errno)
     }
   }
 }

@@ -5,7 +5,7 @@ package struct FileError: Error, CustomStringConvertible {
   package let action: String
   package let errno: Int32
 
-  package var description: String { "cannot \(action): \(String(cString: strerror(errno)))" }
+  package var description: String { "can't \(action): \(String(cString: strerror(errno)))" }
 }
 
 /// Calls to the file system.
@@ -13,7 +13,7 @@ enum Files {
   /// Creates a directory that only this user can enter, unless it exists already.
   static func makeDirectory(_ path: String) throws(FileError) {
     guard mkdir(path, 0o700) == 0 || errno == EEXIST else {
-      throw FileError(action: "make the directory \(path)", errno: errno)
+      throw FileError(action: "create the directory \(path)", errno: errno)
     }
   }
 
@@ -26,7 +26,7 @@ enum Files {
 
   static func makeEmptyFile(_ path: String) throws(FileError) {
     let file = Glibc.open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0o600)
-    guard file >= 0 else { throw FileError(action: "make \(path)", errno: errno) }
+    guard file >= 0 else { throw FileError(action: "create \(path)", errno: errno) }
     close(file)
   }
 

@@ -20,9 +20,9 @@ package struct HealthProbe: Sendable {
     switch command.run() {
     case .ended(.code(0), output: _): nil
     case .ended(let exit, let output): Self.lastLine(of: output) ?? Self.words(of: exit)
-    case .late: "the health check did not end within \(timeout.inWords)"
-    case .stuck(let group): "the health check of before, process \(group), cannot be ended"
-    case .notStarted(let error): "the health check cannot be started: \(error)"
+    case .late: "the health check timed out after \(timeout.inWords)"
+    case .stuck(let group): "can't stop the previous health check (process \(group))"
+    case .notStarted(let error): "can't start the health check: \(error)"
     }
   }
 
@@ -43,7 +43,7 @@ package struct HealthProbe: Sendable {
   private static func words(of exit: ProcessEnd.Exit) -> String {
     switch exit {
     case .code(let code): "the health check exited with \(code)"
-    case .signal(let signal): "the health check was ended by signal \(signal)"
+    case .signal(let signal): "the health check was killed by signal \(signal)"
     }
   }
 }

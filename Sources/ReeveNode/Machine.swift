@@ -35,7 +35,7 @@ package struct Machine: Equatable, Sendable {
   package static func capacityBytes(of directory: String) throws(FileError) -> UInt64 {
     var found = statvfs()
     guard statvfs(directory, &found) == 0 else {
-      throw FileError(action: "ask for the size of \(directory)", errno: errno)
+      throw FileError(action: "get the size of \(directory)", errno: errno)
     }
     return UInt64(found.f_blocks) * UInt64(found.f_frsize)
   }
@@ -44,7 +44,7 @@ package struct Machine: Equatable, Sendable {
   package static func availableBytes(in directory: String) throws(FileError) -> UInt64 {
     var found = statvfs()
     guard statvfs(directory, &found) == 0 else {
-      throw FileError(action: "ask for the room in \(directory)", errno: errno)
+      throw FileError(action: "get the free space in \(directory)", errno: errno)
     }
     return UInt64(found.f_bavail) * UInt64(found.f_frsize)
   }

@@ -48,7 +48,7 @@ package struct NodeDirectory: Sendable {
   package func write() throws(FileError) {
     let name = "\(path)/health"
     let file = open(name, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0o600)
-    guard file >= 0 else { throw FileError(action: "open \(name) to write", errno: errno) }
+    guard file >= 0 else { throw FileError(action: "open \(name) for writing", errno: errno) }
     defer { close(file) }
     let block = [UInt8](repeating: UInt8(ascii: "\n"), count: 512)
     guard pwrite(file, block, block.count, 0) == block.count else {
@@ -60,7 +60,7 @@ package struct NodeDirectory: Sendable {
   package func room() throws(FileError) -> FreeSpace {
     var found = statvfs()
     guard statvfs(path, &found) == 0 else {
-      throw FileError(action: "ask for the room in \(path)", errno: errno)
+      throw FileError(action: "get the free space in \(path)", errno: errno)
     }
     let unit = UInt64(found.f_frsize)
     return FreeSpace(

@@ -99,7 +99,7 @@ package struct OutputLog: Sendable {
     defer { close(file) }
     var found = stat()
     guard fstat(file, &found) == 0, found.st_mode & S_IFMT == S_IFREG else {
-      throw FileError(action: "read \(path), which is no file", errno: EINVAL)
+      throw FileError(action: "read \(path), which isn't a regular file", errno: EINVAL)
     }
     return try piece(of: file, path, found, from: offset, atMost: count)
   }

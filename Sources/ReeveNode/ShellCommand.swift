@@ -72,7 +72,7 @@ package final class ShellCommand: Sendable {
     guard pipe(&ends) == 0, ends.allSatisfy({ fcntl($0, F_SETFD, FD_CLOEXEC) == 0 }),
       // Only this end may be non-blocking, because the other one is the command's own output.
       fcntl(ends[0], F_SETFL, O_NONBLOCK) == 0
-    else { return .notStarted(FileError(action: "make a pipe", errno: errno)) }
+    else { return .notStarted(FileError(action: "create a pipe", errno: errno)) }
     defer { Glibc.close(ends[0]) }
     let started = start(writingTo: ends[1])
     Glibc.close(ends[1])

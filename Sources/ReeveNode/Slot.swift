@@ -27,7 +27,7 @@ package struct Slot: Hashable, Sendable {
   package func renew(in directory: String) throws(FileError) {
     let work = "\(directory)/\(path)/work"
     guard rmdir(work) == 0 || errno == ENOENT else {
-      throw FileError(action: "use \(path), in which another task has left something", errno: errno)
+      throw FileError(action: "use \(path), which contains files of another task", errno: errno)
     }
     try Files.makeDirectory(work)
   }
@@ -79,7 +79,7 @@ package struct Slot: Hashable, Sendable {
     var found = stat()
     // A hard link could lead to any file.
     guard fstat(file, &found) == 0, found.st_mode & S_IFMT == S_IFREG, found.st_nlink == 1 else {
-      throw FileError(action: "write to \(messages), which is no file of its own", errno: EINVAL)
+      throw FileError(action: "write to \(messages), which isn't a regular file of its own", errno: EINVAL)
     }
     let bytes = line + [UInt8(ascii: "\n")]
     guard write(file, bytes, bytes.count) == bytes.count else {

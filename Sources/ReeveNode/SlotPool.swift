@@ -151,7 +151,7 @@ package struct SlotPool {
     guard lstat(path, &found) == 0 else {
       if errno == ENOENT || errno == ENOTDIR { return }
       if errno == EACCES, Files.unlock("\(directory)/slots") { return try moveAway(slot, to: wanted) }
-      throw FileError(action: "look at \(slot.path)", errno: errno)
+      throw FileError(action: "inspect \(slot.path)", errno: errno)
     }
     guard found.st_mode & S_IFMT == S_IFDIR else {
       guard unlink(path) == 0 else { throw FileError(action: "remove \(slot.path)", errno: errno) }

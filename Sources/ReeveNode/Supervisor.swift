@@ -245,10 +245,10 @@ package enum SupervisorError: Error, CustomStringConvertible {
   package var description: String {
     switch self {
     case .cannotConnect(let directory, let errno):
-      "cannot connect to \(directory)/spawn.sock: \(String(cString: strerror(errno)))"
-    case .cannotStart(let executable, let reason): "cannot start \(executable): \(reason)"
+      "can't connect to \(directory)/spawn.sock: \(String(cString: strerror(errno)))"
+    case .cannotStart(let executable, let reason): "can't start \(executable): \(reason)"
     case .noAnswer(let directory):
-      "the supervisor of \(directory) does not answer; see \(directory)/spawn.log"
+      "the supervisor of \(directory) doesn't answer; see \(directory)/spawn.log"
     }
   }
 }

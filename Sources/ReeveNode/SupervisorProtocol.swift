@@ -94,20 +94,26 @@ extension SpawnRequest {
   /// - Throws: a sentence that says which limit is exceeded.
   package func validate() throws(SpawnLimit) {
     guard directory.utf8.count <= Self.pathBytesMax else {
-      throw SpawnLimit("its directory has \(directory.utf8.count) bytes, and may have \(Self.pathBytesMax)")
+      throw SpawnLimit(
+        "the path of the task's directory has \(directory.utf8.count) bytes, but the limit is "
+          + "\(Self.pathBytesMax)"
+      )
     }
     for file in [outputFiles.stdout, outputFiles.stderr] {
       guard let bytes = file?.utf8.count, bytes > Self.pathBytesMax else { continue }
-      throw SpawnLimit("the path of its output file has \(bytes) bytes, and may have \(Self.pathBytesMax)")
+      throw SpawnLimit(
+        "the path of the task's output file has \(bytes) bytes, but the limit is \(Self.pathBytesMax)"
+      )
     }
     for (strings, what) in [(arguments, "arguments"), (environment, "environment variables")] {
       guard strings.count <= Self.stringsMax else {
-        throw SpawnLimit("it has \(strings.count) \(what), and may have \(Self.stringsMax)")
+        throw SpawnLimit("the task has \(strings.count) \(what), but the limit is \(Self.stringsMax)")
       }
       // Longer words may still contain placeholders. Linux accepts them on machines with large pages.
       guard strings.allSatisfy({ $0.utf8.count <= Limits.argumentBytes }) else {
         throw SpawnLimit(
-          "one of its \(what) has more than \(Limits.argumentBytes) bytes. Pass long values in a file"
+          "one of the task's \(what) has more than \(Limits.argumentBytes) bytes; pass long values "
+            + "in a file"
         )
       }
     }
@@ -117,11 +123,14 @@ extension SpawnRequest {
     }
     guard bytes <= Self.bytesMax else {
       throw SpawnLimit(
-        "its arguments and variables have at least \(bytes) bytes, and may have \(Self.bytesMax)"
+        "the task's arguments and variables have at least \(bytes) bytes, but the limit is "
+          + "\(Self.bytesMax)"
       )
     }
     guard tag.count <= Self.tagBytesMax else {
-      throw SpawnLimit("its custom resources take \(tag.count) bytes, and may take \(Self.tagBytesMax)")
+      throw SpawnLimit(
+        "the task's custom resources take \(tag.count) bytes, but the limit is \(Self.tagBytesMax)"
+      )
     }
   }
 }

@@ -53,6 +53,8 @@ enum SupervisorSocket {
       guard ContinuousClock.now < deadline else { return }
       usleep(1_000)
     }
-    if status & 0xFF00 == 127 << 8 { throw .cannotStart(executable: executable, reason: "it is no program") }
+    if status & 0xFF00 == 127 << 8 {
+      throw .cannotStart(executable: executable, reason: "not an executable file")
+    }
   }
 }

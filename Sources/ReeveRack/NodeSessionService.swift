@@ -52,7 +52,7 @@ struct NodeSessionService: Reeve_V1_NodeSession.SimpleServiceProtocol {
       )
     } catch {
       process.log.notice(
-        "a node's stream ended",
+        "node disconnected",
         metadata: ["node": "\(node.value?.0.description ?? "?")", "reason": "\(error)"]
       )
       throw rpcError(for: error is WireError ? Refusal(ofRequest: error) : error)
@@ -66,22 +66,22 @@ struct NodeSessionService: Reeve_V1_NodeSession.SimpleServiceProtocol {
     answering outbox: Outbox<RackRuntime.NodeMessage>
   ) throws -> (NodeNumber, RackRuntime) {
     guard case .statement(let wire)? = message.message else {
-      throw RPCError(code: .invalidArgument, message: "A node's stream begins with its statement.")
+      throw RPCError(code: .invalidArgument, message: "a node's stream must start with its registration")
     }
     guard wire.`protocol` == protocolVersion else {
       throw RPCError(
         code: .failedPrecondition,
-        message: "The agent speaks protocol \(wire.`protocol`), this rack scheduler \(protocolVersion)."
+        message: "the agent uses protocol \(wire.`protocol`), but this rack scheduler uses \(protocolVersion)"
       )
     }
     guard let own = process.cluster.value else {
-      throw RPCError(code: .unavailable, message: "The rack scheduler has not heard from a master yet.")
+      throw RPCError(code: .unavailable, message: "the rack scheduler isn't connected to a master yet")
     }
     guard ClusterID(bytes: wire.cluster) == own else {
-      throw RPCError(code: .failedPrecondition, message: "The node belongs to another cluster.")
+      throw RPCError(code: .failedPrecondition, message: "the node belongs to another cluster")
     }
     guard let runtime = process.racks[RackNumber(wire.rack)] else {
-      throw RPCError(code: .unavailable, message: "This process does not serve rack \(wire.rack).")
+      throw RPCError(code: .unavailable, message: "this process doesn't serve rack \(wire.rack)")
     }
     var statement = try NodeRegistration(wire: wire)
     _ = try Address(parsing: statement.address)
@@ -92,7 +92,7 @@ struct NodeSessionService: Reeve_V1_NodeSession.SimpleServiceProtocol {
     runtime.nodes.insert(outbox, for: session)
     // The process may have stopped serving the rack meanwhile. It would then never close this stream.
     guard process.racks[RackNumber(wire.rack)] === runtime else {
-      throw RPCError(code: .unavailable, message: "This process does not serve rack \(wire.rack) any more.")
+      throw RPCError(code: .unavailable, message: "this process no longer serves rack \(wire.rack)")
     }
     runtime.post(.nodeConnected(session, statement))
     return (statement.node, runtime)
@@ -111,7 +111,10 @@ struct NodeSessionService: Reeve_V1_NodeSession.SimpleServiceProtocol {
       runtime.post(.nodeReported(session, node, report))
     case .heartbeat: runtime.post(.nodeBeat(session, node))
     case .statement, nil:
-      throw RPCError(code: .invalidArgument, message: "A statement is made once, at the start of a stream.")
+      throw RPCError(
+        code: .invalidArgument,
+        message: "a registration is only allowed at the start of a stream"
+      )
     }
   }
 }

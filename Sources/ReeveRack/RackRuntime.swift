@@ -72,7 +72,7 @@ final class RackRuntime: Sendable {
       nodes[session]?.post(.orders(orders))
     case .refuse(let session, let node, let reason):
       refused.increment()
-      log.warning("node refused", metadata: ["node": "\(node)", "reason": "\(reason)"])
+      log.warning("node rejected", metadata: ["node": "\(node)", "reason": "\(reason)"])
       nodes[session]?.post(.refused(reason))
     }
   }

@@ -41,8 +41,8 @@ struct RackSessionClient: Sendable {
   /// The other end of the stream and the rack, for the log.
   private var peer: String {
     switch tenure {
-    case .own(let name): "the master for rack \(name)"
-    case .standby: "the master for a rack to be given"
+    case .own(let name): "master (rack \(name))"
+    case .standby: "master (no rack yet)"
     }
   }
 
@@ -114,7 +114,7 @@ struct RackSessionClient: Sendable {
       let assignment = try RackAssignment(wire: wire)
       process.cluster.value = ClusterID(bytes: wire.cluster)
       if case .standby(let adopted) = tenure, assigned.value == nil {
-        log.notice("this process serves one more rack", metadata: ["rack": "\(assignment.name)"])
+        log.notice("serving another rack", metadata: ["rack": "\(assignment.name)"])
         adopted()
       }
       assigned.value = assignment
@@ -123,7 +123,7 @@ struct RackSessionClient: Sendable {
       runtime.post(.masterConnected(session, assignment))
     case .orders(let wire): runtime.post(.masterOrdered(session, try RackCommands(wire: wire)))
     case .heartbeat: break
-    case nil: throw RPCError(code: .invalidArgument, message: "The master sent a message without content.")
+    case nil: throw RPCError(code: .invalidArgument, message: "the master sent an empty message")
     }
   }
 }

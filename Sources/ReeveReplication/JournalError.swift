@@ -29,13 +29,16 @@ package struct JournalError: Error, Equatable, Sendable, CustomStringConvertible
   }
 
   package let code: Code
-  /// The problem, its location and a solution, for users.
+  /// The problem and its location, in the form of a `Refusal`.
   package let message: String
+  /// The next step. Empty: there is none.
+  package let hint: String
 
-  package init(_ code: Code, _ message: String) {
+  package init(_ code: Code, _ message: String, hint: String = "") {
     self.code = code
     self.message = message
+    self.hint = hint
   }
 
-  package var description: String { message }
+  package var description: String { hint.isEmpty ? message : "\(message); \(hint)" }
 }

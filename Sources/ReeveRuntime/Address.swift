@@ -14,7 +14,12 @@ package struct Address: Hashable, Sendable, CustomStringConvertible {
     guard let colon = text.lastIndex(of: ":"), let port = Int(text[text.index(after: colon)...]),
       (0...65535).contains(port), colon != text.startIndex
     else {
-      throw Refusal(.invalid, field: "address", "\(text.quoted) is not HOST:PORT, such as 127.0.0.1:7070.")
+      throw Refusal(
+        .invalid,
+        field: "address",
+        "invalid address \(text.quoted)",
+        hint: "use HOST:PORT, such as 127.0.0.1:7070"
+      )
     }
     var host = String(text[..<colon])
     if host.hasPrefix("["), host.hasSuffix("]") { host = String(host.dropFirst().dropLast()) }
@@ -36,11 +41,16 @@ extension [Address] {
     self = []
     for part in text.split(separator: ",") {
       do { append(try Address(parsing: String(part.drop { $0 == " " }))) } catch {
-        throw Refusal(error.code, field: field, error.message)
+        throw Refusal(error.code, field: field, error.message, hint: error.hint)
       }
     }
     guard !isEmpty else {
-      throw Refusal(.invalid, field: field, "No address in it: write HOST:PORT, or several with commas.")
+      throw Refusal(
+        .invalid,
+        field: field,
+        "no address given",
+        hint: "use HOST:PORT, or a comma-separated list of addresses"
+      )
     }
   }
 

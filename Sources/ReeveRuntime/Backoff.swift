@@ -70,18 +70,18 @@ struct AnswerTimeout: Sendable {
     do {
       try await stream(timeout.span)
       guard !Task.isCancelled else { return }
-      log.info("\(peer) ended the stream")
+      log.info("stream closed by peer", metadata: ["peer": "\(peer)"])
     } catch let dismissal as SessionRevoked {
-      log.notice("no more streams to \(peer)", metadata: ["reason": "\(dismissal.reason)"])
+      log.notice("session revoked", metadata: ["peer": "\(peer)", "reason": "\(dismissal.reason)"])
       return
     } catch {
       guard !Task.isCancelled else { return }
       // A denial lasts until an operator acts, so it is logged once.
       let denial = Refusal(error).flatMap { $0.code == .denied ? $0 : nil }
       if denial == nil {
-        log.notice("no stream to \(peer)", metadata: ["reason": "\(error)"])
+        log.notice("connection failed, retrying", metadata: ["peer": "\(peer)", "reason": "\(error)"])
       } else if let denial, denial != lastDenial {
-        log.error("access denied", metadata: ["reason": "\(denial.message)"])
+        log.error("access denied", metadata: ["reason": "\(denial.text)"])
       }
       lastDenial = denial
       wasTooSlow = error is PeerTimeout || (error as? RPCError)?.code == .deadlineExceeded

@@ -60,7 +60,7 @@ extension Refusal {
     } else if let error = error as? RPCError {
       self.init(status: error)
     } else if let error = error as? RuntimeError {
-      self.init(.unavailable, "The connection to the master failed: \(error.message)")
+      self.init(.unavailable, "the connection to the master failed: \(error.message)")
     } else {
       return nil
     }
@@ -79,7 +79,7 @@ extension Refusal {
     } else {
       guard let code = Code(error.code) else { return nil }
       let isAway = code == .unavailable
-      self.init(code, isAway ? "The master cannot be reached: \(error.message)" : error.message)
+      self.init(code, isAway ? "can't reach the master: \(error.message)" : error.message)
     }
   }
 }
@@ -143,7 +143,8 @@ struct StatusDetails: ServerInterceptor {
       return RPCError(
         Refusal(
           .syntax,
-          "The request of \(method) cannot be read: \(reason). Send it as proto/reeve/internal/v1 says."
+          "can't read the request of \(method): \(reason)",
+          hint: "encode it as the method's .proto file describes"
         )
       )
     }
@@ -152,10 +153,10 @@ struct StatusDetails: ServerInterceptor {
 
   private static func whyUnreadable(_ cause: (any Error)?) -> String? {
     switch cause {
-    case BinaryDecodingError.truncated?: "its bytes end in the middle of a field"
-    case BinaryDecodingError.invalidUTF8?: "a text in it is not UTF-8"
-    case BinaryDecodingError.messageDepthLimit?: "it is nested too deep"
-    case is BinaryDecodingError, is SwiftProtobufError: "its bytes are no such message"
+    case BinaryDecodingError.truncated?: "it ends in the middle of a field"
+    case BinaryDecodingError.invalidUTF8?: "a string in it isn't UTF-8"
+    case BinaryDecodingError.messageDepthLimit?: "it is nested too deeply"
+    case is BinaryDecodingError, is SwiftProtobufError: "it isn't a message of the expected type"
     default: nil
     }
   }

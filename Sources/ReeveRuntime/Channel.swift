@@ -61,7 +61,7 @@ package func makeChannel(
 /// A server didn't prove that it is the expected process. The client has sent it nothing.
 package struct UntrustedServer: Error, CustomStringConvertible {
   package let refusal: Refusal
-  package var description: String { refusal.message }
+  package var description: String { refusal.text }
 
   /// `nil`: the certificate is valid.
   fileprivate init?(
@@ -71,12 +71,18 @@ package struct UntrustedServer: Error, CustomStringConvertible {
     _ authority: AuthorityKey
   ) {
     let reason: String
+    var hint = "correct the address"
     do {
       let found = try authority.verify(certificate).name.kind
       guard found != kind else { return nil }
-      reason = "It is \(found.noun), not \(kind.noun). Correct the address."
-    } catch { reason = error.message }
-    refusal = Refusal(.denied, field: "certificate", "The server at \(address) isn't trusted. \(reason)")
+      reason = "it is \(found.noun), not \(kind.noun)"
+    } catch { (reason, hint) = (error.message, error.hint) }
+    refusal = Refusal(
+      .denied,
+      field: "certificate",
+      "the server at \(address) isn't trusted: \(reason)",
+      hint: hint
+    )
   }
 }
 

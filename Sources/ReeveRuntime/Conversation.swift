@@ -6,7 +6,7 @@ import Synchronization
 package struct PeerTimeout: Error, CustomStringConvertible {
   package let span: TimeSpan
   package init(span: TimeSpan) { self.span = span }
-  package var description: String { "nothing was heard for \(span)" }
+  package var description: String { "silent for \(span)" }
 }
 
 /// Converts the reason why a stream was ended for its other end. A gRPC server passes on only its own errors.

@@ -80,11 +80,12 @@ package struct TLSListenerFactory: HTTP2ServerTransport.ListenerFactory {
           }
         }
     } catch {
-      let reason = (error as? IOError).map { String(cString: strerror($0.errnoCode)) } ?? "Unknown host name"
+      let reason = (error as? IOError).map { String(cString: strerror($0.errnoCode)) } ?? "unknown host name"
       throw Refusal(
         .unavailable,
         field: "--address",
-        "can't listen on \(address): \(reason). Use an address of this machine with a free port."
+        "can't listen on \(address): \(reason)",
+        hint: "use an address of this machine with a free port"
       )
     }
   }

@@ -18,7 +18,7 @@ package final class ParentDeathPipe: Sendable {
   package init() throws(Refusal) {
     var ends: [Int32] = [-1, -1]
     guard pipe(&ends) == 0, ends.allSatisfy({ fcntl($0, F_SETFD, FD_CLOEXEC) == 0 }) else {
-      throw Refusal(.unavailable, "No pipe can be made: \(String(cString: strerror(errno)))")
+      throw Refusal(.unavailable, "can't create a pipe: \(String(cString: strerror(errno)))")
     }
     (childEnd, ownEnd) = (ends[0], ends[1])
   }

@@ -19,5 +19,5 @@ package func writeWhole(_ text: String, to path: String, mode: UInt32 = 0o600) t
 }
 
 private func unwritable(_ path: String) -> Refusal {
-  Refusal(.unavailable, field: "data", "\"\(path)\" cannot be written: \(String(cString: strerror(errno))).")
+  Refusal(.unavailable, field: "data", "can't write \"\(path)\": \(String(cString: strerror(errno)))")
 }

@@ -31,7 +31,7 @@ static size_t parsed;
 bool agent_connected(void) { return connection >= 0; }
 
 static void disconnect(const char *why) {
-  note("the agent's connection ends: %s", why);
+  note("agent disconnected reason=\"%s\"", why);
   close(connection);
   connection = -1;
   greeted = has_asked = waits_for_room = false;
@@ -41,7 +41,7 @@ static void disconnect(const char *why) {
 void agent_accept(int poll, int listener) {
   int fresh = accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
   if (fresh < 0) return;
-  if (connection >= 0) disconnect("another took its place");
+  if (connection >= 0) disconnect("replaced by a new connection");
   int size = SOCKET_BUFFER;
   setsockopt(fresh, SOL_SOCKET, SO_SNDBUF, &size, sizeof size);
   connection = fresh;
@@ -154,7 +154,7 @@ static bool hello(struct reader *r) {
   uint32_t version = take_u32(r);
   if (r->bad || greeted) return false;
   if (version != PROTOCOL_VERSION) {
-    note("the agent speaks version %u of the protocol, this supervisor %u", version, PROTOCOL_VERSION);
+    note("protocol mismatch agent=%u supervisor=%u", version, PROTOCOL_VERSION);
     return false;
   }
   greeted = true;
@@ -223,7 +223,7 @@ static bool fill(void) {
   ssize_t count = read(connection, in.bytes + in.length, in.capacity - in.length);
   if (count < 0 && (errno == EAGAIN || errno == EINTR)) return true;
   if (count <= 0) {
-    disconnect(count == 0 ? "it was closed" : strerror(errno));
+    disconnect(count == 0 ? "connection closed" : strerror(errno));
     return false;
   }
   in.length += (size_t)count;
@@ -245,7 +245,7 @@ void agent_receive(bool readable) {
     parsed += 4 + length;
     if (kind == FRAME_SPAWN) spawns++;
   }
-  if (bad) disconnect("what it sent is malformed");
+  if (bad) disconnect("malformed message");
 }
 
 // MARK: Answers
@@ -266,7 +266,7 @@ static void send_now(int poll) {
   if (count > 0) buffer_consume(&agent_out, (size_t)count);
   if (agent_out.length > UNSENT_MAX) {
     // It is told everything again when it comes back.
-    disconnect("it does not read");
+    disconnect("the agent isn't reading");
     return;
   }
   watch(poll, agent_out.length > 0);

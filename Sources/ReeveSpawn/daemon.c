@@ -54,7 +54,7 @@ int listen_for_agents(void) {
   mode_t before = umask(0177);
   bool bound = listener >= 0 && bind(listener, (struct sockaddr *)&address, sizeof address) == 0;
   umask(before);
-  if (!bound || listen(listener, 16) != 0) die("cannot listen as spawn.sock: %s", strerror(errno));
+  if (!bound || listen(listener, 16) != 0) die("cannot listen on spawn.sock: %s", strerror(errno));
   return listener;
 }
 

@@ -74,13 +74,13 @@ void exits_open(record_visitor visit) {
   put_header(&header);
   if (content.length >= HEADER_SIZE) {
     if (memcmp(content.bytes, header.bytes, HEADER_SIZE) != 0) {
-      die(NAME " is not a file of this version; move it away once its tasks need no report");
+      die(NAME " has another format version; move it away when its results are no longer needed");
     }
     size = (off_t)visit_records(&content, visit);
   }
   if (size < (off_t)content.length) {
-    note(NAME ": a torn tail of %zu bytes was cut", content.length - (size_t)size);
-    if (ftruncate(file, size) != 0) die("cannot cut " NAME ": %s", strerror(errno));
+    note("incomplete record cut file=" NAME " bytes=%zu", content.length - (size_t)size);
+    if (ftruncate(file, size) != 0) die("cannot truncate " NAME ": %s", strerror(errno));
   }
   if (size == 0) {
     put_bytes(&waiting, header.bytes, HEADER_SIZE);
@@ -118,14 +118,14 @@ void exits_flush(void) {
   if (write_all(file, &waiting)) {
     size += (off_t)waiting.length;
     waiting.length = 0;
-    if (failing) note(NAME " is written again");
+    if (failing) note("writing again file=" NAME);
     failing = false;
     return;
   }
-  if (!failing) note("cannot write " NAME ": %s; ends are kept in memory until it can", strerror(errno));
+  if (!failing) note("cannot write " NAME ": %s; results stay in memory meanwhile", strerror(errno));
   failing = true;
   // Half a record must not stand between whole ones.
-  if (ftruncate(file, size) != 0) note("cannot cut " NAME ": %s", strerror(errno));
+  if (ftruncate(file, size) != 0) note("cannot truncate " NAME ": %s", strerror(errno));
 }
 
 bool exits_should_compact(void) {
@@ -143,7 +143,7 @@ void exits_compact(void (*put_live)(void)) {
   size_when_compacted = done ? (off_t)waiting.length : size;
   waiting.length = 0;
   if (!done) {
-    note("cannot write " NEW_NAME ": %s; " NAME " goes on growing", strerror(errno));
+    note("cannot write " NEW_NAME ": %s; " NAME " keeps growing", strerror(errno));
     if (fresh >= 0) close(fresh);
     return;
   }

@@ -90,7 +90,7 @@ pid_t guard_pid(void) { return guard; }
 bool guard_take(struct reaped *reaped) {
   ssize_t count = read(notices[0], reaped, sizeof *reaped);
   if (count == 0) {
-    note("the guard is gone");
+    note("guard exited");
     close(notices[0]);
     notices[0] = -1;
     guard = 0;
@@ -124,7 +124,7 @@ static void resume(pid_t supervisor) {
   static uint64_t noted_ms;
   siginfo_t info = {0};
   if (waitid(P_PID, (id_t)supervisor, &info, WSTOPPED | WNOHANG) != 0 || info.si_pid == 0) return;
-  if (boot_ms() - noted_ms >= LOG_EVERY_MS) note("supervisor %d was stopped by a signal and is resumed", (int)supervisor);
+  if (boot_ms() - noted_ms >= LOG_EVERY_MS) note("stopped supervisor resumed pid=%d", (int)supervisor);
   noted_ms = boot_ms();
   kill(supervisor, SIGCONT);
 }
@@ -160,13 +160,13 @@ static void end_or_replace(pid_t supervisor, int status) {
   failures = births->is_ready ? 0 : failures + 1;
   births->is_ready = 0;
   if (WIFEXITED(status) && (WEXITSTATUS(status) == 0 || failures > 0)) _exit(WEXITSTATUS(status));
-  if (WIFSIGNALED(status)) note("supervisor %d was killed by signal %d", (int)supervisor, WTERMSIG(status));
+  if (WIFSIGNALED(status)) note("supervisor killed pid=%d signal=%d", (int)supervisor, WTERMSIG(status));
   if (failures >= FAILURES_MAX) _exit(1);
 }
 
 /// Forks don't inherit this. Only emulators of other processors refuse it: tasks still run there.
 static void adopt_orphans(void) {
-  if (prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) != 0) note("cannot become the reaper of orphans: %s", strerror(errno));
+  if (prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) != 0) note("cannot become a subreaper: %s", strerror(errno));
 }
 
 void guard_stand(void) {

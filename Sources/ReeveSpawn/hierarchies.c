@@ -364,7 +364,7 @@ static bool works(const struct hierarchy *hierarchy) {
 void hierarchies_prepare(void) {
   if (!guard_has_replaced()) end_former_places();
   find_places();
-  if (hierarchy_count == 0) note("no control groups: this user may not make any");
+  if (hierarchy_count == 0) note("no control groups: this user may not create any");
   note_places();
   int kept = 0;
   for (int i = 0; i < hierarchy_count; i++) {

@@ -221,7 +221,7 @@ static void end_leftovers(void) {
     left++;
   }
   if (left == 0) return;
-  note("%u tasks of an earlier supervisor are ended", left);
+  note("tasks of previous supervisor killed count=%u", left);
   for (int tries = 0; kill_chosen(is_left) && tries < GONE_TRIES; tries++) {
     nanosleep(&(struct timespec){.tv_nsec = 5000000}, NULL);
   }
@@ -297,7 +297,7 @@ void ledger_load(void) {
       end_unknown(task);
     }
   }
-  if (adopted > 0) note("%u tasks of the supervisor before go on", adopted);
+  if (adopted > 0) note("tasks of previous supervisor adopted count=%u", adopted);
   groups_clear();
   put_boot();
   exits_flush();

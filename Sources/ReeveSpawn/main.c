@@ -41,8 +41,8 @@ static uint64_t idle_since_ms, armed_for_ms = UINT64_MAX;
 static void usage(FILE *to) {
   fputs(
       "usage: reeve-spawn --directory DIR [--linger SECONDS] [--foreground] [--fork]\n"
-      "  --directory DIR   the node's directory: spawn.sock, spawn.pid, spawn.log and exits are kept there\n"
-      "  --linger SECONDS  exit after so long without agent or task (10); ends stay on disk\n"
+      "  --directory DIR   keep spawn.sock, spawn.pid, spawn.log and exits in this directory\n"
+      "  --linger SECONDS  exit after this time without an agent or task (default: 10)\n"
       "  --foreground      stay in the foreground, log to standard error\n"
       "  --fork            start tasks with fork(2), slower; for memory checkers\n",
       to);
@@ -113,7 +113,7 @@ static void take_order_to_end(const struct signalfd_siginfo *signal) {
   pid_t pid = (pid_t)signal->ssi_pid;
   enum sender sender = pid != 0 && pid == guard_pid() ? (enum sender)signal->ssi_int : sender_of(pid);
   if (sender == SENDER_TASK) {
-    if (signal->ssi_pid != last_sender) note("signal %u of process %u, a task's, is ignored", signal->ssi_signo, signal->ssi_pid);
+    if (signal->ssi_pid != last_sender) note("signal from task ignored signal=%u pid=%u", signal->ssi_signo, signal->ssi_pid);
     last_sender = signal->ssi_pid;
     return;
   }

@@ -114,7 +114,7 @@ void tasks_change(const struct command *command) {
   if (task == NULL || task->state != TASK_RUNNING) return;
   set_tag(task, command);
   if (task->group != NULL && !group_change(task->group, &command->limits)) {
-    note("attempt %llu keeps some limits: %s", (unsigned long long)task->attempt, strerror(errno));
+    note("some limits not changed attempt=%llu reason=\"%s\"", (unsigned long long)task->attempt, strerror(errno));
   }
   if (command->limits.memory > 0) oom_scores_reset(task);
   if (command->pins.any) pins_change(&command->pins, task->group, task->pid);
@@ -227,7 +227,7 @@ void tasks_carry_out_orders(struct buffer *out) {
 
 void tasks_shut_down(uint32_t grace_ms, uint8_t reason) {
   if (shutdown_reason == REASON_SHUTDOWN) return;
-  if (shutdown_reason == 0) note("shutting down; %u tasks run", living.count);
+  if (shutdown_reason == 0) note("shutting down tasks=%u", living.count);
   for (struct task *task = living.first; task != NULL; task = task->next) {
     if (shutdown_reason == 0) tasks_order_kill(task->attempt, reason, grace_ms);
     else if (task->reason == shutdown_reason) task->reason = reason;

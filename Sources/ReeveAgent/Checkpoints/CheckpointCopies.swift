@@ -82,11 +82,11 @@ final class CheckpointCopies: Sendable {
   /// Asks another node to take a copy, preferably one in another rack.
   /// - Returns: The reason why no node has taken it. `nil`: one has.
   func send(_ checkpoint: Checkpoint, of task: TaskNumber) async -> String? {
-    guard let own = address.value else { return "this agent has just begun" }
+    guard let own = address.value else { return "the agent has just started" }
     var request = Reeve_V1_CopyCheckpointRequest()
     request.checkpoint = Reeve_V1_Checkpoint(checkpoint, of: task)
     request.address = own.description
-    var problem = "there is no other node"
+    var problem = "no other node is available"
     do {
       var options = callOptions
       options.timeout = FetchTimeouts.time(for: try store.reader(of: checkpoint, task: "\(task)").size)
@@ -95,7 +95,7 @@ final class CheckpointCopies: Sendable {
         do {
           _ = try await call(holder.address) { try await $0.copy(asked, options: limits) }
           return nil
-        } catch { problem = "node \(holder.node.quoted) has not taken it: \(Self.words(error))" }
+        } catch { problem = "node \(holder.node.quoted) didn't accept it: \(Self.words(error))" }
       }
     } catch { problem = Self.words(error) }
     return problem
@@ -141,7 +141,7 @@ final class CheckpointCopies: Sendable {
   /// Tries once to fetch the newest checkpoint. In the last try, an older one is accepted.
   private func bring(_ task: TaskNumber, _ found: Found, isLast: Bool) async throws -> String? {
     let own = try store.list("\(task)")
-    var problem = found.silent.isEmpty ? nil : "\(found.silent.joined(separator: ", ")) did not answer"
+    var problem = found.silent.isEmpty ? nil : "\(found.silent.joined(separator: ", ")) didn't answer"
     for checkpoint in Set(own).union(found.addresses.keys).sorted(by: >) {
       var (failure, mayComeYet) = ("", false)
       if own.contains(checkpoint) {
@@ -162,10 +162,10 @@ final class CheckpointCopies: Sendable {
         }
       }
       if mayComeYet, !isLast {
-        log.info("checkpoint", metadata: ["task": "\(task)", "reason": "it is asked for again: \(failure)"])
+        log.info("checkpoint fetch failed, retrying", metadata: ["task": "\(task)", "reason": "\(failure)"])
         throw Interrupted()
       }
-      problem = "checkpoint \(checkpoint) cannot be had, the one before it counts: \(failure)"
+      problem = "checkpoint \(checkpoint) is unavailable, so the previous one is used: \(failure)"
     }
     return problem
   }
@@ -195,7 +195,7 @@ final class CheckpointCopies: Sendable {
       } catch let error as RPCError where error.code == .unimplemented {
         // The master has an older version, in which nodes keep no copies for others.
         return Found()
-      } catch { log.info("no master says who has checkpoints", metadata: ["reason": "\(Self.words(error))"]) }
+      } catch { log.info("checkpoint locations unavailable", metadata: ["reason": "\(Self.words(error))"]) }
       try await Task.sleep(for: Self.pause)
     }
   }
@@ -238,7 +238,7 @@ final class CheckpointCopies: Sendable {
     try CheckpointArchive.check(part)
     try store.keep(checkpoint, of: "\(task)") { path throws(DataError) in
       guard rename(part, path) != 0 else { return }
-      throw DataError(.system, "cannot rename \(part): \(String(cString: strerror(errno)))")
+      throw DataError(.system, "can't rename \(part): \(String(cString: strerror(errno)))")
     }
   }
 
@@ -285,7 +285,7 @@ final class CheckpointCopies: Sendable {
           try store.drop(name, upTo: AttemptID(.max))
         }
       } catch {
-        log.warning("old checkpoints are left", metadata: ["reason": "\(Self.words(error))"])
+        log.warning("old checkpoints not removed", metadata: ["reason": "\(Self.words(error))"])
       }
       try? await Task.sleep(for: .seconds(Self.sweepEvery))
     }

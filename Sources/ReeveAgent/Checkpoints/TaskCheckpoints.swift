@@ -189,7 +189,7 @@ final class TaskCheckpoints: Sendable {
         return
       } catch {
         guard error.kind == .damaged else { throw error }
-        note(attempt, "checkpoint \(checkpoint) is damaged, the one before it counts: \(error)")
+        note(attempt, "checkpoint \(checkpoint) is damaged, so the previous one is used: \(error)")
         try archive.remove(directory)
         try archive.make(directory)
       }
@@ -226,7 +226,7 @@ final class TaskCheckpoints: Sendable {
       }
       return ""
     } catch {
-      let problem = "the last checkpoint could not be saved: \(error)"
+      let problem = "the last checkpoint couldn't be saved: \(error)"
       note(attempt, problem)
       return problem
     }
@@ -283,7 +283,7 @@ final class TaskCheckpoints: Sendable {
         return stamp
       }
       guard rows.withLock({ $0[attempt]?.isRunning }) == true else {
-        throw DataError(.system, "its processes ended while it was written to")
+        throw DataError(.system, "the task's processes ended while the checkpoint was being written")
       }
       stamp = after
     }
@@ -328,13 +328,13 @@ final class TaskCheckpoints: Sendable {
         try store.drop(row.key, upTo: attempt)
         try await others?.drop(row.task, upTo: attempt)
       } catch {
-        log.warning("checkpoints are left", metadata: ["task": "\(row.key)", "reason": "\(error)"])
+        log.warning("old checkpoints not removed", metadata: ["task": "\(row.key)", "reason": "\(error)"])
       }
     }
   }
 
   private func note(_ attempt: AttemptID, _ problem: String) {
-    log.warning("checkpoint", metadata: ["attempt": "\(attempt)", "reason": "\(problem)"])
+    log.warning("checkpoint problem", metadata: ["attempt": "\(attempt)", "reason": "\(problem)"])
     rows.withLock { $0[attempt]?.status.problem = problem }
   }
 }

@@ -28,7 +28,7 @@ struct DataFetcher: Sendable {
       let isBusy = call?.code == .resourceExhausted
       log.log(
         level: isBusy ? .debug : .warning,
-        "data could not be fetched",
+        "data fetch failed",
         metadata: ["name": "\(item.name)", "from": "\(address)", "reason": "\(problem)"]
       )
       post(.fetchFailed(item, from: address, problem, isBusy: isBusy))

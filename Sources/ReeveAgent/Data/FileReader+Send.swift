@@ -29,7 +29,7 @@ extension FileReader {
       chunk.offset = UInt64(offset)
       chunk.data = Data(bytes)
       do { try await response.write(chunk) } catch {
-        throw DataError(.system, "the reader is gone: \(error)")
+        throw DataError(.system, "the receiver disconnected: \(error)")
       }
       offset += Int64(bytes.count)
     } while offset < size

@@ -28,7 +28,7 @@ final class PendingOutputs: Sendable {
         var outputs = rows[attempt] ?? TaskOutputs()
         try outputs.set(values)
         do { try files.write(Data(outputs.encoded()), of: attempt) } catch {
-          throw Refusal(.unavailable, "The node cannot keep this: \(error)")
+          throw Refusal(.unavailable, "the node can't store the values: \(error)")
         }
         rows[attempt] = outputs
       }

@@ -17,7 +17,8 @@ struct SharedData: Sendable {
         throw Refusal(
           .duplicate,
           field: "--share",
-          "\(share.set.quoted) is shared twice. Give each directory a name of its own."
+          "duplicate share \(share.set.quoted)",
+          hint: "give each directory its own name"
         )
       }
       directories.append(try SharedDirectory(set: share.set, path: share.directory, field: "--share"))

@@ -79,7 +79,7 @@ final class TaskData: Sendable {
   /// - Returns: The reason why an output couldn't be published. `nil`: there is no problem.
   func collect(_ attempt: AttemptID, in sandbox: String, publishing: Bool) -> String? {
     guard let manifest = manifests.read(attempt) else {
-      return publishing ? "What it was to write is not known any more: its manifest is gone." : nil
+      return publishing ? "The task's outputs are unknown, because its manifest is missing." : nil
     }
     store.unlink(manifest.inputs, from: sandbox)
     guard publishing, !manifest.outputs.isEmpty else { return nil }
@@ -88,7 +88,7 @@ final class TaskData: Sendable {
       post(.stored(stored))
       return nil
     } catch {
-      return "It ended well, but its output \(error)."
+      return "The command succeeded, but its output couldn't be published: \(error)."
     }
   }
 
@@ -113,7 +113,7 @@ final class TaskData: Sendable {
       do throws(DataError) {
         post(.stored(try store.publish(patterns, from: sandbox, set: set.text, origin: attempt)))
         reply.give(.success(()))
-      } catch { reply.give(.failure(Refusal(.invalid, field: "publish", "\(error)."))) }
+      } catch { reply.give(.failure(Refusal(.invalid, field: "publish", "\(error)"))) }
     }
     try await reply.value.get()
   }

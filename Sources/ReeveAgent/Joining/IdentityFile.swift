@@ -38,7 +38,8 @@ struct IdentityFile: Sendable {
       throw Refusal(
         .denied,
         field: "data",
-        "\"\(path)\" is damaged. Delete it, remove the node with `reeve nodes remove`, and join again."
+        "\"\(path)\" is damaged",
+        hint: "delete it, remove the node with `reeve nodes remove`, and join again"
       )
     }
     (self.key, self.certificate, self.authority) = (key, certificate, authority)

@@ -47,8 +47,8 @@ package struct JoinedIdentity: Sendable {
       throw Refusal(
         .denied,
         field: "name",
-        "The certificate in \"\(directory)\" is for \(certificate.name), not for node \(node). Delete the file "
-          + "`identity` there, and join with a new invitation."
+        "the certificate in \"\(directory)\" is for \(certificate.name), not for node \(node)",
+        hint: "delete the file `identity` there, and join with a new invitation"
       )
     }
     let masters = MasterEndpoints(addresses ?? file.addresses)
@@ -70,8 +70,9 @@ package struct JoinedIdentity: Sendable {
       throw Refusal(
         .conflict,
         field: "join",
-        "The node in \"\(directory)\" has joined cluster \(stored.authority.cluster), but the invitation is for "
-          + "cluster \(invitation.authority.cluster). Use another --data directory, or delete this one."
+        "the node in \"\(directory)\" has joined cluster \(stored.authority.cluster), but the "
+          + "invitation is for cluster \(invitation.authority.cluster)",
+        hint: "use another --data directory, or delete this one"
       )
     }
     return file
@@ -99,7 +100,7 @@ package struct JoinedIdentity: Sendable {
         throw server.refusal
       } catch  where MasterEndpoints.isGone(error) {
         log.warning(
-          "no master answers, trying to join again",
+          "join failed, retrying",
           metadata: ["addresses": "\(masters.addresses.list)", "reason": "\(error)"]
         )
         await MonotonicTimer.shared.sleep(for: backoff.delay())

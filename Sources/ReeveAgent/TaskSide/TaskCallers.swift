@@ -65,15 +65,16 @@ final class TaskCallers: Sendable {
       throw Refusal(
         .notFound,
         field: "attempt",
-        "\(name.quoted) does not run on this node. Use the value of REEVE_ATTEMPT."
+        "attempt \(name.quoted) isn't running on this node",
+        hint: "use the value of REEVE_ATTEMPT"
       )
     }
     guard caller.attempt == attempt || caller.origin.task(among: [attempt: pid]) != nil else {
       throw Refusal(
         .denied,
         field: "attempt",
-        "this process doesn't belong to attempt \(attempt). Send the request from the task's command, or "
-          + "from one of its child processes."
+        "this process doesn't belong to attempt \(attempt)",
+        hint: "send the request from the task's command, or from one of its child processes"
       )
     }
     return (attempt, metadata)

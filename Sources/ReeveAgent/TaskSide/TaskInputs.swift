@@ -36,8 +36,8 @@ struct TaskInputs: Sendable {
     guard isSupported else {
       throw Refusal(
         .unavailable,
-        "The reeve-spawn of an older version still runs on its node, and can't pass on standard input. It is "
-          + "replaced as soon as no task runs there: drain the node."
+        "an older reeve-spawn on the node can't forward standard input",
+        hint: "drain the node, so that it is replaced"
       )
     }
     if case .bytes(let bytes) = input {

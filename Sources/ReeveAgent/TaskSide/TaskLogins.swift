@@ -21,7 +21,7 @@ struct TaskLogins: Sendable {
     LoginSocket.serve(
       at: Self.path(in: directory),
       isPublic: true,
-      onFailure: { log.error("no login socket for tasks", metadata: ["reason": "\($0)"]) },
+      onFailure: { log.error("login socket for tasks failed", metadata: ["reason": "\($0)"]) },
       handle: { request in
         // A task with too many connections gets no answer, and tries again.
         guard let caller = callers.admit(request.process) else { return }
@@ -41,7 +41,11 @@ struct TaskLogins: Sendable {
     guard let (attempt, metadata) = await callers.task(of: caller),
       user == 0 || user == metadata.pid.flatMap(TaskCallers.user)
     else {
-      throw Refusal(.denied, "This process belongs to no running task. Unset REEVE_LOGIN_SOCKET.")
+      throw Refusal(
+        .denied,
+        "this process doesn't belong to a running task",
+        hint: "unset REEVE_LOGIN_SOCKET"
+      )
     }
     var request = Reeve_V1_LoginTaskRequest()
     request.job = metadata.job.text

@@ -60,21 +60,25 @@ final class TaskRequestHandler: Sendable {
         try data.outputs.set(said.values.map { TaskTemplate.Variable(wire: $0) }, of: attempt)
       case .publish(let files):
         guard let sandbox = sandboxes.openWorkDirectory(of: attempt) else {
-          throw Refusal(.unavailable, "The task has ended.")
+          throw Refusal(.unavailable, "the task has ended")
         }
         defer { close(sandbox) }
         try await data.publish(files.paths, of: attempt, in: "/proc/self/fd/\(sandbox)/.", set: tag.job)
-      case nil: throw Refusal(.invalid, field: "request", "there is none that this node knows.")
+      case nil: throw Refusal(.invalid, field: "request", "the request is empty, or unknown to this node")
       }
     } catch {
-      reply.error = error.field.isEmpty ? error.message : "\(error.field): \(error.message)"
+      reply.error = error.description
     }
     return reply
   }
 
   private func save(_ attempt: AttemptID, _ tag: AttemptMetadata) async throws(Refusal) {
     guard tag.checkpoint != nil else {
-      throw Refusal(.invalid, "Nothing of this task is saved. Submit it with --checkpoint and a directory.")
+      throw Refusal(
+        .invalid,
+        "the task has no checkpoint directory",
+        hint: "submit it with --checkpoint DIRECTORY"
+      )
     }
     let saver = Outbox<String>()
     rows.withLock { $0[attempt, default: Row()].savers.append(saver) }
@@ -108,7 +112,7 @@ final class TaskRequestHandler: Sendable {
     // The attempt may have ended before the request was registered.
     if running[attempt] == nil { ended(attempt) }
     guard let answer = await outbox.next()?.first else {
-      throw Refusal(.unavailable, "The task has ended.")
+      throw Refusal(.unavailable, "the task has ended")
     }
     return answer
   }

@@ -45,11 +45,11 @@ struct TaskSocket: Sendable {
             }
           } catch is CancellationError {
             // The agent ends.
-          } catch { log.error("tasks cannot talk to this node any more", metadata: ["reason": "\(error)"]) }
+          } catch { log.error("task socket failed", metadata: ["reason": "\(error)"]) }
         }
       }
     } catch {
-      log.error("tasks cannot talk to this node", metadata: ["reason": "\(error)"])
+      log.error("task socket not opened", metadata: ["reason": "\(error)"])
     }
   }
 

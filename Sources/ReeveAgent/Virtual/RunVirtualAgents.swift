@@ -44,10 +44,13 @@ import ReeveWire
         case .goDown(let index, let running):
           tasks.lose(running)
           lines.cut(index)
-          log.info("\(options.memberships[index].node) goes down", metadata: ["running": "\(running.count)"])
+          log.info(
+            "virtual node down",
+            metadata: ["name": "\(options.memberships[index].node)", "running": "\(running.count)"]
+          )
         case .comeUp(let index):
           lines.open(index)
-          log.info("\(options.memberships[index].node) is back")
+          log.info("virtual node up", metadata: ["name": "\(options.memberships[index].node)"])
         }
       }
     }
@@ -93,7 +96,7 @@ private struct NoFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
     response: RPCWriter<Reeve_V1_DataChunk>,
     context: ServerContext
   ) async throws {
-    throw RPCError(code: .notFound, message: "A node that runs nothing has no data.")
+    throw RPCError(code: .notFound, message: "virtual nodes have no data")
   }
 
   @concurrent func readUse(
@@ -123,6 +126,6 @@ private struct NoFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
     request: Reeve_V1_ResizeRequest,
     context: ServerContext
   ) async throws -> Reeve_V1_ResizeReply {
-    Reeve_V1_ResizeReply(.failure(Refusal(.conflict, "What only seems to run cannot be resized.")))
+    Reeve_V1_ResizeReply(.failure(Refusal(.conflict, "tasks on virtual nodes can't be resized")))
   }
 }

@@ -156,7 +156,11 @@ struct StoreOption: ParsableArguments {
 extension Refusal {
   /// Converts an error of the journal or of its store.
   init(_ error: JournalError) {
-    self.init([.inputOutput, .unreachable].contains(error.code) ? .unavailable : .conflict, error.message)
+    self.init(
+      [.inputOutput, .unreachable].contains(error.code) ? .unavailable : .conflict,
+      error.message,
+      hint: error.hint
+    )
   }
 }
 

@@ -162,7 +162,7 @@ extension AgentCore {
     if let session = rack.session, rack.isSynchronized, before != number {
       rack.close()
       return effects.append(
-        .disconnect(session, "the node is now number \(number): it must state itself anew")
+        .disconnect(session, "the node has the new number \(number) and must register again")
       )
     }
     if !rack.isSynchronized { state(at: now, into: &effects) }
@@ -206,7 +206,7 @@ extension AgentCore {
       return
     }
     effects.append(
-      .disconnect(session, "generation \(generation) is over: generation \(rack.obeyed) has been obeyed")
+      .disconnect(session, "generation \(generation) was replaced by generation \(rack.obeyed)")
     )
     rack.close()
   }

@@ -42,7 +42,7 @@ package struct HealthTracker: Sendable {
     if let problem {
       streak.failures += 1
       streak.passes = 0
-      streak.problem = problem.isEmpty ? "it does not say why" : problem
+      streak.problem = problem.isEmpty ? "no reason given" : problem
       if streak.failures >= settings.healthFailures || !streak.hasEverPassed || check.isCertain {
         streak.isFailing = true
       }

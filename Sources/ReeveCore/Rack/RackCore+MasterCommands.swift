@@ -37,7 +37,7 @@ extension RackCore {
           .refuse(
             session,
             nodes[node].number,
-            "another had the rack meanwhile: the node must state itself anew"
+            "another rack scheduler served the rack meanwhile, so the node must register again"
           )
         )
       }
@@ -84,7 +84,7 @@ extension RackCore {
   private mutating func removeNode(_ number: NodeNumber, into effects: inout [RackEffect]) {
     guard let node = nodes.index(of: number), !nodes[node].isStruckOff else { return }
     if nodes[node].isConnected, let session = nodes[node].session {
-      effects.append(.refuse(session, number, "the node is of another rack by now"))
+      effects.append(.refuse(session, number, "the node was moved to another rack"))
     }
     disown(node, isAnothers: true)
     nodes.strikeOff(node)

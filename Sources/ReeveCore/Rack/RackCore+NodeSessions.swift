@@ -21,12 +21,13 @@ extension RackCore {
         .refuse(
           session,
           registration.node,
-          "an agent at \(before.address) is node \(registration.name.quoted) already: stop it, or choose another --name"
+          "node \(registration.name.quoted) already exists with an agent at \(before.address); stop "
+            + "that agent, or choose another --name"
         )
       )
     }
     guard let node = nodes.connect(session, registration, at: now.boot) else {
-      return effects.append(.refuse(session, registration.node, "the node has said more since"))
+      return effects.append(.refuse(session, registration.node, "the registration is outdated"))
     }
     if let before, before.isConnected, let older = before.session {
       effects.append(.refuse(older, registration.node, "the node has opened a newer session"))
@@ -242,7 +243,7 @@ extension RackCore {
         .refuse(
           session,
           nodes[node].number,
-          "silent for \(master.nodeTimeout): lost, and to connect again"
+          "silent for \(master.nodeTimeout): the node is lost and must reconnect"
         )
       )
     }
@@ -252,7 +253,7 @@ extension RackCore {
 
   private func whyLost(_ node: Int) -> String {
     guard nodes[node].incarnation != 0 else {
-      return "it hasn't connected for \(master.nodeTimeout) since its rack scheduler started"
+      return "not connected within \(master.nodeTimeout) after its rack scheduler started"
     }
     let count = attempts.held(on: node).count
     let tasks = count == 0 ? "" : count == 1 ? ", with 1 task" : ", with \(count) tasks"

@@ -19,7 +19,7 @@ package struct LogText: Sendable {
     case .output(let isStderr, let piece): return output(piece, isStderr: isStderr)
     case .ended(let view, let missing):
       let torn = [false, true].flatMap { flush(isStderr: $0) }
-      let fields = TaskRow(view).fields + [Field("missing", .word(missing?.message ?? ""))]
+      let fields = TaskRow(view).fields + [Field("missing", .word(missing?.text ?? ""))]
       return torn + [.event("end", id: position.id, fields)]
     }
   }

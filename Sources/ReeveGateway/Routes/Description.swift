@@ -25,7 +25,8 @@ struct Description {
           Field(
             "description",
             .text(
-              "Objects have the fields of `reeve … --json`. Sizes are bytes, spans seconds, times RFC 3339."
+              "Objects have the same fields as in `reeve … --json`. Sizes are in bytes, durations in "
+                + "seconds, and times in RFC 3339."
             )
           ),
         ])

@@ -5,14 +5,16 @@ import ReeveOutput
 extension Routes {
   var orderEndpoints: [Endpoint] {
     let ofTasks = [
-      ("cancel", OperatorCommand.cancel, "Ends what has not ended"),
-      ("hold", .hold, "Keeps what was not started from being so"),
-      ("release", .release, "Lets go what is held"),
-      ("retry", .retry(alsoCancelled: false), "Has what failed begin anew"),
+      ("cancel", OperatorCommand.cancel, "Cancel"),
+      ("hold", .hold, "Hold"),
+      ("release", .release, "Release"),
+      ("retry", .retry(alsoCancelled: false), "Retry"),
     ].flatMap { word, order, summary in
       [
-        command("jobs/{job}/\(word)", order.action, "\(summary), of a job.") { (order, [try $0.selector]) },
-        command("jobs/{job}/tasks/{task}/\(word)", order.action, "\(summary), of a task.") {
+        command("jobs/{job}/\(word)", order.action, "\(summary) the tasks of a job.") {
+          (order, [try $0.selector])
+        },
+        command("jobs/{job}/tasks/{task}/\(word)", order.action, "\(summary) a task.") {
           (order, [try $0.selector])
         },
       ]
@@ -21,12 +23,12 @@ extension Routes {
       command(
         "nodes/{node}/drain",
         .manageCluster,
-        "Nothing more is placed on a node.",
+        "Stop placing tasks on a node.",
         [
           Endpoint.Parameter(
             name: "within",
             schema: .text,
-            summary: "What still runs after that is ended, as `10m`."
+            summary: "Stop and requeue the remaining tasks after this time, such as `10m`."
           )
         ]
       ) { asked in
@@ -35,14 +37,14 @@ extension Routes {
         }
         return (.drain([try asked.part("node")], within: span), [])
       },
-      command("nodes/{node}/resume", .manageCluster, "A node is in service again.") {
+      command("nodes/{node}/resume", .manageCluster, "Put a node back into service.") {
         (.resume([try $0.part("node")]), [])
       },
       Endpoint(
         method: .post,
         path: "policy",
         action: .manageCluster,
-        summary: "Sets what decides who goes next; what is not said is not so any more.",
+        summary: "Set the scheduling policy. Omitted settings are reset.",
         parameters: Self.policyParameters,
         answer: .example(PolicySheet(PolicySetting()).fields)
       ) { asked in
@@ -77,31 +79,41 @@ extension Routes {
     Endpoint.Parameter(
       name: "order",
       schema: .words(QueueOrder.allCases.map(\.word)),
-      summary: "Who goes next."
+      summary: "Order of the queue."
     ),
     Endpoint.Parameter(
       name: "backfill",
       schema: .flag,
-      summary: "Keeps room for the first that does not fit."
+      summary: "Reserve resources for the first task that doesn't fit."
     ),
     Endpoint.Parameter(
       name: "preempt",
       schema: .flag,
-      summary: "Ends tasks of a lower priority for the first."
+      summary: "Preempt tasks with a lower priority."
     ),
     Endpoint.Parameter(
       name: "placement",
       schema: .words(PlacementRule.allCases.map(\.word)),
-      summary: "How nodes are chosen."
+      summary: "Rule for choosing nodes."
     ),
   ]
 
   private static func setting(_ asked: RequestParameters) throws(Refusal) -> PolicySetting {
     guard let word = asked.text("order") else {
-      throw Refusal(.invalid, field: "order", "Which order? Use one of: \(QueueOrder.words).")
+      throw Refusal(
+        .invalid,
+        field: "order",
+        "the queue order is missing",
+        hint: "use one of: \(QueueOrder.words)"
+      )
     }
     guard let order = QueueOrder(word: word) else {
-      throw Refusal(.invalid, field: "order", "\(word.quoted) is no order. Use one of: \(QueueOrder.words).")
+      throw Refusal(
+        .invalid,
+        field: "order",
+        "unknown queue order \(word.quoted)",
+        hint: "use one of: \(QueueOrder.words)"
+      )
     }
     var setting = PolicySetting(
       order,
@@ -110,7 +122,12 @@ extension Routes {
     )
     if let word = asked.text("placement") {
       guard let rule = PlacementRule(word: word) else {
-        throw Refusal(.invalid, field: "placement", "\(word.quoted) is no rule. Use pack or spread.")
+        throw Refusal(
+          .invalid,
+          field: "placement",
+          "unknown placement rule \(word.quoted)",
+          hint: "use pack or spread"
+        )
       }
       setting.placement = rule
     }

@@ -9,11 +9,17 @@ extension Routes {
       path: "events",
       action: .view,
       summary:
-        "Server-sent events `cluster`, `job` and `task`, at most five a second each, with the whole state of what has changed.",
+        "Stream changes as server-sent events `cluster`, `job` and `task`. Each has the whole state, "
+        + "and comes at most five times per second.",
       parameters: [
-        Endpoint.Parameter(name: "cluster", schema: .flag, summary: "The cluster at one glance."),
-        Endpoint.Parameter(name: "job", schema: .text, summary: "A job.", isRepeated: true),
-        Endpoint.Parameter(name: "task", schema: .text, summary: "A task, as JOB/TASK.", isRepeated: true),
+        Endpoint.Parameter(name: "cluster", schema: .flag, summary: "Follow the cluster overview."),
+        Endpoint.Parameter(name: "job", schema: .text, summary: "Follow this job.", isRepeated: true),
+        Endpoint.Parameter(
+          name: "task",
+          schema: .text,
+          summary: "Follow this task, as JOB/TASK.",
+          isRepeated: true
+        ),
       ],
       answer: .bytes(type: "text/event-stream")
     ) { asked in
@@ -40,7 +46,7 @@ extension Routes {
     for task in asked.texts("task") {
       let parts = task.split(separator: "/", maxSplits: 1).map(String.init)
       guard parts.count == 2 else {
-        throw Refusal(.invalid, field: "task", "\(task.quoted) is no task. Write JOB/TASK.")
+        throw Refusal(.invalid, field: "task", "invalid task \(task.quoted)", hint: "use JOB/TASK")
       }
       topics.insert(.task(TaskSelector(job: parts[0], task: parts[1])))
     }
@@ -62,7 +68,12 @@ extension EventHub {
       case .task(let task):
         try task.validateNamed()
         guard !task.job.isEmpty, task.task != nil else {
-          throw Refusal(.invalid, field: "task", "\(task.description.quoted) is no task. Write JOB/TASK.")
+          throw Refusal(
+            .invalid,
+            field: "task",
+            "invalid task \(task.description.quoted)",
+            hint: "use JOB/TASK"
+          )
         }
       }
     }
@@ -70,7 +81,8 @@ extension EventHub {
       throw Refusal(
         .invalid,
         field: "job",
-        "\(topics.count) topics. Ask for the cluster, a job or a task, \(topicsMax) of them at most."
+        "invalid number of topics (\(topics.count))",
+        hint: "request 1 to \(topicsMax) of: the cluster, a job, a task"
       )
     }
   }

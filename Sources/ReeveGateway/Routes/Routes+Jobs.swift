@@ -21,10 +21,14 @@ extension Routes {
         method: .get,
         path: "jobs",
         action: .view,
-        summary: "Jobs, the newest first.",
+        summary: "List jobs, newest first.",
         parameters: [
           .state, .user, .label, .text,
-          Endpoint.Parameter(name: "all", schema: .flag, summary: "Also what ended more than an hour ago."),
+          Endpoint.Parameter(
+            name: "all",
+            schema: .flag,
+            summary: "Include jobs that ended more than an hour ago."
+          ),
           .limit, .after,
         ],
         answer: .page(of: .example(JobRow.example.fields))
@@ -33,26 +37,31 @@ extension Routes {
         method: .get,
         path: "jobs/{job}",
         action: .view,
-        summary: "One job.",
+        summary: "Get a job.",
         answer: .example(JobRow.example.fields)
       ) { try await job($0) },
       Endpoint(
         method: .post,
         path: "jobs",
         action: .submit,
-        summary: "Submits a job file, YAML or JSON. The same again is answered as the first time.",
+        summary: "Submit a job file in YAML or JSON. Submitting the same job again has no effect.",
         parameters: [
           Endpoint.Parameter(
             name: "id",
             schema: .text,
-            summary: "The job's ID. Without one here and in the file, the job gets a number."
+            summary: "Job ID (default: the ID in the file, or the next number)."
           ),
           Endpoint.Parameter(
             name: "key",
             schema: .text,
-            summary: "Random text of yours. If you repeat a request with it, nothing is submitted twice."
+            summary: "Idempotency key. If you repeat a request with the same key, the job is submitted only "
+              + "once."
           ),
-          Endpoint.Parameter(name: "user", schema: .text, summary: "Must be your own name. Leave it out."),
+          Endpoint.Parameter(
+            name: "user",
+            schema: .text,
+            summary: "Owner of the job. Only your own name is allowed."
+          ),
         ],
         body: Endpoint.Body(types: ["application/yaml", "application/json"], schema: .nothing),
         answer: .example(Self.fields(Submission(id: JobID("nightly"), tasks: 1, known: false))),
@@ -70,7 +79,8 @@ extension Routes {
         path: "jobs/{job}/graph",
         action: .view,
         summary:
-          "What waits for what: entries are tasks or whole arrays, `after` are places in the list of entries.",
+          "Get the dependency graph. Entries are tasks or whole arrays, and `after` has indices into "
+          + "the list of entries.",
         answer: .example([Field("entries", .list([])), Field("more", .integer(0))])
       ) { asked in
         let graph = JobGraph(try await parts(asked))
@@ -80,11 +90,19 @@ extension Routes {
         method: .get,
         path: "jobs/{job}/states",
         action: .view,
-        summary: "A letter a task, in the order of their places: "
+        summary: "Get one letter for each task, in the order of the job: "
           + TaskState.allCases.map { "`\($0.letter)` \($0.phase)" }.joined(separator: ", ") + ".",
         parameters: [
-          Endpoint.Parameter(name: "from", schema: .integer(0...Int.max >> 11), summary: "The first place."),
-          Endpoint.Parameter(name: "limit", schema: .integer(1...1_000_000), summary: "So many at most."),
+          Endpoint.Parameter(
+            name: "from",
+            schema: .integer(0...Int.max >> 11),
+            summary: "Position of the first task."
+          ),
+          Endpoint.Parameter(
+            name: "limit",
+            schema: .integer(1...1_000_000),
+            summary: "Maximum number of tasks."
+          ),
         ],
         answer: .example([
           Field("tasks", .integer(0)), Field("from", .integer(0)), Field("states", .text("")),
@@ -106,7 +124,14 @@ extension Routes {
   func parts(_ asked: RequestParameters) async throws -> [JobCopy] {
     let id = JobID(try asked.part("job"))
     let parts = await asked.cluster.copies(.job(id))
-    guard !parts.isEmpty else { throw Refusal(.notFound, field: "job", "There is no job \(id.text.quoted).") }
+    guard !parts.isEmpty else {
+      throw Refusal(
+        .notFound,
+        field: "job",
+        "job \(id.text.quoted) not found",
+        hint: "list all jobs with `reeve ps --all`"
+      )
+    }
     return parts
   }
 
@@ -169,7 +194,7 @@ extension Routes {
     {
       throw HTTPError(
         .unsupportedMediaType,
-        message: "\(type.quoted) is no job file. Send application/yaml or application/json."
+        message: "unsupported content type \(type.quoted); send application/yaml or application/json"
       )
     }
     let isSmall = asked.request.headers[.contentLength].flatMap { Int($0) }.map { $0 <= 1 << 20 } ?? false
@@ -205,7 +230,7 @@ func readBody(of request: Request, upTo most: Int, within time: Duration) async 
     group.addTask {
       var request = request
       do { return Array(buffer: try await request.collectBody(upTo: most)) } catch is NIOTooManyBytesError {
-        throw Refusal(.tooLarge, "A request may carry \(Amounts.size(Int64(most))) here.")
+        throw Refusal(.tooLarge, "the request is larger than \(Amounts.size(Int64(most)))")
       } catch { return nil }
     }
     group.addTask {
@@ -216,7 +241,8 @@ func readBody(of request: Request, upTo most: Int, within time: Duration) async 
     guard let body = try await group.next() ?? nil else {
       throw Refusal(
         .invalid,
-        "The request did not come to its end, or not within \(time.components.seconds) s."
+        "the request was incomplete, or took longer than \(time.components.seconds) s",
+        hint: "send it again"
       )
     }
     return body

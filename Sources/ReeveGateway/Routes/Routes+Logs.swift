@@ -16,7 +16,7 @@ extension Routes {
         path: "jobs/{job}/tasks/{task}/logs/\(name)",
         action: .readJob,
         summary:
-          "What a task has written to its \(isStderr ? "standard error" : "standard output"); takes `Range: bytes=…`.",
+          "Get a task's \(isStderr ? "standard error" : "standard output"). Supports `Range: bytes=…`.",
         answer: .bytes(type: "text/plain"),
         refusals: [.rangeNotSatisfiable]
       ) { asked in
@@ -31,12 +31,12 @@ extension Routes {
         method: .get,
         path: "jobs/{job}/tasks/{task}/logs",
         action: .readJob,
-        summary: "Both as they are written, as server-sent events `stdout`, `stderr` and at the end `end`.",
+        summary: "Stream a task's output as server-sent events `stdout` and `stderr`, followed by `end`.",
         parameters: [
           Endpoint.Parameter(
             name: "tail",
             schema: .integer(0...1 << 40),
-            summary: "Begins so many bytes before the end."
+            summary: "Start this many bytes before the end."
           )
         ],
         answer: .bytes(type: "text/event-stream")
@@ -52,7 +52,8 @@ extension Routes {
       throw Refusal(
         .invalid,
         field: "Range",
-        "\(text.quoted) is no range. Write bytes=0-999, or bytes=-1000 for the last."
+        "invalid range \(text.quoted)",
+        hint: "use bytes=0-999, or bytes=-1000 for the last 1000 bytes"
       )
     }
     let piece = try await asked.cluster.readLog(wanted)
@@ -81,7 +82,7 @@ extension Routes {
       while !piece.bytes.isEmpty {
         if piece.offset > wanted.from {
           let cut = Amounts.size(Int64(clamping: piece.offset - wanted.from))
-          try await writer.write(ByteBuffer(string: "\n[\(cut) of output were too much to keep]\n"))
+          try await writer.write(ByteBuffer(string: "\n[\(cut) of output omitted: over the limit]\n"))
         }
         try await writer.write(ByteBuffer(bytes: piece.bytes))
         wanted.from = piece.offset + UInt64(piece.bytes.count)

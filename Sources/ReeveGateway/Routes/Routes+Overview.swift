@@ -9,7 +9,7 @@ extension Routes {
         method: .get,
         path: "overview",
         action: .view,
-        summary: "The cluster at one glance; failures are counted since the present master leads.",
+        summary: "Get the cluster overview. Failures are counted since the current leader took over.",
         answer: .example(OverviewSheet(ClusterOverview()).fields)
       ) { asked in
         guard case .overview(let overview) = try await asked.answer(.overview) else {
@@ -22,7 +22,8 @@ extension Routes {
         path: "overview/history",
         action: .view,
         summary:
-          "The last hour in columns, the oldest first: `null` is not known, `ended` and `failed` are of each step.",
+          "Get the last hour as columns, oldest first. `null` means unknown. `ended` and `failed` "
+          + "count each step.",
         answer: .example(ClusterUsageHistory().fields)
       ) { _ in Content(history.fields) },
     ]
@@ -31,12 +32,12 @@ extension Routes {
   /// Endpoints that return complete lists and have no parameters.
   var clusterEndpoints: [Endpoint] {
     [
-      list("nodes", "Nodes, with what they have and what of it is free.", .nodes, NodeRow.example),
+      list("nodes", "List nodes with their total and free resources.", .nodes, NodeRow.example),
       Endpoint(
         method: .get,
         path: "nodes/{node}",
         action: .view,
-        summary: "One node.",
+        summary: "Get a node.",
         answer: .example(NodeRow.example.fields)
       ) { asked in
         let name = try asked.part("node")
@@ -45,7 +46,8 @@ extension Routes {
           throw Refusal(
             .notFound,
             field: "node",
-            "There is no node \(name.quoted). `reeve nodes` lists them."
+            "node \(name.quoted) not found",
+            hint: "list all nodes with `reeve nodes`"
           )
         }
         return Content(NodeRow(node).fields)
@@ -53,25 +55,25 @@ extension Routes {
       list("racks", "Racks.", .racks, RackRow.example),
       list(
         "frameworks",
-        "Frameworks, and why they are offered nothing more.",
+        "List frameworks, with the reason why each gets no more offers.",
         .frameworks,
         FrameworkRow.example
       ),
-      list("offers", "What is offered and not answered yet.", .offers, OfferRow.example),
-      list("roles", "Roles, and their shares.", .roles, RoleRow.example),
-      list("users", "Users, and their shares.", .users, UserRow.example),
+      list("offers", "List open offers.", .offers, OfferRow.example),
+      list("roles", "List roles and their shares.", .roles, RoleRow.example),
+      list("users", "List users and their shares.", .users, UserRow.example),
       Endpoint(
         method: .get,
         path: "masters",
         action: .view,
-        summary: "Masters, the one that leads first.",
+        summary: "List masters, the leader first.",
         answer: .page(of: .example(MasterRow.example.fields))
       ) { asked in Content.page(await asked.cluster.masters().map { MasterRow($0) }) },
       Endpoint(
         method: .get,
         path: "policy",
         action: .view,
-        summary: "What decides who goes next.",
+        summary: "Get the scheduling policy.",
         answer: .example(PolicySheet(PolicySetting()).fields)
       ) { try await policy($0) },
     ]

@@ -14,10 +14,14 @@ extension Routes {
         method: .get,
         path: "tasks",
         action: .view,
-        summary: "Tasks of all jobs, in the order of their submission.",
+        summary: "List the tasks of all jobs in submission order.",
         parameters: [
           .state, Self.reason,
-          Endpoint.Parameter(name: "node", schema: .text, summary: "Only what has an attempt on this node."),
+          Endpoint.Parameter(
+            name: "node",
+            schema: .text,
+            summary: "Filter by the node of the current attempt."
+          ),
           .user, .label, .text, .limit, .after,
         ],
         answer: .page(of: .example(TaskRow.example.fields))
@@ -26,13 +30,13 @@ extension Routes {
         method: .get,
         path: "jobs/{job}/tasks",
         action: .view,
-        summary: "Tasks of a job.",
+        summary: "List the tasks of a job.",
         parameters: [
           .state, Self.reason, .label, .text,
           Endpoint.Parameter(
             name: "from",
             schema: .integer(0...Int.max >> 11),
-            summary: "Begins with the task of this place, instead of `after`; the first is 0."
+            summary: "Start at this position, counted from 0, instead of `after`."
           ), .limit, .after,
         ],
         answer: .page(of: .example(TaskRow.example.fields))
@@ -41,7 +45,7 @@ extension Routes {
         method: .get,
         path: "jobs/{job}/tasks/{task}",
         action: .view,
-        summary: "One task with its attempts, and what it uses while it runs.",
+        summary: "Get a task with its attempts and its current usage.",
         answer: .example(TaskRow.detailedExample.fields)
       ) { asked in
         let filter = Query.TaskFilter(what: try asked.selector, limit: 1, details: true)
@@ -55,7 +59,7 @@ extension Routes {
         method: .get,
         path: "jobs/{job}/tasks/{task}/explain",
         action: .view,
-        summary: "Why a task is where it is.",
+        summary: "Explain the state of a task.",
         answer: .example(ExplanationSheet.example.fields)
       ) { asked in
         guard case .explained(let explanation) = try await asked.answer(.explain(asked.selector)) else {
@@ -67,7 +71,7 @@ extension Routes {
         method: .get,
         path: "queue",
         action: .view,
-        summary: "Tasks that wait for their turn, in the order in which they are considered.",
+        summary: "List queued tasks in scheduling order.",
         parameters: [.limit],
         answer: .page(of: .example(TaskRow.example.fields))
       ) { asked in
@@ -82,7 +86,7 @@ extension Routes {
   private static let reason = Endpoint.Parameter(
     name: "reason",
     schema: .words(FailureReason.allCases.filter { $0 != .none }.map(\.code)),
-    summary: "Only what failed, or was tried again, for this."
+    summary: "Filter by the reason of a failure or retry."
   )
 
   private func tasks(_ asked: RequestParameters, of job: String) async throws -> Content {
@@ -97,7 +101,12 @@ extension Routes {
     let after = try await cursor(asked, of: job)
     let reason = try asked.text("reason").map { word throws(Refusal) in
       guard let reason = FailureReason(code: word) else {
-        throw Refusal(.invalid, field: "reason", "\(word.quoted) is no reason for a failure.")
+        throw Refusal(
+          .invalid,
+          field: "reason",
+          "unknown failure reason \(word.quoted)",
+          hint: "see /api/v1/openapi.json for all reasons"
+        )
       }
       return reason
     }
@@ -175,6 +184,6 @@ extension Routes {
       if index < part.layout.count { return part.firstTask.rawValue + UInt64(index) - 1 }
       index -= part.layout.count
     }
-    throw Refusal(.invalid, field: "from", "The job has no task at that place.")
+    throw Refusal(.invalid, field: "from", "the job has no task at this position")
   }
 }

@@ -36,7 +36,7 @@ struct Routes: Sendable {
       method: .get,
       path: "me",
       action: .view,
-      summary: "Your user name and access level.",
+      summary: "Get your user name and access level.",
       answer: .example(fields(Caller(user: "ann", access: .user)))
     ) { Content(fields($0.cluster.caller)) }
   }

@@ -37,7 +37,8 @@ extension JSONParser {
       } else if byte < 0x20 {
         throw failure(
           at: at,
-          "a string has the control character 0x\(String(byte, radix: 16)) in it. Write \\n, \\t or \\u00xx."
+          "control character 0x\(String(byte, radix: 16)) in a string",
+          hint: "use \\n, \\t or \\u00xx"
         )
       } else if byte == UInt8(ascii: "\"") || byte == UInt8(ascii: "\\") {
         return
@@ -45,7 +46,7 @@ extension JSONParser {
         at += 1
       }
     }
-    throw failure(at: open, "this string does not end: its closing '\"' is missing.")
+    throw failure(at: open, "unterminated string", hint: "add the closing '\"'")
   }
 
   /// Skips a character of several bytes. Table 3-7 of the Unicode standard lists the valid sequences.
@@ -65,7 +66,7 @@ extension JSONParser {
     guard count > 0, at + count <= source.count, second.contains(source[at + 1]),
       source[at + 2..<max(at + 2, at + count)].allSatisfy({ $0 & 0xc0 == 0x80 })
     else {
-      throw failure(at: at, "the byte 0x\(String(lead, radix: 16)) here is no UTF-8. Save the file as UTF-8.")
+      throw failure(at: at, "invalid UTF-8 byte 0x\(String(lead, radix: 16))", hint: "save the file as UTF-8")
     }
     at += count
   }
@@ -102,7 +103,8 @@ extension JSONParser {
     guard let scalar = Unicode.Scalar(code) else {
       throw failure(
         at: start,
-        "half of a surrogate pair stands alone. Write both halves, or the character itself."
+        "incomplete surrogate pair",
+        hint: "write both halves, or the character itself"
       )
     }
     decoded.append(contentsOf: UTF8.encode(scalar) ?? UTF8.encodedReplacementCharacter)
@@ -131,7 +133,11 @@ extension JSONParser {
     if byte == 0x30 {
       at += 1
       if isDigit {
-        throw failure(at: start, "a number begins with 0. Remove it, or put the value in quotes.")
+        throw failure(
+          at: start,
+          "a number can't start with 0",
+          hint: "remove the 0, or put the value in quotes"
+        )
       }
     } else {
       try digits("a digit")

@@ -17,7 +17,11 @@ package struct JSONParser {
   /// - Throws: `.syntax` with line and column; `.duplicate` for a key that comes twice; `.tooLarge` from 1 GiB on.
   package static func parse(_ source: [UInt8]) throws(Refusal) -> Document {
     guard source.count < Document.largestFile else {
-      throw Refusal(.tooLarge, "the file has \(source.count) bytes; the most is 1 GiB.")
+      throw Refusal(
+        .tooLarge,
+        "the file has \(source.count) bytes, but the limit is 1 GiB",
+        hint: "split the job"
+      )
     }
     var parser = JSONParser(source: source)
     return try parser.document()
@@ -35,7 +39,7 @@ package struct JSONParser {
     skipBlanks()
     try value()
     skipBlanks()
-    if at < source.count { throw unexpected("the end of the file, for the value has ended") }
+    if at < source.count { throw unexpected("the end of the file") }
     return Document(source: source, decoded: decoded, nodes: nodes)
   }
 
@@ -112,7 +116,7 @@ package struct JSONParser {
   /// - Returns: the node of the container, whose count and end are not known yet.
   private mutating func open(_ kind: Document.Kind) throws(Refusal) -> Int {
     guard depth < Document.deepest else {
-      throw failure(at: at, "values are nested more than \(Document.deepest) deep.")
+      throw failure(at: at, "values are nested more than \(Document.deepest) levels deep")
     }
     depth += 1
     nodes.append(.init(kind: kind, offset: UInt32(at)))
@@ -131,20 +135,20 @@ package struct JSONParser {
   private mutating func comma(of container: Int, closedBy bracket: Character) throws(Refusal) {
     guard byte == UInt8(ascii: ",") else {
       let begin = TextPosition(of: Int(nodes[container].offset), in: source)
-      throw unexpected("',' or the '\(bracket)' to what begins at \(begin)")
+      throw unexpected("',' or the '\(bracket)' that closes the value at \(begin)")
     }
     let comma = at
     at += 1
     skipBlanks()
     if byte == UInt8(ascii: "]") || byte == UInt8(ascii: "}") {
-      throw failure(at: comma, "a comma has nothing after it. Remove it.")
+      throw failure(at: comma, "trailing comma", hint: "remove the comma")
     }
   }
 }
 
 extension JSONParser {
-  func failure(at offset: Int, _ message: String) -> Refusal {
-    Refusal(.syntax, "\(TextPosition(of: offset, in: source)): \(message)")
+  func failure(at offset: Int, _ message: String, hint: String = "") -> Refusal {
+    Refusal(.syntax, "\(TextPosition(of: offset, in: source)): \(message)", hint: hint)
   }
 
   /// Creates an error of the form `expected …, found …` about the current byte.
@@ -157,6 +161,6 @@ extension JSONParser {
       } else {
         "the byte 0x\(String(byte, radix: 16))"
       }
-    return failure(at: at, "expected \(wanted), found \(found).")
+    return failure(at: at, "expected \(wanted), found \(found)")
   }
 }

@@ -77,7 +77,8 @@ struct JobFileReader {
       throw document.refusal(
         .invalid,
         at: 0,
-        "a job file is one object, such as {\"tasks\": [{\"command\": […]}]}."
+        "a job file must be one object",
+        hint: "use a form such as {\"tasks\": [{\"command\": […]}]}"
       )
     }
     for (keyNode, value) in document.children(of: 0) {
@@ -90,7 +91,8 @@ struct JobFileReader {
             .invalid,
             at: keyNode,
             field: word,
-            "the tasks are added to a job that has its id. Leave \"id\" out."
+            "the tasks are added to a job that already has an ID",
+            hint: "leave \"id\" out"
           )
         }
         job.id = JobID(try text(of: value, "id"))
@@ -100,7 +102,7 @@ struct JobFileReader {
       case .maxFailures:
         job.failuresMax = try whole(value, word, UInt32(Limits.tasks))
         if job.failuresMax == 0 {
-          throw wrong(value, word, "1 or more, or leave it out to go on however many fail")
+          throw wrong(value, word, "1 or more, or leave it out for no limit")
         }
       case .hold: job.isHeld = try flag(value, word)
       case .allowPending: job.mayWaitForNodes = try flag(value, word)
@@ -118,7 +120,8 @@ struct JobFileReader {
         .invalid,
         at: 0,
         field: "tasks",
-        "the job has no \"tasks\". Give it a list of at least one."
+        "the job has no \"tasks\"",
+        hint: "add a list with at least one task"
       )
     }
     guard document.kind(tasksNode) == .array else {
@@ -126,7 +129,8 @@ struct JobFileReader {
         .invalid,
         at: tasksNode,
         field: "tasks",
-        "\"tasks\" is a list, such as [{\"command\": […]}]."
+        "\"tasks\" must be a list",
+        hint: "use a form such as [{\"command\": […]}]"
       )
     }
     guard document.count(tasksNode) > 0 else {
@@ -134,7 +138,8 @@ struct JobFileReader {
         .invalid,
         at: tasksNode,
         field: "tasks",
-        "the job has no tasks. Give it at least one."
+        "the job has no tasks",
+        hint: "add at least one task"
       )
     }
     for (index, child) in document.children(of: tasksNode).enumerated() {
@@ -160,7 +165,13 @@ struct JobFileReader {
       try job.validateID()
       try job.validateContents()
     } catch {
-      throw document.refusal(error.code, at: node(of: error.field), field: error.field, error.message)
+      throw document.refusal(
+        error.code,
+        at: node(of: error.field),
+        field: error.field,
+        error.message,
+        hint: error.hint
+      )
     }
   }
 
@@ -173,8 +184,14 @@ struct JobFileReader {
     let hint =
       TaskKey(rawValue: word) == nil
       ? suggestion(for: word, among: JobKey.allCases.map(\.rawValue))
-      : " It belongs into a task, or under \"defaults\"."
-    return document.refusal(.unknownKey, at: node, field: word, "\(word.quoted) is no key of a job.\(hint)")
+      : "move it into a task, or under \"defaults\""
+    return document.refusal(
+      .unknownKey,
+      at: node,
+      field: word,
+      "unknown job key \(word.quoted)",
+      hint: hint ?? "list all keys with `reeve schema`"
+    )
   }
 }
 

@@ -21,7 +21,8 @@ extension JobFileReader {
         .invalid,
         at: node,
         field: owner.path,
-        "an object is wanted here, such as {\"cpus\": 1, \"memory\": \"1GiB\"}."
+        "expected an object",
+        hint: "use a form such as {\"cpus\": 1, \"memory\": \"1GiB\"}"
       )
     }
     var fields = base
@@ -50,7 +51,8 @@ extension JobFileReader {
         .unknownKey,
         at: node,
         field: "\(owner.path).\(word)",
-        "\(word.quoted) is no key of a task.\(hint)"
+        "unknown task key \(word.quoted)",
+        hint: hint ?? "list all keys with `reeve schema`"
       )
     }
     if case .defaults = owner, !key.hasDefault {
@@ -58,7 +60,8 @@ extension JobFileReader {
         .invalid,
         at: node,
         field: "\(owner.path).\(word)",
-        "\(word.quoted) belongs to each task. Move it from the defaults to the tasks."
+        "\(word.quoted) can't have a default",
+        hint: "move it from \"defaults\" into the tasks"
       )
     }
     return key
@@ -79,7 +82,11 @@ extension JobFileReader {
         }
       }
       guard request != nil else {
-        throw wrong(value, field, #"{"request": "1GiB", "max": "8GiB"}: how much does it start with?"#)
+        throw wrong(
+          value,
+          field,
+          "an object with a \"request\", such as {\"request\": \"1GiB\", \"max\": \"8GiB\"}"
+        )
       }
     } else {
       request = try bytes(of: value, field)
@@ -117,7 +124,9 @@ extension JobFileReader {
       case .warning: rule.warning = try warning(of: value, field)
       }
     }
-    if rule.directory.isEmpty { throw wrong(value, field, #"{"directory": "state"}: which one is saved?"#) }
+    if rule.directory.isEmpty {
+      throw wrong(value, field, "an object with a \"directory\", such as {\"directory\": \"state\"}")
+    }
     return rule
   }
 
@@ -127,7 +136,8 @@ extension JobFileReader {
       .unknownKey,
       at: node,
       field: "\(field.path).\(word)",
-      "\(word.quoted) is no key of \(field.key.rawValue).\(suggestion(for: word, among: known))"
+      "unknown key \(word.quoted) in \(field.key.rawValue)",
+      hint: suggestion(for: word, among: known) ?? "use one of: \(known.joined(separator: ", "))"
     )
   }
 
@@ -163,7 +173,7 @@ extension JobFileReader {
 
   func nodeLossChoice(of value: Int, _ field: JobFileField) throws(Refusal) -> NodeLossChoice {
     guard document.kind(value) == .string, let choice = NodeLossChoice(word: try text(of: value, field.path))
-    else { throw wrong(value, field, "one of \"requeue\", \"wait\" and \"fail\"") }
+    else { throw wrong(value, field, "\"requeue\", \"wait\" or \"fail\"") }
     return choice
   }
 
@@ -171,7 +181,7 @@ extension JobFileReader {
     switch document.kind(value) {
     case .number, .string:
       try placed(value, field) { text throws(Refusal) in try Quantity.cpuMillis(text, field: "") }
-    default: throw wrong(value, field, "a number of cores, such as 2, 0.5 or \"500m\"")
+    default: throw wrong(value, field, "a number of CPUs, such as 2, 0.5 or \"500m\"")
     }
   }
 
@@ -191,7 +201,7 @@ extension JobFileReader {
       try placed(value, field) { text throws(Refusal) in try Quantity.duration(number: text, field: "") }
     case .string:
       try placed(value, field) { text throws(Refusal) in try Quantity.duration(text, field: "") }
-    default: throw wrong(value, field, "a time, such as \"10m\" or \"1h30m\", or a number of seconds")
+    default: throw wrong(value, field, "a duration, such as \"10m\" or \"1h30m\", or a number of seconds")
     }
   }
 
@@ -224,7 +234,7 @@ extension JobFileReader {
     do throws(Refusal) {
       return try read(document.string(value))
     } catch {
-      throw document.refusal(error.code, at: value, field: field.path, error.message)
+      throw document.refusal(error.code, at: value, field: field.path, error.message, hint: error.hint)
     }
   }
 
@@ -245,7 +255,7 @@ extension JobFileReader {
 
   /// Creates a refusal for a wrong value. `right` describes a valid one.
   func wrong(_ value: Int, _ path: String, _ right: String) -> Refusal {
-    document.refusal(.invalid, at: value, field: path, "\(shown(value)) is wrong here. Write \(right).")
+    document.refusal(.invalid, at: value, field: path, "invalid value \(shown(value))", hint: "use \(right)")
   }
 
   private func shown(_ value: Int) -> String {

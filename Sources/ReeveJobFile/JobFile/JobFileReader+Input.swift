@@ -14,8 +14,8 @@ extension JobFileReader {
         .tooLarge,
         at: value,
         field: field.path,
-        "over HTTP, standard input has at most \(Quantity.text(bytes: Int64(TaskInput.storedBytesMax))). Use "
-          + "`reeve submit -f` for this file, or `reeve submit --stdin FILE` for a single command."
+        "standard input is limited to \(Quantity.text(bytes: Int64(TaskInput.storedBytesMax))) over HTTP",
+        hint: "use `reeve submit -f` for this file, or `reeve submit --stdin FILE` for a single command"
       )
     }
     return TaskInput(bytes)

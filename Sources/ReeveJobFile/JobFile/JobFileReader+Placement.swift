@@ -38,7 +38,7 @@ extension JobFileReader {
       units.append(CustomResourceAmount(document.string(key), count))
     }
     do throws(Refusal) { try units.validate(field: field.path) } catch {
-      throw document.refusal(error.code, at: value, field: error.field, error.message)
+      throw document.refusal(error.code, at: value, field: error.field, error.message, hint: error.hint)
     }
     return units.inOrder
   }

@@ -27,7 +27,7 @@ extension JobFileReader {
         rule.reasons = try list(value, path) { node throws(Refusal) in try reason(of: node, path) }
       }
     }
-    guard hasLimit else { throw wrong(value, field, "{\"limit\": 3}: how many times?") }
+    guard hasLimit else { throw wrong(value, field, "an object with a \"limit\", such as {\"limit\": 3}") }
     return rule
   }
 

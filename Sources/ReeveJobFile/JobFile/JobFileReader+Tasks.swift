@@ -16,7 +16,8 @@ extension JobFileReader {
         .invalid,
         at: node,
         field: "\(owner.path).command",
-        #"the task has no "command". Give it one, such as ["echo", "hello"]."#
+        "the task has no \"command\"",
+        hint: "add one, such as [\"echo\", \"hello\"]"
       )
     }
     try appendArray(fields, owner)
@@ -36,7 +37,8 @@ extension JobFileReader {
         .invalid,
         at: node(of: "\(owner.path).sandbox"),
         field: "\(owner.path).sandbox",
-        "over HTTP there is no current directory. Name the task's \"directory\", or leave \"sandbox\" out."
+        "a job that is submitted over HTTP has no current directory",
+        hint: "set the task's \"directory\", or leave \"sandbox\" out"
       )
     }
     return fields.template.directory
@@ -57,7 +59,7 @@ extension JobFileReader {
         throw wrong(
           node,
           JobFileField(owner: owner, key: .values),
-          #"a list of one or more, such as ["a", "b"]"#
+          "a list with at least one value, such as [\"a\", \"b\"]"
         )
       }
       for (_, value) in document.children(of: node) { array.values.append(document.written(value)) }
@@ -77,7 +79,9 @@ extension JobFileReader {
       return "/bin/sh"
     case .array where document.count(command) > 0:
       for (_, word) in document.children(of: command) {
-        guard isText(word) else { throw wrong(word, field, "each word of a command as a string in quotes") }
+        guard isText(word) else {
+          throw wrong(word, field, "a string in quotes for each word of the command")
+        }
         if word > command + 1 { arguments.append(document.text(word)) }
       }
       return document.string(command + 1)
@@ -86,7 +90,8 @@ extension JobFileReader {
         .invalid,
         at: command,
         field: field.path,
-        "the command is empty. Write \(right)."
+        "the command is empty",
+        hint: "use \(right)"
       )
     default:
       throw wrong(command, field, right)
@@ -124,7 +129,7 @@ extension JobFileReader {
   ) throws(Refusal) {
     let field = JobFileField(owner: owner, key: .after)
     guard document.kind(after) == .array else {
-      throw wrong(after, field, #"a list of task ids, such as ["fetch"]"#)
+      throw wrong(after, field, "a list of task IDs, such as [\"fetch\"]")
     }
     for (_, entry) in document.children(of: after) {
       let edge = document.kind(entry) == .object ? try conditional(entry, field) : Edge(task: entry)
@@ -133,7 +138,7 @@ extension JobFileReader {
         continue
       }
       guard let name = edge.task, isText(name) else {
-        throw wrong(entry, field, #"the id of a task, such as "fetch""#)
+        throw wrong(entry, field, "a task ID, such as \"fetch\"")
       }
       let (bytes, range) = document.text(name)
       if let dependency = index.find(bytes, range, in: job.taskNames) {
@@ -158,7 +163,7 @@ extension JobFileReader {
 
   private mutating func appendOuter(_ edge: Edge, _ field: JobFileField) throws(Refusal) {
     guard let node = edge.job, isText(node) else { return }
-    if let task = edge.task, !isText(task) { throw wrong(task, field, #"the id of a task, such as "fetch""#) }
+    if let task = edge.task, !isText(task) { throw wrong(task, field, "a task ID, such as \"fetch\"") }
     appendOuter(JobID(document.string(node)), edge.task.map(document.string) ?? "", edge.kind)
   }
 
@@ -180,7 +185,7 @@ extension JobFileReader {
       switch DependencyKey(rawValue: word) {
       case .task: edge.task = value
       case .job:
-        guard isText(value) else { throw wrong(value, field, #"the id of a job, such as "nightly-2""#) }
+        guard isText(value) else { throw wrong(value, field, "a job ID, such as \"nightly-2\"") }
         edge.job = value
       case .when: edge.kind.condition = try condition(value, field)
       case .each:
@@ -192,12 +197,13 @@ extension JobFileReader {
           .unknownKey,
           at: keyNode,
           field: field.path,
-          "\(word.quoted) is no key of a dependency.\(hint)"
+          "unknown dependency key \(word.quoted)",
+          hint: hint ?? "list all keys with `reeve schema`"
         )
       }
     }
     guard edge.task != nil || edge.job != nil else {
-      throw wrong(entry, field, #"{"task": "fetch", "when": "succeeded"}, or just the id"#)
+      throw wrong(entry, field, "{\"task\": \"fetch\", \"when\": \"succeeded\"}, or only the task ID")
     }
     return edge
   }
@@ -220,7 +226,8 @@ extension JobFileReader {
       .unknownDependency,
       at: node,
       field: field.path,
-      "\(name.quoted) is no task of this job.\(suggestion(for: name, among: known))"
+      "task \(name.quoted) not found in this job",
+      hint: suggestion(for: name, among: known) ?? "use the ID of one of its tasks"
     )
   }
 }

@@ -88,130 +88,133 @@ extension TaskKey {
     switch self {
     case .id: Self.idSchema
     case .command: Self.commandSchema
-    case .cpus: ["description": "Cores, such as 2, 0.5 or \"500m\"; 1 if left out.", "$ref": "#/$defs/cores"]
+    case .cpus:
+      ["description": "Number of CPUs, such as 2, 0.5 or \"500m\" (default: 1).", "$ref": "#/$defs/cores"]
     case .memory: Self.memorySchema
-    case .disk: ["description": "Disk, such as 10GiB; none if left out.", "$ref": "#/$defs/size"]
+    case .disk: ["description": "Disk space, such as 10GiB (default: none).", "$ref": "#/$defs/size"]
     case .time:
       [
-        "description": "The longest it may run, such as 10m; for ever if left out.",
+        "description": "Time limit, such as 10m (default: unlimited).",
         "$ref": "#/$defs/duration",
       ]
     case .deadline:
       [
-        "description": "How long after its submission it should have ended, such as 6h.",
+        "description": "Time after submission by which the task should have ended, such as 6h.",
         "$ref": "#/$defs/duration",
       ]
     case .begin:
       [
-        "description": "The earliest start, such as 18:30, 2026-12-24T18:30 or now+2h; at once if left out.",
+        "description": "Earliest start, such as 18:30, 2026-12-24T18:30 or now+2h (default: at once).",
         "type": "string", "minLength": 1,
       ]
     case .grace:
       [
-        "description": "From SIGTERM to SIGKILL when it is ended by order, up to 1h; 5s if left out.",
+        "description": "Grace period between SIGTERM and SIGKILL, up to 1h (default: 5s).",
         "$ref": "#/$defs/duration",
       ]
     case .priority: Self.prioritySchema
     case .env:
       [
-        "description": "Variables that are set for the command, such as {MODE: fast}.",
+        "description": "Environment variables for the command, such as {MODE: fast}.",
         "$ref": "#/$defs/variables",
       ]
     case .after: Self.afterSchema
     case .directory:
       [
         "description":
-          "Where the command starts; in the directory where you submit the job if left out, or in its sandbox.",
+          "Working directory (default: the directory where you submit the job, or the task's sandbox).",
         "$ref": "#/$defs/text",
       ]
     case .sandbox:
       [
         "description": """
-        Whether the command starts in an empty directory of its own; if left out, only with inputs, outputs or a \
-        checkpoint, and over HTTP.
+        Start the command in its own empty directory (default: only with inputs, outputs or a \
+        checkpoint, and over HTTP).
         """,
         "type": "boolean",
       ]
     case .stdin: ["description": "Text for the standard input of the command.", "$ref": "#/$defs/text"]
     case .stdout:
       [
-        "description": "A file on the node for standard output, such as logs/%{index}.txt.",
+        "description": "File on the node for standard output, such as logs/%{index}.txt.",
         "$ref": "#/$defs/text", "minLength": 1,
       ]
     case .stderr:
-      ["description": "A file on the node for standard error.", "$ref": "#/$defs/text", "minLength": 1]
+      ["description": "File on the node for standard error.", "$ref": "#/$defs/text", "minLength": 1]
     case .appendOutput:
-      ["description": "Whether these files keep their contents when the task starts.", "type": "boolean"]
+      ["description": "Append to the output files instead of overwriting them.", "type": "boolean"]
     case .onNodeLoss: Self.nodeLossSchema
     case .array:
       [
         "description": """
-        Makes many tasks of this one, one for each index: 0-999, 1-100:7 or 1,3,10-20, with %50 behind it at most 50 at a \
-        time. The index is in REEVE_ARRAY_INDEX, and in the command and env as %{index}.
+        Run one task for each index: 0-999, 1-100:7 or 1,3,10-20. Append %50 to run at most 50 at \
+        a time. The index is in REEVE_ARRAY_INDEX, and replaces %{index} in command and env.
         """,
         "anyOf": [["type": "string", "pattern": "^[0-9]+([-,:0-9]*)(%[0-9]+)?$"], ["type": "number"]],
       ]
     case .values:
       [
         "description": """
-        One value for each task of an array, in REEVE_ARRAY_VALUE, and in the command and env as %{value}; without \
-        \"array\" the indices count from 0.
+        One value for each task of an array. The value is in REEVE_ARRAY_VALUE, and replaces \
+        %{value} in command and env. Without \"array\", indices start at 0.
         """,
         "type": "array", "minItems": 1,
       ]
     case .warning:
       [
-        "description": "A signal that it gets before its time is up, and how long before, such as USR1@60s.",
+        "description": "Signal to send before the time limit, and how long before, such as USR1@60s.",
         "type": "string", "pattern": "^[A-Za-z0-9]+@.+$",
       ]
     case .checkpoint: Self.checkpointSchema
     case .retries: Self.retriesSchema
     case .inputs:
       [
-        "description": "Files that it finds in its sandbox: what tasks of its job write, or SET:PATH.",
+        "description": "Files to put into the task's sandbox: outputs of tasks of the same job, or SET:PATH.",
         "$ref": "#/$defs/texts",
       ]
     case .outputs:
       [
         "description":
-          "Files that it leaves in its sandbox, for others to read; *, ? and [...] stand for several.",
+          """
+        Files from the task's sandbox that other tasks can read. Patterns with *, ? and [...] are \
+        allowed.
+        """,
         "$ref": "#/$defs/texts",
       ]
     case .constraints:
       [
-        "description": """
-        What its node must be: the values that an attribute may have, as in gpu=a100 or zone=a,b, or those that it may \
-        not, as in zone!=c.
-        """,
+        "description": "Required node attributes, such as gpu=a100, zone=a,b or zone!=c.",
         "type": "array", "items": ["type": "string", "pattern": "^[^=!,]+!?=[^,]+(,[^,]+)*$"],
       ]
     case .placement:
       [
         "description": """
-        How its node is chosen: pack leaves the least on it, spread takes the least loaded; as `reeve policy` says if left out.
+        How to choose the node: pack takes the fullest one, spread the least loaded one (default: \
+        see `reeve policy`).
         """,
         "enum": .list(PlacementRule.allCases.map { .text($0.word) }),
       ]
     case .resources:
       [
-        "description": "Custom resources that it needs, and how many of each, such as {gpu: 2}.",
+        "description": "Custom resources and their amounts, such as {gpu: 2}.",
         "type": "object", "additionalProperties": ["type": "integer", "minimum": 1],
       ]
     case .exclusive:
-      ["description": "Whether its node runs nothing else meanwhile.", "type": "boolean"]
+      ["description": "Run no other task on the same node.", "type": "boolean"]
     case .apart:
       [
-        "description": "A name: no two tasks that have the same here run on one node at a time.",
+        "description": "Group name. Tasks of the same group never run on one node at the same time.",
         "type": "string", "minLength": 1, "maxLength": 64,
       ]
     case .apartBy:
       [
-        "description": "Over what those with that name keep apart; over nodes if left out.",
+        "description":
+          "Keep the tasks of the group on different nodes or in different racks (default: node).",
         "enum": .list(FailureDomain.allCases.map { .text($0.word) }),
       ]
     case .labels:
       [
-        "description": "Words of your own to find the task by, beside those of its job.",
+        "description": "Labels for finding the task, in addition to the labels of its job.",
         "$ref": "#/$defs/variables",
       ]
     }

@@ -112,7 +112,8 @@ private struct SWFLine {
     guard words.count == Self.columnCount else {
       throw Refusal(
         .syntax,
-        "line \(number): a job has \(Self.columnCount) columns in the Standard Workload Format; here are \(words.count)."
+        "line \(number): found \(words.count) columns, but the Standard Workload Format has "
+          + "\(Self.columnCount)"
       )
     }
     (self.words, self.number) = (words, number)
@@ -125,7 +126,8 @@ private struct SWFLine {
       throw Refusal(
         .syntax,
         field: column.words,
-        "line \(number), column \(column.rawValue): \(text.quoted) is no number up to a billion. Write -1 for what is unknown."
+        "line \(number), column \(column.rawValue): invalid number \(text.quoted)",
+        hint: "use a number up to one billion, or -1 for unknown"
       )
     }
     return value

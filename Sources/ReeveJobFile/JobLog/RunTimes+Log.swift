@@ -13,7 +13,11 @@ extension RunTimes {
     let isList = first.count == 1 && first[0].first != UInt8(ascii: ";")
     let times = isList ? try Self.list(bytes) : try JobTrace(swf: bytes).jobs.map(\.run)
     guard !times.isEmpty else {
-      throw Refusal(.syntax, "there is no run time in it. Write one a line, such as \"90s\".")
+      throw Refusal(
+        .syntax,
+        "the file contains no run times",
+        hint: "write one on each line, such as \"90s\""
+      )
     }
     self = .recorded(times)
   }
@@ -36,7 +40,7 @@ extension RunTimes {
               ? try Quantity.duration(number: text, field: "") : try Quantity.duration(text, field: "")
           )
         } catch {
-          throw Refusal(.syntax, "line \(number): \(error.message)")
+          throw Refusal(.syntax, "line \(number): \(error.message)", hint: error.hint)
         }
       }
     }

@@ -9,7 +9,7 @@ package func jobFileSchema() -> String {
     "$schema": "https://json-schema.org/draft/2020-12/schema",
     "title": "Reeve job file",
     "description":
-      "A job for `reeve submit -f FILE`: tasks, what each runs and asks for, and which wait for which.",
+      "A job for `reeve submit -f FILE`: tasks with their commands, resources and dependencies.",
     "type": "object",
     "properties": .object(JobKey.allCases.map { ($0.rawValue, $0.schema) }),
     "required": ["tasks"],
@@ -22,7 +22,7 @@ package func jobFileSchema() -> String {
         "additionalProperties": false,
       ],
       "text": [
-        "description": "Text; a number stands for itself as it is written.", "type": ["string", "number"],
+        "description": "Text. A number is used exactly as written.", "type": ["string", "number"],
       ],
       "texts": ["type": "array", "items": ["$ref": "#/$defs/text"]],
       "variables": ["type": "object", "additionalProperties": ["$ref": "#/$defs/text"]],
@@ -38,36 +38,36 @@ extension JobKey {
     case .id:
       [
         "description": """
-        Names the job, so that it is submitted once however often that is tried. Letters, digits, '-', '_' and '.', \
-        but not digits only. Without an ID, the job gets a number.
+        Job ID. Submitting the same job again under the same ID has no effect. Use letters, \
+        digits, '-', '_' and '.', but not only digits (default: the next number).
         """,
         "anyOf": [
           ["type": "string", "pattern": "^[A-Za-z0-9._-]{1,\(Limits.jobIDBytes)}$"], ["type": "number"],
         ],
       ]
-    case .name: ["description": "What people call the job; shown in lists.", "$ref": "#/$defs/text"]
+    case .name: ["description": "Name of the job, shown in lists.", "$ref": "#/$defs/text"]
     case .labels:
       [
-        "description": "Words of your own to find the job by, such as {team: imaging}.",
+        "description": "Labels for finding the job, such as {team: imaging}.",
         "$ref": "#/$defs/variables",
       ]
     case .maxFailures:
       [
-        "description": "What has not started by then is called off when so many tasks have failed.",
+        "description": "Cancel the tasks that haven't started when this many tasks have failed.",
         "type": "integer", "minimum": 1, "maximum": .number(Limits.tasks),
       ]
     case .hold:
-      ["description": "Its tasks wait until `reeve release`; false if left out.", "type": "boolean"]
+      ["description": "Don't start tasks until `reeve release` (default: false).", "type": "boolean"]
     case .allowPending:
       [
-        "description": "It is taken though no node is large enough for some task: one will come.",
+        "description": "Queue the job even if no current node can run it.",
         "type": "boolean",
       ]
     case .open:
-      ["description": "Tasks can be added until `reeve close`; false if left out.", "type": "boolean"]
+      ["description": "Allow adding tasks until `reeve close` (default: false).", "type": "boolean"]
     case .defaults:
       [
-        "description": "What holds for every task that does not say otherwise; variables in env are joined.",
+        "description": "Default settings for all tasks. Variables in env are merged with those of a task.",
         "type": "object",
         "properties": .object(
           TaskKey.allCases.filter(\.hasDefault).map {

@@ -4,7 +4,7 @@ import ReeveModel
 extension TaskKey {
   static let idSchema: SchemaValue = [
     "description":
-      "Names the task within its job, for \"after\" and for JOB/TASK; its place in the list if left out.",
+      "Task ID for \"after\" and JOB/TASK (default: its position in the list).",
     "anyOf": [
       ["type": "string", "minLength": 1, "maxLength": .number(Limits.nameBytes), "pattern": "^[^\\s/]+$"],
       ["type": "number"],
@@ -13,8 +13,8 @@ extension TaskKey {
 
   static let commandSchema: SchemaValue = [
     "description": """
-    What runs: a program and its arguments as a list, such as [echo, hello], or one text that /bin/sh -c runs, such \
-    as \"sort in | uniq > out\".
+    Program and arguments as a list, such as [echo, hello], or a shell command, such as \"sort in \
+    | uniq > out\".
     """,
     "anyOf": [
       ["type": "string", "minLength": 1],
@@ -23,19 +23,19 @@ extension TaskKey {
   ]
 
   static let prioritySchema: SchemaValue = [
-    "description": "Larger is more urgent; 0 if left out.", "type": "integer",
+    "description": "Priority. Higher is more urgent (default: 0).", "type": "integer",
     "minimum": .number(Int(Limits.priority.lowerBound)), "maximum": .number(Int(Limits.priority.upperBound)),
   ]
 
   static let memorySchema: SchemaValue = [
-    "description": "Memory, such as 512MiB; 64MiB if left out, 0 asks for none.",
+    "description": "Memory, such as 512MiB, or 0 to request none (default: 64MiB).",
     "anyOf": [
       ["$ref": "#/$defs/size"],
       [
         "type": "object",
         "properties": [
-          "request": ["description": "What it starts with.", "$ref": "#/$defs/size"],
-          "max": ["description": "What it may come to have as it needs more.", "$ref": "#/$defs/size"],
+          "request": ["description": "Memory that the task starts with.", "$ref": "#/$defs/size"],
+          "max": ["description": "Limit up to which the task's memory can grow.", "$ref": "#/$defs/size"],
         ],
         "required": ["request"], "additionalProperties": false,
       ],
@@ -44,8 +44,8 @@ extension TaskKey {
 
   static let checkpointSchema: SchemaValue = [
     "description": """
-    A directory in its sandbox that is saved while it runs, and that its next attempt finds as it was; its path is in \
-    REEVE_CHECKPOINT.
+    Directory in the sandbox that is saved while the task runs, and restored for its next \
+    attempt. Its path is in REEVE_CHECKPOINT.
     """,
     "anyOf": [
       ["type": "string", "minLength": 1],
@@ -54,10 +54,10 @@ extension TaskKey {
         "properties": [
           "directory": ["type": "string", "minLength": 1],
           "every": [
-            "description": "From one save to the next; 10m if left out.", "$ref": "#/$defs/duration",
+            "description": "Time between checkpoints (default: 10m).", "$ref": "#/$defs/duration",
           ],
           "warning": [
-            "description": "A signal that it gets before each, and how long before, such as USR1@10s.",
+            "description": "Signal to send before each checkpoint, and how long before, such as USR1@10s.",
             "type": "string", "pattern": "^[A-Za-z0-9]+@.+$",
           ],
         ],
@@ -67,7 +67,7 @@ extension TaskKey {
   ]
 
   static let retriesSchema: SchemaValue = [
-    "description": "How often a task that fails is tried again by itself; never if left out.",
+    "description": "Number of automatic retries after a failure (default: 0).",
     "anyOf": [
       ["type": "integer", "minimum": 0, "maximum": .number(Int(Limits.retries))],
       [
@@ -75,15 +75,15 @@ extension TaskKey {
         "properties": [
           "limit": ["type": "integer", "minimum": 0, "maximum": .number(Int(Limits.retries))],
           "delay": [
-            "description": "Before the first retry; doubled before each further one, up to 5m.",
+            "description": "Delay before the first retry. It doubles with each retry, up to 5m.",
             "$ref": "#/$defs/duration",
           ],
           "exitCodes": [
-            "description": "Only after these exit codes.", "type": "array",
+            "description": "Retry only after these exit codes.", "type": "array",
             "items": ["type": "integer", "minimum": 0, "maximum": 255],
           ],
           "reasons": [
-            "description": "Only for these reasons.", "type": "array",
+            "description": "Retry only for these reasons.", "type": "array",
             "items": ["enum": .list(FailureReason.allCases.filter(\.mayBeRetried).map { .text($0.code) })],
           ],
         ],
@@ -94,14 +94,14 @@ extension TaskKey {
   ]
 
   static let afterSchema: SchemaValue = [
-    "description": "What must have ended, and how, before this one starts.", "type": "array",
+    "description": "Dependencies: the tasks or jobs that must end before this task starts.", "type": "array",
     "items": ["anyOf": [["$ref": "#/$defs/text"], ["$ref": "#/$defs/dependency"]]],
   ]
 
   static let nodeLossSchema: SchemaValue = [
     "description": """
-    If its node is lost while it may be running there: requeue runs it again elsewhere (so it is if left out), wait \
-    waits for the node so that no two attempts overlap, fail fails it.
+    Action if the task's node is lost: requeue runs the task elsewhere, wait waits for the node \
+    so that attempts never overlap, and fail fails the task (default: requeue).
     """,
     "enum": .list(NodeLossChoice.allCases.map { .text($0.word) }),
   ]
@@ -121,7 +121,10 @@ extension SchemaValue {
 
   static let size: SchemaValue = [
     "description":
-      "With a unit, such as 512MiB or 1.5G (steps of 1024) or 100MB (of 1000); a bare number counts bytes.",
+      """
+    Size with a unit, such as 512MiB or 1.5G (powers of 1024) or 100MB (powers of 1000). A number \
+    without a unit means bytes.
+    """,
     "anyOf": [
       ["type": "number", "minimum": 0],
       ["type": "string", "pattern": "^\(number) *([kKmMgGtTpPeE]([iI]?[bB]|[iI])?|[bB])$"],
@@ -130,7 +133,7 @@ extension SchemaValue {
 
   static let duration: SchemaValue = [
     "description":
-      "With a unit, such as 90s, 10m or 1h30m, or by the clock, such as 1:30:00; a bare number counts seconds.",
+      "Duration, such as 90s, 10m, 1h30m or 1:30:00. A number without a unit means seconds.",
     "anyOf": [
       ["type": "number", "minimum": 0],
       ["type": "string", "pattern": "^(\(number) *[a-zA-Z]+ *)+$"],
@@ -142,16 +145,16 @@ extension SchemaValue {
     "type": "object",
     "properties": [
       "task": [
-        "description": "The id of a task or array, of this job or with \"job\" of that one.",
+        "description": "ID of a task or array in this job, or in the job that \"job\" names.",
         "$ref": "#/$defs/text",
       ],
-      "job": ["description": "The id of an earlier job.", "$ref": "#/$defs/text"],
+      "job": ["description": "ID of an earlier job.", "$ref": "#/$defs/text"],
       "when": [
-        "description": "How it must have ended; succeeded if left out.",
+        "description": "Required result of the dependency (default: succeeded).",
         "enum": .list(DependencyKind.Condition.allCases.map { .text($0.word) }),
       ],
       "each": [
-        "description": "From array to array: each task waits for the one at the same place only.",
+        "description": "Between two arrays: each task waits only for the task at the same position.",
         "type": "boolean",
       ],
     ],

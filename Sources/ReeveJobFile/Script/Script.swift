@@ -15,18 +15,16 @@ package struct Script: Sendable {
     guard bytes.count <= Limits.argumentBytes else {
       throw Refusal(
         .tooLarge,
-        """
-        the script has \(bytes.count) bytes; at most \(Limits.argumentBytes) travel with a job. Put what is large where \
-        the nodes can read it.
-        """
+        "the script has \(bytes.count) bytes, but the limit is \(Limits.argumentBytes)",
+        hint: "put large parts into files that the nodes can read"
       )
     }
     guard let text = String(validating: bytes, as: UTF8.self), !bytes.contains(0) else {
       let index = bytes.firstIndex(of: 0) ?? ForeignText(bytes).firstForeignByte ?? 0
       throw Refusal(
         .syntax,
-        "\(TextPosition(of: index, in: bytes)): the byte 0x\(String(bytes[index], radix: 16)) here is no text in UTF-8. Save the "
-          + "script as UTF-8, or run the program after `--`."
+        "\(TextPosition(of: index, in: bytes)): invalid UTF-8 byte 0x\(String(bytes[index], radix: 16))",
+        hint: "save the script as UTF-8, or put the program after `--`"
       )
     }
     let lines = ScriptLines(text)
@@ -41,12 +39,17 @@ package struct Script: Sendable {
     guard line.utf8.last != UInt8(ascii: "\r") else {
       throw Refusal(
         .syntax,
-        "line 1: its line ends are those of Windows, which no interpreter is found by. Try: sed -i 's/\\r$//' FILE"
+        "line 1: the script has Windows line endings",
+        hint: "convert them with: sed -i 's/\\r$//' FILE"
       )
     }
     let words = line.dropFirst(2).split(maxSplits: 1) { $0 == " " || $0 == "\t" }
     guard let path = words.first, path.first == "/" else {
-      throw Refusal(.syntax, "line 1: \(String(line).quoted) names no interpreter. Write it as #!/bin/sh is.")
+      throw Refusal(
+        .syntax,
+        "line 1: \(String(line).quoted) names no interpreter",
+        hint: "use a line such as #!/bin/sh"
+      )
     }
     let rest = words.dropFirst().first.map(\.trimmingBlanks) ?? ""
     return [String(path)] + (rest.isEmpty ? [] : [String(rest)])

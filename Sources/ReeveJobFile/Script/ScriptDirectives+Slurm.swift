@@ -6,8 +6,8 @@ extension ScriptDirectives {
     for given in try SlurmGiven.all(in: words, line: line) {
       if let reason = given.option.reasonToIgnore {
         note(line, "\(given.shown) is ignored: \(reason)")
-      } else if let reason = given.option.reasonToRefuse {
-        throw given.refusal(reason)
+      } else if let hint = given.option.replacement {
+        throw given.refusal("not supported in a script", hint: hint)
       } else if try !allocation.read(given) {
         try take(given)
       }
@@ -53,7 +53,7 @@ extension SlurmGiven {
     switch value {
     case "append", "a": true
     case "truncate", "t": false
-    default: throw refusal("invalid mode \(value.quoted). Use append or truncate.")
+    default: throw refusal("invalid mode \(value.quoted)", hint: "use append or truncate")
     }
   }
 
@@ -62,7 +62,8 @@ extension SlurmGiven {
     let text = value.isEmpty ? "100" : value
     guard let nice = Int32(text), Limits.priority.contains(nice) else {
       throw refusal(
-        "\(text.quoted) is out of range. Use \(Limits.priority.lowerBound) to \(Limits.priority.upperBound)."
+        "\(text.quoted) is out of range",
+        hint: "use \(Limits.priority.lowerBound) to \(Limits.priority.upperBound)"
       )
     }
     return -nice
@@ -77,7 +78,8 @@ extension SlurmGiven {
     do throws(Refusal) { return (warning, try TimeWarning.parse(warning, field: "").signalName) } catch {
       let known = TimeWarning.signals.map(\.name).joined(separator: ", ")
       throw refusal(
-        "invalid signal \(value.quoted). Write it as Slurm does, such as USR1@60. Signals: \(known)."
+        "invalid signal \(value.quoted)",
+        hint: "use a form such as USR1@60; signals: \(known)"
       )
     }
   }
@@ -90,7 +92,7 @@ extension SlurmGiven {
       case "NONE", "NIL": break
       default:
         guard part.first != "=" else {
-          throw refusal("\(String(part).quoted) has no name. Write NAME=VALUE.")
+          throw refusal("\(String(part).quoted) has no name", hint: "use NAME=VALUE")
         }
         exports.names.append(String(part))
       }

@@ -64,7 +64,7 @@ package struct ScriptDirectives: Sendable {
   }
 
   private mutating func late(_ line: Int, _ mark: String) {
-    note(line, "the \(mark) line comes after the first command and is not read")
+    note(line, "the \(mark) line is ignored, because it comes after the first command")
   }
 
   mutating func note(_ line: Int, _ text: String) { notices.append(.init(line: line, value: text)) }
@@ -104,7 +104,9 @@ extension ScriptDirectives {
         word = (word ?? "") + String(sign)
       }
     }
-    if let quote { throw Refusal(.syntax, "line \(line): a \(quote) is opened and not closed.") }
+    if let quote {
+      throw Refusal(.syntax, "line \(line): unterminated quote \(quote)", hint: "add the closing quote")
+    }
     if let word { words.append(word) }
     return words
   }

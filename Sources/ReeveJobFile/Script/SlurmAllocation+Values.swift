@@ -12,7 +12,7 @@ extension SlurmGiven {
   /// Reads a whole number from 1.
   func count() throws(Refusal) -> Int64 {
     guard let count = Self.whole(value), (1...Self.countMax).contains(count) else {
-      throw refusal("\(value.quoted) is out of range. Use a whole number from 1 to \(Self.countMax).")
+      throw refusal("\(value.quoted) is out of range", hint: "use a whole number from 1 to \(Self.countMax)")
     }
     return count
   }
@@ -21,7 +21,7 @@ extension SlurmGiven {
   func nodes() throws(Refusal) -> Int64 {
     guard let first = value.split(separator: "-", omittingEmptySubsequences: false).first,
       let least = Self.whole(first), least > 0
-    else { throw refusal("\(value.quoted) is no number of nodes. Use 1.") }
+    else { throw refusal("invalid number of nodes \(value.quoted)", hint: "use 1") }
     return least
   }
 
@@ -37,10 +37,10 @@ extension SlurmGiven {
       default: nil
       }
     guard let scale, let amount = Self.whole(digits), !digits.isEmpty else {
-      throw refusal("\(value.quoted) is no size. Write it as Slurm does, such as 512M or 4G.")
+      throw refusal("invalid size \(value.quoted)", hint: "use a form such as 512M or 4G")
     }
     let (bytes, overflow) = amount.multipliedReportingOverflow(by: scale)
-    guard !overflow, bytes <= Limits.bytes else { throw refusal("\(value.quoted) is more than 1EiB.") }
+    guard !overflow, bytes <= Limits.bytes else { throw refusal("size \(value.quoted) is more than 1EiB") }
     return bytes
   }
 
@@ -58,7 +58,9 @@ extension SlurmGiven {
   func gpus() throws(Refusal) -> NodeDemand {
     var demand = NodeDemand()
     for part in value.split(separator: ",") { try add(part, of: "gpu", to: &demand) }
-    guard !demand.units.isEmpty else { throw refusal("how many? Write a number, such as 2.") }
+    guard !demand.units.isEmpty else {
+      throw refusal("the number is missing", hint: "add a number, such as 2")
+    }
     return demand
   }
 
@@ -67,7 +69,7 @@ extension SlurmGiven {
   /// They are custom resources of nodes. As each node has its own part of them, no more than all are in use.
   func licenses() throws(Refusal) -> NodeDemand {
     guard !value.contains("|") else {
-      throw refusal("Reeve can't choose between licences in \(value.quoted). Name one.")
+      throw refusal("alternative licences in \(value.quoted) aren't supported", hint: "name one licence")
     }
     var demand = NodeDemand()
     for part in value.split(separator: ",") {
@@ -83,7 +85,7 @@ extension SlurmGiven {
     let counts = parts.compactMap { Self.whole($0) }
     let types = parts.filter { Self.whole($0) == nil }
     guard counts.count < 2, types.count < 2, !parts.isEmpty else {
-      throw refusal("\(value.quoted) is no number of resources. Write it as Slurm does, such as gpu:a100:2.")
+      throw refusal("invalid resource \(value.quoted)", hint: "use a form such as gpu:a100:2")
     }
     let count = counts.first ?? 1
     // Slurm ignores a number of 0.
@@ -99,7 +101,7 @@ extension SlurmGiven {
 
   /// Adds the option to a refusal of `read`.
   func parsed<Value>(_ read: () throws(Refusal) -> Value) throws(Refusal) -> Value {
-    do throws(Refusal) { return try read() } catch { throw refusal(error.message) }
+    do throws(Refusal) { return try read() } catch { throw refusal(error.message, hint: error.hint) }
   }
 }
 
@@ -110,10 +112,9 @@ extension SlurmGiven {
   func features() throws(Refusal) -> NodeDemand {
     guard !value.contains(where: { "|[](){}*".contains($0) }) else {
       throw refusal(
-        """
-        Reeve can't choose between the features in \(value.quoted). Give the nodes an attribute, such as cpu=haswell, and \
-        write #REEVE --constraint cpu=haswell,skylake instead.
-        """
+        "alternative features in \(value.quoted) aren't supported",
+        hint: "give the nodes an attribute, such as cpu=haswell, and use #REEVE --constraint "
+          + "cpu=haswell,skylake"
       )
     }
     let words = value.split { $0 == "&" || $0 == "," }.map { $0.contains("=") ? String($0) : "\($0)=yes" }
@@ -127,7 +128,10 @@ extension SlurmGiven {
   func oneNode() throws(Refusal) -> NodeDemand {
     let names = try hosts()
     guard names.count == 1 else {
-      throw refusal("the script needs \(names.count) nodes. \(SlurmAllocation.oneNode)")
+      throw refusal(
+        "the script needs \(names.count) nodes, but Reeve runs a script on one node",
+        hint: SlurmAllocation.oneNode
+      )
     }
     return NodeDemand(constraints: [AttributeConstraint("node", in: names)])
   }
@@ -174,6 +178,6 @@ extension SlurmGiven {
   }
 
   private func noHosts() -> Refusal {
-    refusal("\(value.quoted) is no list of nodes. Write it as Slurm does, such as n1,n[3-5].")
+    refusal("invalid node list \(value.quoted)", hint: "use a form such as n1,n[3-5]")
   }
 }

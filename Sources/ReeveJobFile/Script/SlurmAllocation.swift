@@ -52,19 +52,22 @@ package struct SlurmAllocation: Sendable {
   /// Rejects scripts that need several nodes.
   func checkNodes() throws(Refusal) {
     if let nodes, nodes > 1, let givenNodes {
-      throw givenNodes.refusal("the script needs \(nodes) nodes. \(Self.oneNode)")
+      throw givenNodes.refusal(
+        "the script needs \(nodes) nodes, but Reeve runs a script on one node",
+        hint: Self.oneNode
+      )
     }
     // With `--nodes=1`, Slurm ignores a smaller number of processes per node.
     guard nodes == nil, let tasks, let tasksPerNode, tasks > tasksPerNode, let givenTasks else { return }
     let least = (tasks + tasksPerNode - 1) / tasksPerNode
     throw givenTasks.refusal(
-      "\(tasks) processes with \(tasksPerNode) on each node need \(least) nodes. \(Self.oneNode)"
+      "\(tasks) processes with \(tasksPerNode) on each node need \(least) nodes, but Reeve runs a "
+        + "script on one node",
+      hint: Self.oneNode
     )
   }
 
-  static let oneNode = """
-    Reeve runs a script on one node. If one is large enough, use --nodes=1. For independent parts, use --array.
-    """
+  static let oneNode = "use --nodes=1 if one node is large enough, or --array for independent parts"
 }
 
 extension SlurmAllocation {

@@ -16,14 +16,20 @@ package struct SlurmFileName: Hashable, Sendable {
     while let percent = rest.firstIndex(of: "%") {
       parts.append(.text(String(rest[..<percent])))
       rest = rest[rest.index(after: percent)...]
-      guard let letter = rest.popFirst() else { throw given.refusal("\(name.quoted) ends with %. Write %%.") }
+      guard let letter = rest.popFirst() else {
+        throw given.refusal("\(name.quoted) ends with %", hint: "use %% for a percent sign")
+      }
       guard !letter.isNumber else {
         throw given.refusal(
-          "Reeve doesn't pad numbers. Write %a instead of %4a in \(name.quoted), for example."
+          "padded numbers in \(name.quoted) aren't supported",
+          hint: "use %a instead of %4a, for example"
         )
       }
       guard "%AaJjNnstux".contains(letter) else {
-        throw given.refusal("unknown pattern %\(letter) in \(name.quoted). Use %j, %A, %a, %x, %u or %N.")
+        throw given.refusal(
+          "unknown pattern %\(letter) in \(name.quoted)",
+          hint: "use %j, %A, %a, %x, %u or %N"
+        )
       }
       parts.append(.pattern(letter))
     }

@@ -8,10 +8,14 @@ struct SlurmGiven {
   var value: String
   var line: Int
 
-  func refusal(_ message: String) -> Refusal { Self.refusal(line, "\(shown): \(message)") }
+  func refusal(_ message: String, hint: String = "") -> Refusal {
+    Self.refusal(line, "\(shown): \(message)", hint: hint)
+  }
 
-  static func refusal(_ line: Int, _ message: String, _ code: Refusal.Code = .invalid) -> Refusal {
-    Refusal(code, "line \(line): #SBATCH \(message)")
+  static func refusal(_ line: Int, _ message: String, _ code: Refusal.Code = .invalid, hint: String = "")
+    -> Refusal
+  {
+    Refusal(code, "line \(line): #SBATCH \(message)", hint: hint)
   }
 
   /// Parses the options of a line.
@@ -22,12 +26,12 @@ struct SlurmGiven {
       let (option, shown, attached) = try parse(word, line)
       var value = attached
       switch option.arity {
-      case .none where value != nil: throw refusal(line, "\(shown) takes no value.")
+      case .none where value != nil: throw refusal(line, "\(shown) takes no value", hint: "remove the value")
       case .one where value == nil: value = rest.popFirst()
       default: break
       }
       guard value != nil || option.arity != .one || option.reasonToIgnore != nil else {
-        throw refusal(line, "\(shown) wants a value.")
+        throw refusal(line, "\(shown) needs a value", hint: "add a value")
       }
       found.append(SlurmGiven(option: option, shown: shown, value: value ?? "", line: line))
     }
@@ -47,17 +51,25 @@ struct SlurmGiven {
       return (option, "--\(name)", parts.count == 2 ? String(parts[1]) : nil)
     }
     if word == "hetjob" || word == "packjob" {
-      throw refusal(line, "\(word): Reeve can't start several jobs together. Submit a script for each.")
+      throw refusal(
+        line,
+        "\(word): heterogeneous jobs aren't supported",
+        hint: "submit one script for each part"
+      )
     }
     guard word.first == "-", let letter = word.dropFirst().first else {
-      throw refusal(line, "\(word.quoted) is no option.", .unknownKey)
+      throw refusal(line, "\(word.quoted) isn't an option", .unknownKey)
     }
-    guard let option = SlurmOption(short: letter) else { throw unknown("-\(letter)", "", line) }
+    guard let option = SlurmOption(short: letter) else { throw unknown("-\(letter)", nil, line) }
     return (option, "-\(letter)", word.count > 2 ? String(word.dropFirst(2)) : nil)
   }
 
-  private static func unknown(_ shown: String, _ hint: String, _ line: Int) -> Refusal {
-    let help = hint.isEmpty ? " Remove it if the script can do without." : hint
-    return refusal(line, "\(shown) is not among the options of Slurm that Reeve reads.\(help)", .unknownKey)
+  private static func unknown(_ shown: String, _ hint: String?, _ line: Int) -> Refusal {
+    refusal(
+      line,
+      "\(shown) isn't supported",
+      .unknownKey,
+      hint: hint ?? "remove it if the script works without it"
+    )
   }
 }

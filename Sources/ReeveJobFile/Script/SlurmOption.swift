@@ -84,25 +84,25 @@ enum SlurmOption: String, CaseIterable {
   var reasonToIgnore: String? {
     switch self {
     case .mailType, .mailUser: "Reeve sends no mail"
-    case .partition, .account, .qos, .reservation, .clusters, .wckey: "Reeve has nothing like it"
+    case .partition, .account, .qos, .reservation, .clusters, .wckey: "Reeve has no such feature"
     case .comment: "give the job a label instead"
     case .hint, .distribution, .contiguous, .switches, .memBind, .gpuBind, .gresFlags, .extraNodeInfo,
       .socketsPerNode, .coresPerSocket, .threadsPerCore, .ntasksPerSocket, .ntasksPerCore:
-      "Reeve leaves the choice of cores to the system"
-    case .profile, .acctgFreq: "Reeve always measures what a task uses"
+      "Reeve lets the kernel choose the CPUs"
+    case .profile, .acctgFreq: "Reeve always measures a task's usage"
     case .ignorePBS, .getUserEnv, .propagate, .oversubscribe, .timeMin: "it has no effect here"
-    case .killOnInvalidDep: "Reeve always ends jobs that can't start any more"
+    case .killOnInvalidDep: "Reeve always ends jobs that can no longer start"
     default: nil
     }
   }
 
-  /// The reason why a script with this option is refused, and the next step. `nil`: it is accepted.
-  var reasonToRefuse: String? {
+  /// The alternative to an option that is rejected. `nil`: the option is accepted.
+  var replacement: String? {
     switch self {
-    case .input: "Reeve reads the file when you submit the script. Use `reeve submit --stdin FILE` instead."
-    case .wait: "this is for the command line. Use `reeve submit --wait` instead."
-    case .testOnly: "this is for the command line. Use `reeve submit --dry-run` instead."
-    case .burstBuffer: "Reeve has no burst buffers. Copy the files in the script instead."
+    case .input: "use `reeve submit --stdin FILE` instead"
+    case .wait: "use `reeve submit --wait` instead"
+    case .testOnly: "use `reeve submit --dry-run` instead"
+    case .burstBuffer: "copy the files in the script instead"
     default: nil
     }
   }

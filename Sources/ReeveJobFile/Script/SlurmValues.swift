@@ -30,7 +30,10 @@ extension SlurmGiven {
       guard !part.isEmpty, let amount = Self.whole(part) else { throw noTime() }
       let (product, overflow) = amount.multipliedReportingOverflow(by: scale)
       guard !overflow, product <= Limits.timeLimit.microseconds / 1_000_000 else {
-        throw refusal("\(value.quoted) is more than ten years. Leave it out for no limit.")
+        throw refusal(
+          "time limit \(value.quoted) is longer than ten years",
+          hint: "leave it out for no limit"
+        )
       }
       seconds += product
     }
@@ -40,7 +43,8 @@ extension SlurmGiven {
 
   private func noTime() -> Refusal {
     refusal(
-      "\(value.quoted) is no time. Write it as Slurm does: minutes, such as 90, or 1:30:00, or 2-12:00:00."
+      "invalid time \(value.quoted)",
+      hint: "use minutes, such as 90, or a form such as 1:30:00 or 2-12:00:00"
     )
   }
 
@@ -69,10 +73,8 @@ extension SlurmGiven {
         let kind = Self.kinds[String(first)]
       else {
         throw refusal(
-          """
-          \(String(part).quoted) is no dependency that Reeve knows. Write afterok:JOB, afternotok:JOB, afterany:JOB or \
-          aftercorr:JOB, with commas between several.
-          """
+          "unsupported dependency \(String(part).quoted)",
+          hint: "use a comma-separated list of afterok:JOB, afternotok:JOB, afterany:JOB or aftercorr:JOB"
         )
       }
       for word in words.dropFirst() {
@@ -80,7 +82,7 @@ extension SlurmGiven {
         let parts = word.split(separator: "_", omittingEmptySubsequences: false)
         let isTask = parts.count == 2 && parts.allSatisfy { UInt64($0) != nil }
         let job = JobID(isTask ? parts.joined(separator: ".") : String(word))
-        do throws(Refusal) { try job.validate() } catch { throw refusal(error.message) }
+        do throws(Refusal) { try job.validate() } catch { throw refusal(error.message, hint: error.hint) }
         found.append(SlurmDependency(kind: kind, job: job))
       }
     }

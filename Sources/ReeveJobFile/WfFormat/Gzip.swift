@@ -13,7 +13,7 @@ package func unzipped(_ bytes: [UInt8]) throws(Refusal) -> [UInt8] {
   guard inflateInit2_(&stream, 15 + 16, ZLIB_VERSION, Int32(MemoryLayout<z_stream>.size)) == Z_OK else {
     throw Refusal(
       .unavailable,
-      "zlib cannot be started: it has no memory, or another version than was built against."
+      "can't initialise zlib: out of memory, or wrong version"
     )
   }
   defer { inflateEnd(&stream) }
@@ -31,10 +31,15 @@ package func unzipped(_ bytes: [UInt8]) throws(Refusal) -> [UInt8] {
       } else if status != Z_OK {
         throw Refusal(
           .syntax,
-          "the gzipped file is damaged or cut short after \(unpacked.count) bytes. `gzip -t` checks it."
+          "the gzip file is damaged or truncated after \(unpacked.count) bytes",
+          hint: "check it with `gzip -t`"
         )
       } else if stream.avail_in == 0 && stream.avail_out > 0 {
-        throw Refusal(.syntax, "the gzipped file is cut short after \(unpacked.count) bytes.")
+        throw Refusal(
+          .syntax,
+          "the gzip file is truncated after \(unpacked.count) bytes",
+          hint: "check it with `gzip -t`"
+        )
       }
       if status == Z_STREAM_END && stream.avail_in == 0 { break }
     } while true
@@ -42,7 +47,11 @@ package func unzipped(_ bytes: [UInt8]) throws(Refusal) -> [UInt8] {
   return unpacked
 }
 
-private let tooLargeUnpacked = Refusal(.tooLarge, "the file unpacks to 1 GiB or more; the most is less.")
+private let tooLargeUnpacked = Refusal(
+  .tooLarge,
+  "the unpacked file has 1 GiB or more",
+  hint: "use a smaller file"
+)
 
 private func inflateBlock(
   _ stream: inout z_stream,

@@ -97,12 +97,18 @@ extension WorkflowOptions {
         throw Refusal(
           .invalid,
           field: field,
-          "\(scale) is no scale. Use 0 for none, 1 for as recorded, 0.01 for a hundredth."
+          "invalid scale \(scale)",
+          hint: "use 0 for none, 1 for the recorded values, or 0.01 for a hundredth"
         )
       }
     }
     if let coreLimit, coreLimit < 1 {
-      throw Refusal(.invalid, field: "core-limit", "\(coreLimit) is no number of cores. Use at least 1.")
+      throw Refusal(
+        .invalid,
+        field: "core-limit",
+        "invalid number of CPUs \(coreLimit)",
+        hint: "use at least 1"
+      )
     }
   }
 
@@ -120,7 +126,8 @@ extension WorkflowOptions {
       throw Refusal(
         .invalid,
         field: "time-scale",
-        "\(timeScale) makes the task \(task.id.quoted) run for over ten years."
+        "scale \(timeScale) makes task \(task.id.quoted) run for more than ten years",
+        hint: "use a smaller scale"
       )
     }
     return microseconds >= 0.5
@@ -132,7 +139,12 @@ extension WorkflowOptions {
     if dataScale == 1 { return file.size }
     let bytes = Double(file.size) * dataScale
     guard bytes <= Double(Limits.bytes) else {
-      throw Refusal(.invalid, field: "data-scale", "\(dataScale) makes \(file.id.quoted) larger than 1EiB.")
+      throw Refusal(
+        .invalid,
+        field: "data-scale",
+        "scale \(dataScale) makes \(file.id.quoted) larger than 1EiB",
+        hint: "use a smaller scale"
+      )
     }
     let whole = Int64(bytes)
     return Double(whole) < bytes ? whole + 1 : whole

@@ -21,7 +21,7 @@ extension WorkflowReader {
       throw document.refusal(
         .invalid,
         at: value,
-        "a run time of \(document.string(value)) s is more than ten years."
+        "run time \(document.string(value)) s is longer than ten years"
       )
     }
     return seconds
@@ -34,7 +34,7 @@ extension WorkflowReader {
     let amount = ExactDecimal(document.string(value))
     if amount?.isNegative == true { return 1 }
     guard let count = amount?.scaled(by: 1), count <= Limits.cpuMillis / 1_000 else {
-      throw document.refusal(.invalid, at: value, "\(document.string(value)) cores are more than a million.")
+      throw document.refusal(.invalid, at: value, "\(document.string(value)) is more than a million CPUs")
     }
     return max(1, Int(count))
   }
@@ -45,7 +45,7 @@ extension WorkflowReader {
     guard let value = try number("memory", of: node) else { return nil }
     let kilobytes = try bytes(value)
     guard kilobytes <= Limits.bytes / 1_000 else {
-      throw document.refusal(.invalid, at: value, "\(document.string(value)) kB are more than 1EiB.")
+      throw document.refusal(.invalid, at: value, "\(document.string(value)) kB is more than 1EiB")
     }
     return kilobytes * 1_000
   }
@@ -69,7 +69,7 @@ extension WorkflowReader {
     do throws(Refusal) {
       return try Quantity.bytes(number: document.string(value), field: "")
     } catch {
-      throw document.refusal(error.code, at: value, error.message)
+      throw document.refusal(error.code, at: value, error.message, hint: error.hint)
     }
   }
 
@@ -78,7 +78,7 @@ extension WorkflowReader {
     for key in keys {
       guard let value = document.member(key, of: node), document.kind(value) != .null else { continue }
       if document.kind(value) == .number { return value }
-      throw document.refusal(.invalid, at: value, "\"\(key)\" is no number.")
+      throw document.refusal(.invalid, at: value, "\"\(key)\" must be a number")
     }
     return nil
   }
@@ -87,7 +87,7 @@ extension WorkflowReader {
   func list(_ node: Int?) throws(Refusal) -> [Int] {
     guard let node, document.kind(node) != .null else { return [] }
     guard document.kind(node) == .array else {
-      throw document.refusal(.invalid, at: node, "a list is wanted here.")
+      throw document.refusal(.invalid, at: node, "expected a list")
     }
     return document.children(of: node).map(\.value)
   }
@@ -95,7 +95,7 @@ extension WorkflowReader {
   /// Reads a string. Numbers are rejected, because an ID could lose its zeros.
   func text(_ node: Int, _ what: String) throws(Refusal) -> String {
     guard document.kind(node) == .string else {
-      throw document.refusal(.invalid, at: node, "\"\(what)\" wants a string in quotes here.")
+      throw document.refusal(.invalid, at: node, "expected a string in quotes for \"\(what)\"")
     }
     return document.string(node)
   }
@@ -107,6 +107,6 @@ extension WorkflowReader {
 
   func required(_ key: String, of node: Int) throws(Refusal) -> String {
     if let text = try optional(key, of: node) { return text }
-    throw document.refusal(.invalid, at: node, "an object with a \"\(key)\" is wanted here.")
+    throw document.refusal(.invalid, at: node, "expected an object with the key \"\(key)\"")
   }
 }

@@ -33,7 +33,8 @@ struct WorkflowReader {
         .invalid,
         at: 0,
         field: "workflow",
-        "a WfFormat file has an object \"workflow\"; this has none."
+        "the object \"workflow\" is missing",
+        hint: "use a file in WfFormat"
       )
     }
     if let specification = document.member("specification", of: body) {
@@ -45,7 +46,8 @@ struct WorkflowReader {
         .invalid,
         at: body,
         field: "workflow",
-        "the workflow has neither a \"specification\" nor \"tasks\"."
+        "the workflow has neither a \"specification\" nor \"tasks\"",
+        hint: "use a file in WfFormat"
       )
     }
     try connect()
@@ -92,7 +94,12 @@ struct WorkflowReader {
 
   private mutating func append(_ task: Workflow.Task, _ node: Int) throws(Refusal) {
     if byID.updateValue(tasks.count, forKey: task.id) != nil {
-      throw document.refusal(.duplicate, at: node, "the task \(task.id.quoted) comes twice. Ids are unique.")
+      throw document.refusal(
+        .duplicate,
+        at: node,
+        "duplicate task \(task.id.quoted)",
+        hint: "give each task its own ID"
+      )
     }
     byName[task.name] = .some(byName[task.name] == nil ? tasks.count : nil)
     tasks.append(task)
@@ -118,6 +125,11 @@ struct WorkflowReader {
     let named = byName[word].flatMap { $0 }
     if let index = isFlat ? named ?? byID[word] : byID[word] ?? named { return index }
     let hint = suggestion(for: word, among: tasks.lazy.map { isFlat ? $0.name : $0.id })
-    throw document.refusal(.unknownDependency, at: node, "\(word.quoted) is no task of this workflow.\(hint)")
+    throw document.refusal(
+      .unknownDependency,
+      at: node,
+      "task \(word.quoted) not found in this workflow",
+      hint: hint ?? ""
+    )
   }
 }

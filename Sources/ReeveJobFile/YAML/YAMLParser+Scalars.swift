@@ -23,7 +23,7 @@ extension YAMLParser {
     }
     guard Self.plainKind(of: text) == wanted else {
       let text = String(decoding: text, as: UTF8.self)
-      throw failure(at: offset, "\(text.quoted) is not what its tag \(tag.quoted) says. Remove the tag.")
+      throw failure(at: offset, "\(text.quoted) doesn't match its tag \(tag.quoted)", hint: "remove the tag")
     }
     return wanted
   }
@@ -39,7 +39,7 @@ extension YAMLParser {
   }
 
   private func unreadTag(_ tag: String, at offset: Int) -> Refusal {
-    failure(at: offset, "the tag \(tag.quoted) is not read. Remove it.")
+    failure(at: offset, "unsupported tag \(tag.quoted)", hint: "remove the tag")
   }
 
   /// The kind of a scalar without quotes.
@@ -90,14 +90,16 @@ extension YAMLParser {
     let name = Self.name(of: event.data.alias.anchor) ?? ""
     return failure(
       at: offset,
-      """
-      the alias \("*\(name)".quoted) is not read: a few lines of aliases can stand for gigabytes. Write out what it \
-      stands for, or put what tasks share under "defaults"; if it is text, put it in quotes.
-      """
+      "unsupported alias \("*\(name)".quoted)",
+      hint: "write the value out, or put shared settings under \"defaults\"; if it is text, put it in quotes"
     )
   }
 
   func mergeKey(at offset: Int) -> Refusal {
-    failure(at: offset, "merge keys (\"<<\") are not read. Put what tasks share under \"defaults\".")
+    failure(
+      at: offset,
+      "merge keys (\"<<\") aren't supported",
+      hint: "put shared settings under \"defaults\""
+    )
   }
 }

@@ -30,7 +30,8 @@ package struct YAMLParser {
     guard source.count <= largestFile else {
       throw Refusal(
         .tooLarge,
-        "the file has \(source.count) bytes; the most for YAML is 32 MiB. Write it as JSON, which may have 1 GiB."
+        "the file has \(source.count) bytes, but the limit for YAML is 32 MiB",
+        hint: "use JSON, which allows 1 GiB"
       )
     }
     let start = source.starts(with: Document.byteOrderMark) ? Document.byteOrderMark.count : 0
@@ -56,7 +57,11 @@ package struct YAMLParser {
       guard let goesOn else { throw failure(stream.mistake, from: start) }
       if goesOn { continue }
       guard !nodes.isEmpty else {
-        throw failure(at: 0, "the file is empty. Write a job such as {tasks: [{command: [echo, hello]}]}.")
+        throw failure(
+          at: 0,
+          "the file is empty",
+          hint: "write a job such as {tasks: [{command: [echo, hello]}]}"
+        )
       }
       return Document(source: source, decoded: decoded, nodes: nodes)
     }
@@ -92,7 +97,7 @@ package struct YAMLParser {
       guard rest.starts(with: "TAG ".utf8) || rest.starts(with: "TAG\t".utf8) else { continue }
       // These are the last bytes of all line breaks that libyaml knows.
       if sign == 0 || [0x0a, 0x0d, 0x85, 0xa8, 0xa9].contains(bytes[sign - 1]) {
-        throw failure(at: sign, "the directive %TAG is not read. Remove it.")
+        throw failure(at: sign, "unsupported directive %TAG", hint: "remove the directive")
       }
     }
   }
@@ -101,7 +106,8 @@ package struct YAMLParser {
     if nodes.isEmpty { return }
     throw failure(
       at: offset,
-      "a second document begins. Put all tasks into one, or submit each document from a file of its own."
+      "the file has a second YAML document",
+      hint: "put all tasks into one document, or use one file for each job"
     )
   }
 
@@ -135,10 +141,10 @@ package struct YAMLParser {
 
   private mutating func open(_ kind: Document.Kind, at offset: Int) throws(Refusal) {
     if open.last?.wantsKey ?? false {
-      throw failure(at: offset, "a key is a word or a text in quotes, neither a list nor an object.")
+      throw failure(at: offset, "a key must be a string, not a list or an object")
     }
     guard open.count < Document.deepest else {
-      throw failure(at: offset, "values are nested more than \(Document.deepest) deep.")
+      throw failure(at: offset, "values are nested more than \(Document.deepest) levels deep")
     }
     open.append(Container(node: nodes.count, wantsKey: kind == .object))
     nodes.append(.init(kind: kind, offset: UInt32(offset)))

@@ -36,7 +36,7 @@ struct YAMLStream: ~Copyable {
   var mistake: Mistake {
     let told = parser.pointee
     return Mistake(
-      problem: told.problem.map { String(cString: $0) } ?? "there is no memory left to read the file with",
+      problem: told.problem.map { String(cString: $0) } ?? "out of memory",
       context: told.context.map { String(cString: $0) } ?? "",
       index: told.problem_mark.index,
       contextIndex: told.context_mark.index,

@@ -90,10 +90,10 @@ final class Compactor: Sendable {
     let start = ContinuousClock.now
     do {
       let made = try compaction.run(through: position) { [log] in
-        log.warning("snapshot", metadata: ["warning": "\($0)"])
+        log.warning("snapshot problem", metadata: ["reason": "\($0)"])
       }
       log.info(
-        "snapshot",
+        "snapshot written",
         metadata: [
           "position": "\(position)", "bytes": "\(made.unpackedBytes)",
           "took": "\(ContinuousClock.now - start)",
@@ -102,7 +102,7 @@ final class Compactor: Sendable {
       account.withLock { $0.limit = Self.limit(minimum, snapshotBytes: made.unpackedBytes) }
     } catch {
       // The journal still has all entries. The next try follows when it has grown by the limit again.
-      log.error("no snapshot could be made", metadata: ["reason": "\(error)"])
+      log.error("snapshot failed", metadata: ["reason": "\(error)"])
     }
     account.withLock { account in
       account.bytes -= bytes
@@ -147,7 +147,10 @@ struct Compaction: Sendable {
   /// Renames damaged snapshots, so that they don't count as one of the two to keep.
   func setAside(_ damaged: [SnapshotManifest], warn: (String) -> Void) throws {
     for manifest in damaged {
-      warn("The snapshot of position \(manifest.position) is kept as \(try snapshots.setAside(manifest)).")
+      warn(
+        "the damaged snapshot at position \(manifest.position) is kept as "
+          + "\(try snapshots.setAside(manifest))"
+      )
     }
   }
 

@@ -122,7 +122,7 @@ final class JournalWriter: Sendable {
       }
       writes.store(true, ordering: .relaxed)
       defer { writes.store(false, ordering: .relaxed) }
-      guard lease.isHeld else { throw JournalError(.locked, "the lease of this master is over") }
+      guard lease.isHeld else { throw JournalError(.locked, "the leader lease expired") }
       let start = BootClock.boot()
       let bytes = try files.append(entries, at: clock.now().wall)
       times.recordMicroseconds((BootClock.boot() - start).microseconds)
@@ -137,7 +137,7 @@ final class JournalWriter: Sendable {
 
   /// Performs effects if this master still leads. Otherwise its decisions may be void, and the process ends.
   private func tell(_ effects: [MasterEffect]) {
-    guard lease.isHeld else { fail(JournalError(.locked, "the lease of this master is over")) }
+    guard lease.isHeld else { fail(JournalError(.locked, "the leader lease expired")) }
     for effect in effects { perform(effect) }
   }
 

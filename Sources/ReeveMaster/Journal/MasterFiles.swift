@@ -191,7 +191,7 @@ struct UnreadableEntry: Error, CustomStringConvertible {
   let position: UInt64
   let reason: String
 
-  var description: String { "Position \(position) of the journal cannot be read: \(reason)." }
+  var description: String { "can't read position \(position) of the journal: \(reason)" }
 
   /// Runs `decode`, and adds the position to its error.
   static func name<Model>(_ position: UInt64, _ decode: () throws -> Model) throws -> Model {
@@ -243,8 +243,8 @@ extension ClusterID {
       throw Refusal(
         .conflict,
         field: "store",
-        "The store belongs to cluster \(self), and the files in \(directory.quoted) to \(known). Name another prefix in the store's "
-          + "address, or another --data directory."
+        "the store belongs to cluster \(self), but the files in \(directory.quoted) belong to \(known)",
+        hint: "use another prefix in the store's address, or another --data directory"
       )
     }
   }
@@ -260,7 +260,8 @@ extension ClusterID {
       throw Refusal(
         .invalid,
         field: "cluster",
-        "\"\(path)\" holds no cluster id: 32 hexadecimal digits. Put back the file that belongs to this journal."
+        "\"\(path)\" doesn't contain a cluster ID of 32 hexadecimal digits",
+        hint: "restore the file that belongs to this journal"
       )
     }
     return ClusterID(value: value)

@@ -55,11 +55,11 @@ package struct RestoredState: Sendable {
       } catch let error as JournalError where error.code != .damaged {
         unreadable = max(unreadable, manifest.position)
         warn(
-          "The snapshot of position \(manifest.position) is passed over for now and left as it is: \(error)"
+          "the snapshot at position \(manifest.position) is skipped and left unchanged: \(error)"
         )
       } catch {
         damaged.append(manifest)
-        warn("The snapshot of position \(manifest.position) is passed over, for an older one: \(error)")
+        warn("the snapshot at position \(manifest.position) is skipped, and an older one is used: \(error)")
       }
     }
   }

@@ -36,7 +36,8 @@ package struct StoreCheck: Sendable {
       throw Refusal(
         .notFound,
         field: "store",
-        "The store is no cluster's: no master has been started on it. Name another with --store."
+        "no cluster found in the store",
+        hint: "name another store with --store"
       )
     }
     let journal = EtcdLog(store, cluster: cluster) { _ in }
@@ -57,8 +58,8 @@ package struct StoreCheck: Sendable {
     guard first <= state.position + 1 else {
       throw JournalError(
         .segmentMissing,
-        "The journal in etcd begins with position \(first), and no snapshot there has what came before. A master that has it in "
-          + "its own files can go on."
+        "the journal in etcd starts at position \(first), and no snapshot there has the earlier entries",
+        hint: "start a master that has them in its own files"
       )
     }
     position = first - 1
@@ -81,7 +82,8 @@ package struct StoreCheck: Sendable {
       throw Refusal(
         .notFound,
         field: "data",
-        "There is no cluster in \(data.quoted): no master has been started on it. Name another with --data."
+        "no cluster found in \(data.quoted)",
+        hint: "name another directory with --data"
       )
     }
     self.cluster = cluster
@@ -101,12 +103,13 @@ package struct StoreCheck: Sendable {
         try older.advance(through: manifest.position, of: journal)
         if older.state != snapshot.state {
           warn(
-            "The snapshot of position \(manifest.position) is not what the journal gives from the older one on."
+            "the snapshot at position \(manifest.position) doesn't match the journal and the "
+              + "previous snapshot"
           )
         }
         state = snapshot
       } catch let error as JournalError where error.code == .damaged {
-        warn("The snapshot of position \(manifest.position) cannot be used: \(error)")
+        warn("the snapshot at position \(manifest.position) is unusable: \(error)")
       }
     }
     var newest = state ?? RestoredState()

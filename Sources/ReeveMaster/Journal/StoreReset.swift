@@ -61,7 +61,8 @@ package struct StoreReset: Sendable {
       throw Refusal(
         .notFound,
         field: "data",
-        "There is no cluster in \(data.quoted), and no node. Name another directory with --data."
+        "no cluster or node found in \(data.quoted)",
+        hint: "name another directory with --data"
       )
     }
   }
@@ -114,7 +115,7 @@ package struct StoreReset: Sendable {
     throw Refusal(
       .unavailable,
       field: "data",
-      "\(path.quoted) cannot be moved: \(String(cString: strerror(errno)))."
+      "can't move \(path.quoted): \(String(cString: strerror(errno)))"
     )
   }
 
@@ -192,7 +193,8 @@ package struct StoreReset: Sendable {
     return Refusal(
       .conflict,
       field: "data",
-      "A master uses \(store)\(name). End the cluster first, then try again."
+      "\(store) is in use by a master\(name)",
+      hint: "stop the cluster, and try again"
     )
   }
 
@@ -200,7 +202,8 @@ package struct StoreReset: Sendable {
     Refusal(
       .notFound,
       field: "keep",
-      "There is nothing left in \(store) to go on with. Leave --keep out for a new cluster."
+      "\(store) has no data to keep",
+      hint: "leave --keep out to create a new cluster"
     )
   }
 }

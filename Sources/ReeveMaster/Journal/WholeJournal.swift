@@ -12,7 +12,11 @@ import ReeveWire
 ///   there is no cluster.
 package func readWholeJournal(in directory: String, _ body: ([JournalEntry]) throws -> Void) throws {
   guard let cluster = try ClusterID.read(in: directory) else {
-    throw Refusal(.notFound, "There is no cluster in \(directory.quoted): no master has been started on it.")
+    throw Refusal(
+      .notFound,
+      "no cluster found in \(directory.quoted)",
+      hint: "name the data directory of a master"
+    )
   }
   let files = JournalFiles(directory: directory)
   let end = try files.check(expecting: JournalExpectation(cluster: cluster.value)) { _ in }

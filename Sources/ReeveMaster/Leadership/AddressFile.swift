@@ -15,8 +15,8 @@ package func publish(_ addresses: [Address], in data: String, warn: (String) -> 
     try writeWhole(text, to: path)
   } catch {
     warn(
-      "\(error.message) Clients that are told the directory \(data) do not find this master by themselves: give them "
-        + "REEVE_ADDRESS=\(addresses.list). All else goes on."
+      "\(error.message); clients can't find this master through \(data), so set "
+        + "REEVE_ADDRESS=\(addresses.list) for them"
     )
   }
 }
@@ -27,7 +27,7 @@ func publishedAddresses(in data: String) throws(Refusal) -> [Address] {
   let bytes = FileManager.default.contents(atPath: data + "/address")?.filter { $0 > 0x20 } ?? Data()
   guard let addresses = try? [Address](parsing: String(decoding: bytes, as: UTF8.self), field: "address")
   else {
-    throw Refusal(.unavailable, "The master hasn't written its address yet.")
+    throw Refusal(.unavailable, "the master hasn't written its address yet", hint: "try again in a moment")
   }
   return addresses
 }

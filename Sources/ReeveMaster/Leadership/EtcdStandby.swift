@@ -55,9 +55,9 @@ final class EtcdStandby: Sendable {
     var beginsAnew = try ClusterID.read(in: files.directory) == nil
     await endFormerLease(files)
     let cluster = try await cluster(of: files.directory)
-    log.info("standing by", metadata: ["address": "\(own)", "cluster": "\(cluster)"])
+    log.info("running as standby", metadata: ["address": "\(own)", "cluster": "\(cluster)"])
     let journal = EtcdLog(store, cluster: cluster.value) { [log] in
-      log.error("etcd", metadata: ["reason": "\($0)"])
+      log.error("etcd request failed", metadata: ["reason": "\($0)"])
     }
     var (copy, known): (JournalCopy?, EtcdLease?) = (nil, nil)
     var (keptAlive, leaderSeen) = (ContinuousClock.now, ContinuousClock.now)
@@ -93,7 +93,7 @@ final class EtcdStandby: Sendable {
         try await lease.has(copy?.restored.position ?? 0)
         try await Task.sleep(for: Self.pause)
       } catch let error as JournalError where [.segmentMissing, .damaged].contains(error.code) {
-        log.notice("begins with the snapshot in etcd", metadata: ["reason": "\(error)"])
+        log.notice("restoring snapshot from etcd", metadata: ["reason": "\(error)"])
         (copy, beginsAnew) = (nil, true)
         try await Task.sleep(for: Self.outagePause)
       } catch let error as JournalError where [.unreachable, .diskFull, .unusable].contains(error.code) {
@@ -113,8 +113,8 @@ final class EtcdStandby: Sendable {
     throw Refusal(
       .invalid,
       field: "address",
-      "Masters on other machines are told where this one listens, and \(options.address) is everywhere. Name an address of this "
-        + "machine that they reach, such as 10.0.0.5:7070."
+      "masters on other machines can't connect to the wildcard address \(options.address)",
+      hint: "use an address of this machine that they can reach, such as 10.0.0.5:7070"
     )
   }
 
@@ -150,7 +150,7 @@ final class EtcdStandby: Sendable {
       told = (error, .now)
       return true
     }
-    if isNews { log.error("standing by", metadata: ["reason": "\(error)"]) }
+    if isNews { log.error("standby failed, retrying", metadata: ["reason": "\(error)"]) }
   }
 
   /// Ends the etcd lease of the previous master that used these files. That master is dead, because this
@@ -174,15 +174,17 @@ final class EtcdStandby: Sendable {
     guard !FileManager.default.fileExists(atPath: options.data + "/address"),
       let leader = try? Address(parsing: leader.address)
     else { return }
-    publish([own, leader], in: options.data) { log.warning("address", metadata: ["warning": "\($0)"]) }
+    publish([own, leader], in: options.data) {
+      log.warning("address file not written", metadata: ["reason": "\($0)"])
+    }
   }
 
   private func emptied(_ cluster: ClusterID, _ directory: String) -> JournalError {
     JournalError(
       .segmentMissing,
-      "The store in etcd is empty, and \(directory) has a copy of what cluster \(cluster) had there. Nothing has been changed. "
-        + "Put etcd's data back, or name the right --store. Where they are lost, `reeve store reset --data \(options.data)` with the "
-        + "same --store makes a new cluster."
+      "the store in etcd is empty, but \(directory) has a copy of cluster \(cluster); nothing was changed",
+      hint: "restore etcd's data, or correct --store; if the data is lost, create a new cluster with "
+        + "`reeve store reset --data \(options.data)` and the same --store"
     )
   }
 
@@ -222,7 +224,7 @@ private struct JournalCopy {
     directory = lease.directory
     snapshotBytes = options.snapshotBytes
     files = try MasterFiles(under: lease, isCopy: true) {
-      log.warning("files", metadata: ["warning": "\($0)"])
+      log.warning("journal problem", metadata: ["reason": "\($0)"])
     }
     restored = files.restored
     restored.state = files.takeState()
@@ -293,9 +295,9 @@ private struct JournalCopy {
       guard position == last, payload != own else { return }
       throw JournalError(
         .otherCluster,
-        "The journal in etcd has something else at position \(last) than this master: etcd was put back to an earlier state, and "
-          + "has gone on without it. `reeve store reset --keep` with the same --store and --data has this master begin with what etcd "
-          + "has."
+        "position \(last) of the journal differs between etcd and this master: etcd was restored to "
+          + "an earlier state and has continued from there",
+        hint: "to use etcd's state, run `reeve store reset --keep` with the same --store and --data"
       )
     }
   }
@@ -313,7 +315,7 @@ private struct JournalCopy {
       try files.noteTerms(in: entries)
     }
     if restored.journalBytes > Compactor.limit(snapshotBytes, snapshotBytes: restored.bytes) {
-      let made = try files.compact { log.warning("snapshot", metadata: ["warning": "\($0)"]) }
+      let made = try files.compact { log.warning("snapshot problem", metadata: ["reason": "\($0)"]) }
       restored.noteSnapshot(bytes: made.unpackedBytes)
     }
     return hasMore

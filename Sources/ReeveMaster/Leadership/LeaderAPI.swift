@@ -80,7 +80,12 @@ struct LeaderAPI: ClusterAPI {
     let answer = await runtime.answer(.tasks(filter))
     if case .refused(let refusal) = answer { throw refusal }
     guard case .tasks(let tasks, _) = answer, let task = tasks.first else {
-      throw Refusal(.notFound, field: "task", "There is no task \(wanted.task.description.quoted).")
+      throw Refusal(
+        .notFound,
+        field: "task",
+        "task \(wanted.task.description.quoted) not found",
+        hint: "list the jobs with `reeve ps`"
+      )
     }
     guard task.started != .none else { return LogPiece(of: .none, offset: 0, bytes: [], size: 0) }
     var read = Reeve_V1_ReadLogRequest(
@@ -102,11 +107,12 @@ struct LeaderAPI: ClusterAPI {
         }
       }
     } catch let error as RPCError where error.code == .notFound {
-      throw Refusal(.notFound, "The output of \(task.job)/\(task.name) can't be read: \(error.message).")
+      throw Refusal(.notFound, "can't read the output of \(task.job)/\(task.name): \(error.message)")
     } catch {
       throw Refusal(
         .unavailable,
-        "The output of \(task.job)/\(task.name) is on node \(task.node.quoted), which cannot be reached."
+        "the output of \(task.job)/\(task.name) is on node \(task.node.quoted), which is unreachable",
+        hint: "try again when the node is back"
       )
     }
   }

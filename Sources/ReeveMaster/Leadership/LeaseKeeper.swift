@@ -60,7 +60,7 @@ final class LeaseKeeper: Sendable {
       last = turns ?? -1
       guard isOver.value != true else { return }
       guard lease.isHeld else {
-        log.critical("the lease is over, this master ends")
+        log.critical("leader lease expired, exiting")
         exit(1)
       }
       Thread.sleep(forTimeInterval: Self.interval)
@@ -85,6 +85,8 @@ final class LeaseKeeper: Sendable {
       return told != [own] + others
     }
     guard isNews else { return }
-    publish([own] + others, in: data) { log.warning("address", metadata: ["warning": "\($0)"]) }
+    publish([own] + others, in: data) {
+      log.warning("address file not written", metadata: ["reason": "\($0)"])
+    }
   }
 }

@@ -41,8 +41,10 @@ struct MasterGroup: Sendable {
         .notFound,
         field: "address",
         others.isEmpty
-          ? "No other master stands by. Start one with `reeve master` on the same data directory."
-          : "No master stands by at \(address.quoted). There is one at: \(known)."
+          ? "no standby master found"
+          : "no standby master found at \(address.quoted)",
+        hint: others.isEmpty
+          ? "start one with `reeve master` on the same data directory" : "use one of: \(known)"
       )
     }
     // The master ends as if by SIGTERM, which keeps all decisions. The delay lets the answer leave first.

@@ -48,7 +48,7 @@ struct Standby: Sendable {
     let proxies = try await LeaderProxies(options) { [directory] in
       FileLease.holder(of: directory).flatMap { $0.process.isAlive ? $0 : nil }
     }
-    log.info("standing by", metadata: ["address": "\(proxies.address)"])
+    log.info("running as standby", metadata: ["address": "\(proxies.address)"])
     let succession = Promise<Result<Succession?, any Error>>()
     let thread = Thread { succession.give(Result { try wait(with: proxies) }) }
     thread.name = "standby"
@@ -116,7 +116,7 @@ struct Standby: Sendable {
     let isEnded = holder.process.kill()
     log.error(
       isEnded
-        ? "the master that leads did nothing any more, and is ended" : "the master that leads does nothing",
+        ? "leader unresponsive, killed" : "leader unresponsive",
       metadata: ["pid": "\(holder.process.pid)", "address": "\(holder.address)"]
     )
   }

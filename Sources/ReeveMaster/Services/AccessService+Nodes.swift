@@ -38,7 +38,12 @@ extension AccessService {
     try Invitation.verify(id: request.invitation, secret: request.secret, with: runtime.token)
     try TaskName.validate(request.node, of: "node", field: "name")
     guard let digest = ProcessKey.digest(ofPublic: key) else {
-      throw Refusal(.invalid, field: "key", "The public key can't be read. Send a P-256 key in X9.63 format.")
+      throw Refusal(
+        .invalid,
+        field: "key",
+        "can't read the public key",
+        hint: "send a P-256 key in X9.63 format"
+      )
     }
     let join = AccessRequest.join(
       invitation: request.invitation,
@@ -47,7 +52,7 @@ extension AccessService {
       keyDigest: digest
     )
     guard let record = try await runtime.access(join).first else {
-      throw Refusal(.unavailable, "No record was made.")
+      throw Refusal(.unavailable, "the credential wasn't recorded", hint: "try again")
     }
     return record
   }
@@ -63,7 +68,8 @@ extension AccessService {
       throw Refusal(
         .denied,
         field: "key",
-        "No node has joined with this name and key. Join again with an invitation from `reeve nodes invite`."
+        "no node has joined with this name and key",
+        hint: "join again with an invitation from `reeve nodes invite`"
       )
     }
     return try certify(process.name.name, key: key, id: process.id)

@@ -21,12 +21,12 @@ extension DirectoryService {
     else {
       throw Refusal(
         .denied,
-        "The task \(selector.description) doesn't run on this node, so it gets no login."
+        "task \(selector.description) isn't running on this node, so it gets no login"
       )
     }
     let owner = await runtime.owner(ofJob: task.job)
     guard !owner.isEmpty else {
-      throw Refusal(.denied, "The job \(task.job) has no owner. Set REEVE_TOKEN_FILE for its tasks.")
+      throw Refusal(.denied, "job \(task.job) has no owner", hint: "set REEVE_TOKEN_FILE for its tasks")
     }
     let token = UserToken(caller: Caller(user: owner, access: .user), for: Self.taskLoginLifetime)
     var reply = Reeve_V1_LoginTaskReply()

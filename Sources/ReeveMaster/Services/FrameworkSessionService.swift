@@ -38,12 +38,12 @@ struct FrameworkSessionService: Reeve_V1_FrameworkSession.SimpleServiceProtocol 
 
   private static func subscription(in message: Reeve_V1_FrameworkUp) throws -> Reeve_V1_Subscribe {
     guard case .subscribe(let wire)? = message.message else {
-      throw RPCError(code: .invalidArgument, message: "A framework's stream begins with its subscription.")
+      throw RPCError(code: .invalidArgument, message: "a framework's stream must start with a subscription")
     }
     guard wire.`protocol` == protocolVersion else {
       throw RPCError(
         code: .failedPrecondition,
-        message: "The framework speaks protocol \(wire.`protocol`), this master \(protocolVersion)."
+        message: "the framework uses protocol \(wire.`protocol`), but this master uses \(protocolVersion)"
       )
     }
     return wire

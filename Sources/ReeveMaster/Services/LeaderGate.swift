@@ -29,7 +29,7 @@ struct LeaderGate: Sendable {
   /// Answers the only query that agents may send.
   func answerAgent(_ request: Reeve_V1_Query) async throws(Refusal) -> Answer {
     guard case .fileNeeds = request.question else {
-      throw Refusal(.denied, field: "certificate", "Agents may only ask which files are still needed.")
+      throw Refusal(.denied, field: "certificate", "agents may only ask which files are still needed")
     }
     do { return await leader.answer(try Query(wire: request)) } catch {
       return .refused(Refusal(ofRequest: error))

@@ -141,7 +141,8 @@ struct LogRelay: Sendable {
     throw Refusal(
       .notFound,
       field: "attempt",
-      "attempt \(wanted.attempt) of \(task.job)/\(task.name) not found. `reeve show` lists the latest ones."
+      "attempt \(wanted.attempt) of \(task.job)/\(task.name) not found",
+      hint: "list the latest attempts with `reeve show`"
     )
   }
 
@@ -158,16 +159,16 @@ struct LogRelay: Sendable {
       guard relayed.tries >= Self.triesMax else { return false }
       missing = Refusal(
         .unavailable,
-        "The output of \(name) is on its node, which cannot be reached: not all of it is shown. "
-          + "`reeve logs \(name)` shows it once the node is back."
+        "the output of \(name) is incomplete, because its node is unreachable",
+        hint: "run `reeve logs \(name)` when the node is back"
       )
     } else if !relayed.problem.isEmpty {
-      missing = Refusal(.notFound, "Not all output of \(name) can be shown: \(relayed.problem).")
+      missing = Refusal(.notFound, "the output of \(name) is incomplete: \(relayed.problem)")
     } else if source.task.state == .succeeded, source.attempt == .none {
       missing = Refusal(
         .unavailable,
-        "The master can't find the node of \(name) in its history. If its disk was full, make room and "
-          + "restart it."
+        "the node of \(name) isn't in the master's history",
+        hint: "if the master's disk was full, free some space and restart it"
       )
     }
     if missing != nil { try await standIn(source, relayed) }
@@ -182,8 +183,8 @@ struct LogRelay: Sendable {
     let message = isLast ? source.task.details?.end?.message ?? "" : ""
     return Refusal(
       .notFound,
-      "\(source.task.job)/\(source.task.name) has no output, because it could not start"
-        + (message.isEmpty ? "." : ": \(message)")
+      "\(source.task.job)/\(source.task.name) has no output, because it couldn't start"
+        + (message.isEmpty ? "" : ": \(message)")
     )
   }
 
@@ -250,7 +251,7 @@ struct LogRelay: Sendable {
       file.hasPrefix("/"),
       file == task.outputFile(isStderr: isStderr, of: task.attempt, on: task.node)
     else { return "" }
-    return "\(file) is also the file of a later attempt. Use %{attempt} in the name to keep both"
+    return "a later attempt also wrote to \(file); use %{attempt} in the name to keep both"
   }
 
   /// Sends the last lines that were stored with the result, for streams without any other output.

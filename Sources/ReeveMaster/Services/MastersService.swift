@@ -35,7 +35,7 @@ struct MastersService: Reeve_V1_Masters.SimpleServiceProtocol {
   {
     let call = try gate.enter(context, for: .view)
     guard case .user(let token) = context.peer.identity else {
-      throw Refusal(.denied, "only users can log in.")
+      throw Refusal(.denied, "only users can log in", hint: "send a user's token")
     }
     var answer = Reeve_V1_WebLinkReply()
     answer.address = await call.masters.masters.first?.http ?? ""

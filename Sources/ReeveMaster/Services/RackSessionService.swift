@@ -45,7 +45,7 @@ struct RackSessionService: Reeve_V1_RackSession.SimpleServiceProtocol {
     } catch {
       silence = (error as? PeerTimeout)?.span ?? .zero
       runtime.log.notice(
-        "a rack's stream ended",
+        "rack scheduler disconnected",
         metadata: ["rack": "\(name.value ?? "?")", "session": "\(session)", "reason": "\(error)"]
       )
       throw rpcError(for: error is WireError ? Refusal(ofRequest: error) : error)
@@ -54,21 +54,22 @@ struct RackSessionService: Reeve_V1_RackSession.SimpleServiceProtocol {
 
   private func handle(hello message: Reeve_V1_RackUp, on session: SessionNumber) throws -> String {
     guard case .hello(let wire)? = message.message else {
-      throw RPCError(code: .invalidArgument, message: "A rack's stream begins with its hello.")
+      throw RPCError(code: .invalidArgument, message: "a rack scheduler's stream must start with a hello")
     }
     guard wire.`protocol` == protocolVersion else {
       throw RPCError(
         code: .failedPrecondition,
-        message: "The rack scheduler speaks protocol \(wire.`protocol`), this master \(protocolVersion)."
+        message:
+          "the rack scheduler uses protocol \(wire.`protocol`), but this master uses \(protocolVersion)"
       )
     }
     guard wire.cluster.isEmpty || ClusterID(bytes: wire.cluster) == runtime.cluster else {
-      throw RPCError(code: .failedPrecondition, message: "The rack scheduler belongs to another cluster.")
+      throw RPCError(code: .failedPrecondition, message: "the rack scheduler belongs to another cluster")
     }
     let hello = try RackHello(wire: wire)
     _ = try Address(parsing: hello.address)
     runtime.log.info(
-      "rack scheduler",
+      "rack scheduler connected",
       metadata: [
         "rack": "\(hello.rack)", "claim": "\(hello.claim)", "address": "\(hello.address)",
         "session": "\(session)",
@@ -85,7 +86,7 @@ struct RackSessionService: Reeve_V1_RackSession.SimpleServiceProtocol {
     case .report(let report): runtime.post(.rackReported(session, try RackReport("report", wire: report)))
     case .heartbeat: break
     case .hello, nil:
-      throw RPCError(code: .invalidArgument, message: "A hello is said once, at the start of a stream.")
+      throw RPCError(code: .invalidArgument, message: "a hello is only allowed at the start of a stream")
     }
   }
 }
@@ -167,8 +168,9 @@ struct DirectoryService: Reeve_V1_Directory.SimpleServiceProtocol {
     throw RPCError(
       code: .failedPrecondition,
       message:
-        "The data of node \"\(node)\" belong to cluster \(cluster?.description ?? "?"), and this master is of "
-        + "cluster \(runtime.cluster). Start the agent with another --data directory, or with its own master."
+        "the data of node \"\(node)\" belongs to cluster \(cluster?.description ?? "?"), but this "
+        + "master belongs to cluster \(runtime.cluster); start the agent with another --data "
+        + "directory, or with its own master"
     )
   }
 }

@@ -27,7 +27,7 @@ extension UserCall {
         if replies.value != nil { throw Refusal(.unavailable, "node \(request.files.node) has disconnected") }
       }
       guard ContinuousClock.now < end else {
-        let refusal = request.unreachable("doesn't answer. Repeat the command later")
+        let refusal = request.unreachable("doesn't answer", hint: "try again later")
         return try await response.write(Reeve_V1_LogsReply(problem: refusal))
       }
       try await Task.sleep(for: Self.pause)
@@ -48,14 +48,15 @@ extension UserCall {
       throw Refusal(
         .notFound,
         field: "attempt",
-        "attempt \(attempt) of \(task.job)/\(task.name) not found. `reeve show` lists the latest ones."
+        "attempt \(attempt) of \(task.job)/\(task.name) not found",
+        hint: "list the latest attempts with `reeve show`"
       )
     }
     let node = request.files.node
     let address = await runtime.address(ofNode: node)
     if address.isEmpty {
       if await runtime.isGone(node: node) {
-        throw request.unreachable("is lost. Start its agent again, and repeat the command")
+        throw request.unreachable("is lost", hint: "start its agent, and try again")
       }
       throw RPCError(code: .unavailable, message: "its address isn't known yet")
     }
@@ -75,9 +76,11 @@ extension UserCall {
         }
       }
     } catch let error as RPCError where error.code == .notFound {
-      throw Refusal(.notFound, "\(request.job)/\(request.task): \(error.message).")
+      throw Refusal(.notFound, "\(request.job)/\(request.task): \(error.message)")
     }
-    if replies.value == nil { throw request.unreachable("has an agent of an older version. Restart it") }
+    if replies.value == nil {
+      throw request.unreachable("has an agent of an older version", hint: "restart the agent")
+    }
   }
 
   private func task(of request: Reeve_V1_LogsRequest) async throws(Refusal) -> TaskView {
@@ -90,13 +93,23 @@ extension UserCall {
     switch runtime.complete(await runtime.look(runtime.answers) { .asked($0, query) }.value) {
     case .tasks(let tasks, _) where !tasks.isEmpty: return tasks[0]
     case .refused(let refusal): throw refusal
-    default: throw Refusal(.notFound, field: "task", "task \(selector.description) not found.")
+    default:
+      throw Refusal(
+        .notFound,
+        field: "task",
+        "task \(selector.description) not found",
+        hint: "list the jobs with `reeve ps`"
+      )
     }
   }
 }
 
 extension Reeve_V1_LogsRequest {
-  fileprivate func unreachable(_ reason: String) -> Refusal {
-    Refusal(.unavailable, "The files of \(job)/\(task) are on node \(files.node.quoted), which \(reason).")
+  fileprivate func unreachable(_ reason: String, hint: String) -> Refusal {
+    Refusal(
+      .unavailable,
+      "the files of \(job)/\(task) are on node \(files.node.quoted), which \(reason)",
+      hint: hint
+    )
   }
 }

@@ -39,7 +39,8 @@ extension SchedulerService {
     } catch let error as RPCError where error.code == .unimplemented {
       let refusal = Refusal(
         .unavailable,
-        "The agent on the task's node is of an older version, and can't pass on standard input. Restart it, or use -n."
+        "the agent on the task's node is too old to forward standard input",
+        hint: "restart the agent, or use --no-stdin"
       )
       return Reeve_V1_WriteInputReply(problem: refusal)
     } catch {

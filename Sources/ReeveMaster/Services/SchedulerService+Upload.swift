@@ -19,7 +19,7 @@ extension UserCall {
       .holdersSought($0, archive.seed, node: "")
     }.value
     var replies: [Reeve_V1_WriteInputReply] = []
-    var problem = Refusal(.unavailable, "No node is up that could keep the uploaded files. Try again later.")
+    var problem = Refusal(.unavailable, "no node is up to store the uploaded files", hint: "try again later")
     for holder in found.holders where !holder.address.isEmpty {
       do {
         let reply = try await runtime.nodes.call(holder.address) { node in
@@ -30,7 +30,7 @@ extension UserCall {
         if replies.count == Self.copies { break }
       } catch {
         let reason = (error as? Refusal)?.message ?? "it doesn't answer"
-        problem.message = "Node \(holder.node.quoted) can't keep the uploaded files: \(reason)."
+        problem.message = "node \(holder.node.quoted) can't store the uploaded files: \(reason)"
       }
     }
     guard var slowest = replies.min(by: { $0.taken < $1.taken }) else { throw problem }

@@ -38,8 +38,12 @@ struct SchedulerService: Reeve_V1_Scheduler.SimpleServiceProtocol {
       }
     }
     let message =
-      "the job ended before its commit, and nothing changed. Send how many tasks it has as the last chunk."
-    return Reeve_V1_SubmitReply(.failure(Refusal(.invalid, field: "commit", message)))
+      "the upload of the job ended before its commit, so nothing was submitted"
+    return Reeve_V1_SubmitReply(
+      .failure(
+        Refusal(.invalid, field: "commit", message, hint: "send the number of tasks as the last chunk")
+      )
+    )
   }
 
   @concurrent func submissions(

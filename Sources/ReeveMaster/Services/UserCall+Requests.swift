@@ -33,7 +33,8 @@ extension UserCall {
           throw Refusal(
             .conflict,
             field: "attempt",
-            "attempt \(attempt) isn't running. Resize a running task."
+            "attempt \(attempt) isn't running",
+            hint: "resize a running task"
           )
         }
         try caller.authorize(.manageJob, on: job.id, of: job.user)

@@ -38,8 +38,9 @@ extension Caller {
     let needed = action == .manageCluster || action == .manageAccess ? AccessLevel.operator : .user
     throw Refusal(
       .denied,
-      "\(user.quoted) has the access level \(access.rawValue), and \(action.words) needs the level \(needed.rawValue). "
-        + "Ask an operator."
+      "\(action.words) needs the access level \(needed.rawValue), but \(user.quoted) has the level "
+        + "\(access.rawValue)",
+      hint: "ask an operator"
     )
   }
 
@@ -50,7 +51,8 @@ extension Caller {
     throw Refusal(
       .denied,
       field: "job",
-      "job \(job.text.quoted) belongs to \(owner.quoted), and you are \(user.quoted). Ask its owner or an operator."
+      "job \(job.text.quoted) belongs to \(owner.quoted), and you are \(user.quoted)",
+      hint: "ask its owner or an operator"
     )
   }
 
@@ -61,7 +63,8 @@ extension Caller {
     throw Refusal(
       .denied,
       field: "user",
-      "you are \(user.quoted), so your jobs can't belong to \(requested.quoted). Leave the user out."
+      "you are \(user.quoted), so your jobs can't belong to \(requested.quoted)",
+      hint: "leave the user out"
     )
   }
 }

@@ -26,7 +26,8 @@ extension Caller {
         throw Refusal(
           .notFound,
           field: "job",
-          "job \(selector.job.quoted) not found. List all jobs with `reeve ps --all`."
+          "job \(selector.job.quoted) not found",
+          hint: "list all jobs with `reeve ps --all`"
         )
       }
       try authorize(action, on: job, of: owner)
@@ -37,7 +38,8 @@ extension Caller {
       throw Refusal(
         .denied,
         field: "user",
-        "you are \(user.quoted), so you can't change the jobs of \(other.quoted). Ask their owner or an operator."
+        "you are \(user.quoted), so you can't change the jobs of \(other.quoted)",
+        hint: "ask their owner or an operator"
       )
     }
     var own = selector

@@ -36,7 +36,7 @@ extension Explanation {
 extension TaskView {
   /// A sentence for users about where and why the task failed, without its message.
   package var sentenceOfFailure: String {
-    "It has failed\(node.isEmpty ? "" : " on node \(node.quoted)"): \(reason.words(status: status))."
+    "The task failed\(node.isEmpty ? "" : " on node \(node.quoted)"): \(reason.words(status: status))."
   }
 }
 

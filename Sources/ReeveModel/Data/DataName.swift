@@ -42,7 +42,8 @@ package struct DataName: Hashable, Comparable, Sendable, CustomStringConvertible
     guard text.utf8.contains(UInt8(ascii: ":")), text.utf8.first != UInt8(ascii: ":") else {
       throw Refusal(
         .invalid,
-        "\(text.quoted) is no name of data. Write SET:PATH, such as \"scenes:tile-3.dat\"."
+        "invalid data name \(text.quoted)",
+        hint: "use SET:PATH, such as \"scenes:tile-3.dat\""
       )
     }
     try self.init(parsing: text, of: JobID(""))
@@ -58,38 +59,47 @@ package struct DataName: Hashable, Comparable, Sendable, CustomStringConvertible
       throw Refusal(
         .invalid,
         field: field,
-        "\(set.quoted) is no set of data. Use a job's id, or a name of up to \(Limits.jobIDBytes) letters, digits, '-', '_' or '.', "
-          + "and put a ':' in front of a path that has a colon in it."
+        "invalid data set \(set.quoted)",
+        hint: "use a job ID or up to \(Limits.jobIDBytes) letters, digits, '-', '_' or '.'; if a path "
+          + "contains a colon, put ':' in front of it"
       )
     }
   }
 
   /// Rejects paths that are invalid or lead out of their directory.
   package static func validate(path: String, field: String) throws(Refusal) {
-    let right = "Use a path within its directory, such as \"scenes/tile-3.dat\"."
+    let right = "use a relative path inside the directory, such as \"scenes/tile-3.dat\""
     if path.isEmpty || path.utf8.count > Limits.pathBytes {
       throw Refusal(
         .invalid,
         field: field,
-        "\(path.quoted) is no name of data: it has \(path.utf8.count) bytes, and may have 1 to \(Limits.pathBytes). \(right)"
+        "data name \(path.quoted) has \(path.utf8.count) bytes, but must have 1 to \(Limits.pathBytes)",
+        hint: right
       )
     }
     if path.utf8.contains(where: { $0 < 0x20 || $0 == 0x7f }) {
-      throw Refusal(.invalid, field: field, "\(path.quoted) has a control character in it. \(right)")
+      throw Refusal(
+        .invalid,
+        field: field,
+        "data name \(path.quoted) contains a control character",
+        hint: right
+      )
     }
     for part in path.utf8.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false) {
       if part.isEmpty || part.elementsEqual(".".utf8) || part.elementsEqual("..".utf8) {
         throw Refusal(
           .invalid,
           field: field,
-          "\(path.quoted) leads out of its directory, or nowhere. \(right)"
+          "path \(path.quoted) doesn't name a file inside its directory",
+          hint: right
         )
       }
       if part.count > partBytes {
         throw Refusal(
           .invalid,
           field: field,
-          "\(path.quoted) has a part of \(part.count) bytes; the system takes at most \(partBytes)."
+          "path \(path.quoted) has a component of \(part.count) bytes, but the limit is \(partBytes)",
+          hint: "use a shorter name"
         )
       }
     }

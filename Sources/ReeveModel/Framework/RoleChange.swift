@@ -41,7 +41,8 @@ package struct RoleChange: Hashable, Sendable {
       throw Refusal(
         .invalid,
         field: "weight",
-        "weight \(weight) is out of range. Use 0.000001 to 1000000. A role of weight 2 is due twice what one of weight 1 is."
+        "weight \(weight) is out of range",
+        hint: "use 0.000001 to 1000000; weight 2 gets twice the share of weight 1"
       )
     }
     for (field, quota) in [("guarantee", guarantee), ("limit", limit)] {
@@ -51,7 +52,8 @@ package struct RoleChange: Hashable, Sendable {
         throw Refusal(
           .invalid,
           field: field,
-          "\(field): \(amount) is out of range. Use 0 to \(Limits.amounts.upperBound), or `none`."
+          "\(field): \(amount) is out of range",
+          hint: "use 0 to \(Limits.amounts.upperBound), or `none`"
         )
       }
     }
@@ -59,7 +61,8 @@ package struct RoleChange: Hashable, Sendable {
       throw Refusal(
         .invalid,
         field: "role",
-        "nothing is set of role \(name.quoted). Set its weight, guarantee or limit."
+        "no setting given for role \(name.quoted)",
+        hint: "set its weight, guarantee or limit"
       )
     }
   }
@@ -93,7 +96,8 @@ extension RoleChange.Quota {
     Refusal(
       .invalid,
       field: field,
-      "\(text.quoted) is no list of amounts. Write cpus, memory and disk as in \"cpus=64,memory=256GiB\", or \"none\"."
+      "invalid resource list \(text.quoted)",
+      hint: "use a list such as \"cpus=64,memory=256GiB\", or \"none\""
     )
   }
 }

@@ -25,7 +25,8 @@ package struct DependencyGraph {
     throw Refusal(
       .cycle,
       field: "tasks[\(cycle[0])].after",
-      "the tasks wait for each other in a circle, each for the next: \(path(cycle)). Remove one of these dependencies."
+      "dependency cycle: \(path(cycle))",
+      hint: "remove one of these dependencies"
     )
   }
 

@@ -6,7 +6,8 @@ extension JobSpec {
         throw Refusal(
           .invalid,
           field: "tasks",
-          "an array stands at entry \(array.entry), out of order or beyond the \(entryCount) that there are."
+          "the array at entry \(array.entry) is out of order or out of range (the job has "
+            + "\(entryCount) entries)"
         )
       }
       next = array.entry + 1
@@ -18,27 +19,30 @@ extension JobSpec {
   private func validate(_ array: TaskArray, at path: String) throws(Refusal) {
     let field = "\(path).array"
     guard !array.runs.isEmpty, array.runs.allSatisfy({ $0.count > 0 && $0.step > 0 }) else {
-      throw Refusal(.invalid, field: field, "the array has no indices. Write it as in 0-999.")
+      throw Refusal(.invalid, field: field, "the array has no indices", hint: "use a range such as 0-999")
     }
     for run in array.runs where run.last > UInt64(Limits.arrayIndex) {
       throw Refusal(
         .invalid,
         field: field,
-        "index \(run.last) is too large; the most is \(Limits.arrayIndex)."
+        "index \(run.last) is too large",
+        hint: "use at most \(Limits.arrayIndex)"
       )
     }
     for (a, b) in zip(array.runs, array.runs.dropFirst()) where UInt64(b.first) <= a.last {
       throw Refusal(
         .duplicate,
         field: field,
-        "\(b.first) comes within or before \(a.first)-\(a.last). Give the indices in ascending order, each once."
+        "index \(b.first) is within or before the range \(a.first)-\(a.last)",
+        hint: "list each index once, in ascending order"
       )
     }
     if !array.values.isEmpty, array.values.count != array.count {
       throw Refusal(
         .invalid,
         field: "\(path).values",
-        "there are \(array.values.count) values for \(array.count) tasks. Give one a task."
+        "the array has \(array.values.count) values for \(array.count) tasks",
+        hint: "give one value for each task"
       )
     }
     if let long = (0..<array.values.count).first(where: {
@@ -68,7 +72,8 @@ extension JobSpec {
       throw Refusal(
         .duplicate,
         field: "tasks[\(entry)].id",
-        "\(name.quoted) is the id of a task of the array \(stem.quoted). Choose another."
+        "task ID \(name.quoted) is already used by the array \(stem.quoted)",
+        hint: "choose another ID"
       )
     }
   }
@@ -79,7 +84,11 @@ extension JobSpec {
     for (i, external) in externalDependencies.enumerated() {
       let field = "tasks[\(external.entry)].after"
       guard Int(external.entry) < entryCount, external.entry >= last else {
-        throw Refusal(.invalid, field: field, "dependencies on other jobs are out of order, or of no task.")
+        throw Refusal(
+          .invalid,
+          field: field,
+          "the dependencies on other jobs are out of order or belong to no task"
+        )
       }
       last = external.entry
       if !external.isOwn { try external.job.validate(field: field) }
@@ -88,11 +97,21 @@ extension JobSpec {
       }
       guard isOwn(external) else { continue }
       if external.task.isEmpty {
-        throw Refusal(.cycle, field: field, "it waits for its own job \(id.text.quoted). Name a task of it.")
+        throw Refusal(
+          .cycle,
+          field: field,
+          "the task depends on its own job \(id.text.quoted)",
+          hint: "name a task of the job instead"
+        )
       }
       // Tasks of earlier additions are known only to the master.
       if own[i] == nil, addition.isEmpty {
-        throw Refusal(.unknownDependency, field: field, "\(external.task.quoted) is no task of this job.")
+        throw Refusal(
+          .unknownDependency,
+          field: field,
+          "task \(external.task.quoted) not found in this job",
+          hint: "use the ID of one of its tasks"
+        )
       }
     }
   }
@@ -130,7 +149,7 @@ extension JobSpec {
     if dependencyKinds[edge] & ~3 == 0, dependencyKinds[edge] < 3 { return }
     let field = "tasks[\(entry)].after"
     guard let kind = DependencyKind(code: dependencyKinds[edge]) else {
-      throw Refusal(.invalid, field: field, "\(dependencyKinds[edge]) is no kind of dependency.")
+      throw Refusal(.invalid, field: field, "unknown dependency kind \(dependencyKinds[edge])")
     }
     guard kind.isEach else { return }
     let sizes = [entry, Int(dependencies[edge])].map { array(ofEntry: $0)?.count }
@@ -138,8 +157,9 @@ extension JobSpec {
     throw Refusal(
       .invalid,
       field: field,
-      "\(taskNames[entry].quoted) is to wait for \(taskNames[Int(dependencies[edge])].quoted) task by task: both have to be "
-        + "arrays of as many tasks (here \(sizes.map { $0.map { "\($0)" } ?? "no array" }.joined(separator: " and ")))."
+      "\(taskNames[entry].quoted) can't depend on \(taskNames[Int(dependencies[edge])].quoted) task "
+        + "by task (sizes: \(sizes.map { $0.map { "\($0)" } ?? "no array" }.joined(separator: " and ")))",
+      hint: "use two arrays of the same size"
     )
   }
 }

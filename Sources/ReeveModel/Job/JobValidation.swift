@@ -34,7 +34,7 @@ extension JobSpec {
 
   private func validateCount() throws(Refusal) {
     if entryCount == 0, !isOpen {
-      throw Refusal(.invalid, field: "tasks", "the job has no tasks. Give it at least one.")
+      throw Refusal(.invalid, field: "tasks", "the job has no tasks", hint: "add at least one task")
     }
     // Count step by step, because a sum of unchecked numbers could overflow.
     var count = entryCount
@@ -46,8 +46,10 @@ extension JobSpec {
       throw Refusal(
         .tooLarge,
         field: "tasks",
-        "\(count > Limits.tasks && !arrays.isEmpty ? "more than \(Limits.tasks)" : "\(count)") tasks are too many for one job. "
-          + "Split it; the most is \(Limits.tasks)."
+        "the job has "
+          + "\(count > Limits.tasks && !arrays.isEmpty ? "more than \(Limits.tasks)" : "\(count)") "
+          + "tasks, but the limit is \(Limits.tasks)",
+        hint: "split it into several jobs"
       )
     }
   }
@@ -63,11 +65,9 @@ extension JobSpec {
     throw Refusal(
       .invalid,
       field: "tasks",
-      """
-      the columns of the job do not agree: \(count) templates, \(taskNames.count) names, \
-      \(arguments.count) argument lists, \(dependencyEnds.count) dependency lists for \
-      \(dependencies.count) dependencies.
-      """
+      "the job's columns don't match: \(count) templates, \(taskNames.count) names, "
+        + "\(arguments.count) argument lists, \(dependencyEnds.count) dependency lists for "
+        + "\(dependencies.count) dependencies"
     )
   }
 
@@ -89,7 +89,8 @@ extension JobSpec {
       throw Refusal(
         .invalid,
         field: field,
-        "it is of the whole job \(id.text.quoted), and was settled when that was opened. Leave it out where tasks are added."
+        "this setting applies to the whole job \(id.text.quoted) and was fixed when the job was opened",
+        hint: "leave it out when you add tasks"
       )
     }
   }
@@ -100,7 +101,7 @@ extension JobSpec {
       throw Refusal(
         .invalid,
         field: "tasks[\(task)]",
-        "its template \(taskTemplates[task]) does not exist; the job has \(limit)."
+        "template \(taskTemplates[task]) not found (the job has \(limit) templates)"
       )
     }
     for (i, template) in templates.enumerated() {
@@ -110,7 +111,7 @@ extension JobSpec {
         // Users know tasks, not templates, so the error names the first task with this template.
         let user = taskTemplates.firstIndex(of: UInt32(i))
         let path = user.map { "tasks[\($0)]" } ?? "templates[\(i)]"
-        throw Refusal(error.code, field: path + error.field, error.message)
+        throw Refusal(error.code, field: path + error.field, error.message, hint: error.hint)
       }
     }
   }
@@ -125,7 +126,8 @@ extension JobSpec {
       throw Refusal(
         .duplicate,
         field: "tasks[\(task)].id",
-        "\(taskNames[task].quoted) is the id of tasks[\(earlier)] already. Ids are unique within a job."
+        "task ID \(taskNames[task].quoted) is already used by tasks[\(earlier)]",
+        hint: "give each task of a job its own ID"
       )
     }
   }
@@ -174,7 +176,8 @@ extension JobSpec {
     Refusal(
       .invalid,
       field: field,
-      "the \(what) \(text.quoted) is not UTF-8. Send text; pass other bytes in a file."
+      "the \(what) \(text.quoted) isn't valid UTF-8",
+      hint: "pass binary data in a file"
     )
   }
 
@@ -197,13 +200,15 @@ extension JobSpec {
           throw Refusal(
             .unknownDependency,
             field: field,
-            "it waits for task \(dependency), but the job has only \(count), counted from 0."
+            "the task depends on task \(dependency), but the job has only \(count) tasks",
+            hint: "count tasks from 0"
           )
         }
         throw Refusal(
           .cycle,
           field: field,
-          "\(taskNames[task].quoted) waits for itself. Remove it from its own dependencies."
+          "task \(taskNames[task].quoted) depends on itself",
+          hint: "remove it from its own dependencies"
         )
       }
     }

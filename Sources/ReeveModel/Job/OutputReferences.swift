@@ -55,8 +55,8 @@ package struct OutputReferences: Hashable, Sendable {
         throw Refusal(
           .tooLarge,
           field: "tasks[\(entry)].command",
-          "the tasks of this job refer to values of others in more than \(Limits.outputReferences) places. Pass what many need "
-            + "in a file."
+          "the job has more than \(Limits.outputReferences) references to values of other tasks",
+          hint: "pass shared values in a file"
         )
       }
       if hasOwn {
@@ -175,9 +175,11 @@ private struct Finder {
       .invalid,
       field: "tasks[\(entry)].after",
       target == entry
-        ? "%{\(name)} stands for what \(own.quoted) itself says at its end, and is not known before. Refer to another task."
-        : "%{\(name)} stands for a value of task \(task.quoted), for which \(own.quoted) does not wait. "
-          + "Add \(task.quoted) to what it comes after."
+        ? "%{\(name)} refers to a value of task \(own.quoted) itself, which isn't known before the "
+          + "task ends"
+        : "%{\(name)} refers to a value of task \(task.quoted), but \(own.quoted) doesn't depend on "
+          + "that task",
+      hint: target == entry ? "refer to another task" : "add \(task.quoted) to its dependencies"
     )
   }
 
@@ -199,8 +201,9 @@ private struct Finder {
     throw Refusal(
       .invalid,
       field: "tasks[\(entry)].after",
-      "%{\(name)} stands for a value of \(task.quoted) alone, and \(spec.taskNames[entry].quoted) waits for all of "
-        + "\(stem.quoted), which was submitted before. Add \(task.quoted) to what it comes after."
+      "%{\(name)} refers to a value of task \(task.quoted), but \(spec.taskNames[entry].quoted) "
+        + "depends on the whole array \(stem.quoted), which was submitted earlier",
+      hint: "add \(task.quoted) to its dependencies"
     )
   }
 
@@ -214,8 +217,9 @@ private struct Finder {
     throw Refusal(
       .invalid,
       field: "tasks[\(entry)].after",
-      "%{\(name)} stands for a value of \(task.quoted), after whose failure \(spec.taskNames[entry].quoted) comes: what fails "
-        + "sets nothing. Refer to another task, or read what it has left in a file."
+      "%{\(name)} refers to a value of task \(task.quoted), but \(spec.taskNames[entry].quoted) only "
+        + "runs if that task fails, and failed tasks set no values",
+      hint: "refer to another task, or pass the value in a file"
     )
   }
 }

@@ -85,7 +85,11 @@ extension TaskArray {
     var parallel: UInt32 = 0
     if halves.count == 2 {
       guard let limit = number(halves[1]), limit > 0 else {
-        throw malformed(text, field, "\(String(halves[1]).quoted) after '%' is no number of tasks at a time")
+        throw malformed(
+          text,
+          field,
+          "the limit \(String(halves[1]).quoted) after '%' must be a positive whole number"
+        )
       }
       parallel = limit
     }
@@ -101,24 +105,36 @@ extension TaskArray {
     let stepped = part.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
     let ends = stepped[0].split(separator: "-", maxSplits: 1, omittingEmptySubsequences: false)
     guard let first = number(ends[0]) else {
-      throw malformed(text, field, "\(String(ends[0]).quoted) is no index from 0 to \(Limits.arrayIndex)")
+      throw malformed(
+        text,
+        field,
+        "index \(String(ends[0]).quoted) must be a number from 0 to \(Limits.arrayIndex)"
+      )
     }
     guard ends.count == 2 else {
       if stepped.count == 2 {
-        throw malformed(text, field, "\(String(part).quoted) has a step, but no range")
+        throw malformed(text, field, "\(String(part).quoted) has a step but no range")
       }
       return IndexRun(first: first, count: 1)
     }
     guard let last = number(ends[1]) else {
-      throw malformed(text, field, "\(String(ends[1]).quoted) is no index from 0 to \(Limits.arrayIndex)")
+      throw malformed(
+        text,
+        field,
+        "index \(String(ends[1]).quoted) must be a number from 0 to \(Limits.arrayIndex)"
+      )
     }
     guard last >= first else {
-      throw malformed(text, field, "\(String(stepped[0]).quoted) runs backwards: write \(last)-\(first)")
+      throw malformed(
+        text,
+        field,
+        "the range \(String(stepped[0]).quoted) is descending (try \(last)-\(first))"
+      )
     }
     var step: UInt32 = 1
     if stepped.count == 2 {
       guard let given = number(stepped[1]), given > 0 else {
-        throw malformed(text, field, "\(String(stepped[1]).quoted) is no step: use a whole number from 1 on")
+        throw malformed(text, field, "the step \(String(stepped[1]).quoted) must be a positive whole number")
       }
       step = given
     }
@@ -137,8 +153,8 @@ extension TaskArray {
     Refusal(
       .invalid,
       field: field,
-      "\(text.quoted) is no array: \(reason). Write it as in 0-999, 1-100:7 or 1,3,10-20, with %50 behind it for at most "
-        + "50 at a time."
+      "invalid array \(text.quoted): \(reason)",
+      hint: "use a form such as 0-999, 1-100:7 or 1,3,10-20; append %50 to run at most 50 tasks at a time"
     )
   }
 }

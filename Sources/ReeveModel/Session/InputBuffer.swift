@@ -82,8 +82,8 @@ package struct InputBuffer: Sendable {
     guard new.taken >= start else {
       throw Refusal(
         .unavailable,
-        "The task was started again, and the beginning of its standard input isn't kept any more. Run the "
-          + "command again."
+        "the task was restarted, and the start of its standard input is no longer available",
+        hint: "run the command again"
       )
     }
     progress = new

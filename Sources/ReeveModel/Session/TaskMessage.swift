@@ -18,14 +18,16 @@ package struct TaskMessage: Hashable, Sendable {
       throw Refusal(
         .tooLarge,
         field: "data",
-        "the message has \(data.count) bytes; the most is \(lengthMax). Send what is larger in parts, or where it is to be found."
+        "the message has \(data.count) bytes, but the limit is \(lengthMax)",
+        hint: "send it in parts, or send the path of a file"
       )
     }
     if let newline = data.firstIndex(of: UInt8(ascii: "\n")) {
       throw Refusal(
         .invalid,
         field: "data",
-        "byte \(newline) of the message is a newline, and a message is one line. Send several, or encode the data, as by base64."
+        "the message has a newline at byte \(newline), but must be one line",
+        hint: "send several messages, or encode the data with base64"
       )
     }
   }

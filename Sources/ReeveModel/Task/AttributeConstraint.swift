@@ -33,7 +33,8 @@ package struct AttributeConstraint: Hashable, Comparable, Sendable {
       throw Refusal(
         .invalid,
         field: field,
-        "\(text.quoted) is no constraint. Write an attribute and its values, such as gpu=a100, zone=a,b or zone!=c."
+        "invalid constraint \(text.quoted)",
+        hint: "use an attribute and its values, such as gpu=a100, zone=a,b or zone!=c"
       )
     }
     let name = text[..<equals]
@@ -53,7 +54,8 @@ package struct AttributeConstraint: Hashable, Comparable, Sendable {
       throw Refusal(
         .invalid,
         field: field,
-        "constraint on \(attribute.quoted) has \(values.count) values. Use 1 to \(Limits.constraintValues)."
+        "the constraint on \(attribute.quoted) has \(values.count) values",
+        hint: "use 1 to \(Limits.constraintValues) values"
       )
     }
     for value in values { try validateAttributeValue(value, of: attribute, field: field) }
@@ -82,7 +84,8 @@ extension [AttributeConstraint] {
       throw Refusal(
         .tooLarge,
         field: field,
-        "\(count) constraints are too many; the most is \(Limits.constraints)."
+        "too many constraints (\(count))",
+        hint: "use at most \(Limits.constraints)"
       )
     }
     for constraint in self { try constraint.validate(field: field) }
@@ -123,7 +126,8 @@ extension [TaskTemplate.Variable] {
       throw Refusal(
         .tooLarge,
         field: field,
-        "\(count) attributes are too many; the most is \(Limits.attributes)."
+        "too many attributes (\(count))",
+        hint: "use at most \(Limits.attributes)"
       )
     }
     for attribute in self {
@@ -132,8 +136,8 @@ extension [TaskTemplate.Variable] {
         throw Refusal(
           .invalid,
           field: field,
-          "every node has the attribute \(attribute.name.quoted) already: the name of its \(attribute.name). Choose another "
-            + "name."
+          "the attribute \(attribute.name.quoted) is reserved for the name of the \(attribute.name)",
+          hint: "choose another name"
         )
       }
       try validateAttributeValue(attribute.value, of: attribute.name, field: field)
@@ -149,7 +153,8 @@ private func validateAttributeName(_ name: String, field: String) throws(Refusal
     throw Refusal(
       .invalid,
       field: field,
-      "\(name.quoted) is no name of an attribute. Use one such as \"gpu\", without '=', '!' and ','."
+      "invalid attribute name \(name.quoted)",
+      hint: "use a name without '=', '!' and ',', such as \"gpu\""
     )
   }
 }
@@ -160,7 +165,8 @@ private func validateAttributeValue(_ value: String, of name: String, field: Str
     throw Refusal(
       .invalid,
       field: field,
-      "\(value.quoted) is no value of attribute \(name.quoted). Use one such as \"a100\", without ','."
+      "invalid value \(value.quoted) for the attribute \(name.quoted)",
+      hint: "use a value without ',', such as \"a100\""
     )
   }
 }

@@ -25,7 +25,8 @@ package struct CheckpointRule: Hashable, Sendable {
       throw Refusal(
         .invalid,
         field: field,
-        "\(Quantity.text(interval)) from one checkpoint to the next is out of range. Use 1s to ten years."
+        "checkpoint interval \(Quantity.text(interval)) is out of range",
+        hint: "use 1s to ten years"
       )
     }
     guard let warning else { return }
@@ -34,8 +35,8 @@ package struct CheckpointRule: Hashable, Sendable {
       throw Refusal(
         .invalid,
         field: field,
-        "a signal \(Quantity.text(warning.before)) before each checkpoint is out of range. "
-          + "Use more than 0, at most 1h, and less than from one to the next, which is \(Quantity.text(interval))."
+        "warning time \(Quantity.text(warning.before)) before each checkpoint is out of range",
+        hint: "use more than 0, at most 1h, and less than the interval of \(Quantity.text(interval))"
       )
     }
   }

@@ -21,7 +21,7 @@ package struct CustomResourceAmount: Hashable, Sendable {
   package var text: String { ids.isEmpty ? "\(name)=\(count)" : "\(name)=[\(ids.joined(separator: ","))]" }
 
   /// The amount as part of a sentence.
-  package var words: String { "\(count) of \(name)" }
+  package var words: String { "\(name)=\(count)" }
 
   /// The environment variable that tells a task its units.
   package var variable: String {
@@ -36,7 +36,8 @@ package struct CustomResourceAmount: Hashable, Sendable {
       throw Refusal(
         .invalid,
         field: field,
-        "\(text.quoted) is no resource. Write a name and a number, such as gpu=2."
+        "invalid resource \(text.quoted)",
+        hint: "use a name and a number, such as gpu=2"
       )
     }
     let (name, amount) = (String(parts[0]), parts[1])
@@ -49,7 +50,8 @@ package struct CustomResourceAmount: Hashable, Sendable {
       throw Refusal(
         .invalid,
         field: field,
-        "\(String(amount).quoted) is no number of \(name.quoted). Write a whole one, such as \(name)=2."
+        "invalid amount \(String(amount).quoted) for the resource \(name.quoted)",
+        hint: "use a whole number, such as \(name)=2"
       )
     }
     try validate(field: field)
@@ -70,17 +72,24 @@ package struct CustomResourceAmount: Hashable, Sendable {
       throw Refusal(
         .invalid,
         field: field,
-        "\(name.quoted) is no name of a resource. Use one such as \"gpu\": a letter, then up to 31 letters, digits, '-' or '_'."
+        "invalid resource name \(name.quoted)",
+        hint: "use a letter followed by up to 31 letters, digits, '-' or '_', such as \"gpu\""
       )
     }
     if let option = Self.taken[variable] {
-      throw Refusal(.invalid, field: field, "\(name.quoted) is taken: \(option). Choose another name.")
+      throw Refusal(
+        .invalid,
+        field: field,
+        "the resource name \(name.quoted) is reserved: \(option)",
+        hint: "choose another name"
+      )
     }
     guard (1...Limits.units).contains(count) else {
       throw Refusal(
         .invalid,
         field: field,
-        "\(count) of \(name.quoted) is out of range. Use 1 to \(Limits.units)."
+        "amount \(count) of the resource \(name.quoted) is out of range",
+        hint: "use 1 to \(Limits.units)"
       )
     }
     guard !ids.isEmpty else { return }
@@ -88,14 +97,16 @@ package struct CustomResourceAmount: Hashable, Sendable {
       throw Refusal(
         .invalid,
         field: field,
-        "the ids of \(name.quoted) are \(ids.count), some perhaps twice. Use up to \(Limits.unitIDs), each once."
+        "the resource \(name.quoted) has too many or duplicate IDs (\(ids.count) in total)",
+        hint: "use up to \(Limits.unitIDs) IDs, each once"
       )
     }
     for id in ids where !Self.isID(id) {
       throw Refusal(
         .invalid,
         field: field,
-        "\(id.quoted) is no id of \(name.quoted). Use up to 64 letters, digits, '-', '_', '.', ':' or '/', such as 0."
+        "invalid ID \(id.quoted) for the resource \(name.quoted)",
+        hint: "use up to 64 letters, digits, '-', '_', '.', ':' or '/', such as 0"
       )
     }
   }
@@ -116,13 +127,13 @@ package struct CustomResourceAmount: Hashable, Sendable {
 
   /// Variables with another meaning, and the reason for the error message.
   private static let taken: [String: String] = {
-    var taken = ["REEVE_CPUS": "cores are asked for with cpus", "REEVE_CPU": "cores are asked for with cpus"]
+    var taken = ["REEVE_CPUS": "CPUs are requested with cpus", "REEVE_CPU": "CPUs are requested with cpus"]
     taken["REEVE_MEMORY"] = "every node has memory"
     taken["REEVE_DISK"] = "every node has a disk"
     for word in [
       "JOB_ID", "TASK_ID", "ATTEMPT", "NODE", "SANDBOX", "MESSAGES", "ARRAY_INDEX", "ARRAY_VALUE", "ADDRESS",
       "TOKEN_FILE", "DATA", "SOCKET", "SPAWN",
-    ] { taken["REEVE_\(word)"] = "REEVE_\(word) tells tasks something else" }
+    ] { taken["REEVE_\(word)"] = "tasks already get the variable REEVE_\(word)" }
     return taken
   }()
 }
@@ -152,7 +163,8 @@ extension [CustomResourceAmount] {
       throw Refusal(
         .tooLarge,
         field: field,
-        "\(count) resources are too many; the most is \(Limits.unitKinds)."
+        "too many custom resources (\(count))",
+        hint: "use at most \(Limits.unitKinds)"
       )
     }
     for unit in self { try unit.validate(field: "\(field).\(unit.name)") }
@@ -162,7 +174,9 @@ extension [CustomResourceAmount] {
         throw Refusal(
           .duplicate,
           field: field,
-          "\(other.quoted) and \(unit.name.quoted) would be told in one variable, \(unit.variable). Keep one."
+          "the resources \(other.quoted) and \(unit.name.quoted) would share the variable "
+            + "\(unit.variable)",
+          hint: "rename one of them"
         )
       }
     }

@@ -31,22 +31,22 @@ package struct MemoryShortage: Hashable, Sendable {
 
   /// The message for users, with both amounts and the option to change.
   package var message: String {
-    let victim = process.isEmpty ? "One of its processes" : "Its process \(process)"
+    let victim = process.isEmpty ? "A process" : "Process \(process)"
     let asked = Quantity.text(bytes: requested)
     guard isNodeFull else {
       // Some kernels report a lower peak, although the task has reached its limit.
       let used = Self.text(max(used, requested))
       let option = mayGrow ? "--memory-max" : "--memory"
-      return "\(victim) was killed, as the task used \(used) of the \(asked) that it may use. "
-        + "Allow more with \(option)."
+      return "\(victim) was killed because the task reached its memory limit (\(used) used of \(asked)). "
+        + "Raise the limit with \(option)."
     }
-    let start = "\(victim) was killed, as its node or container had no memory left."
+    let start = "\(victim) was killed because the node or its container ran out of memory."
     let used = Self.text(self.used)
     guard hasLimit else {
-      return "\(start) The task used \(used), and \(asked) were reserved for it. "
-        + "Tasks without --memory are killed first: request what it needs."
+      return "\(start) The task used \(used), and \(asked) was reserved for it. Tasks without --memory "
+        + "are killed first, so request enough memory."
     }
-    let advice = self.used > requested ? " Request what it needs with --memory." : ""
+    let advice = self.used > requested ? " Request more with --memory." : ""
     return "\(start) The task used \(used) and had requested \(asked).\(advice)"
   }
 

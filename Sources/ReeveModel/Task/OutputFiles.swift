@@ -57,26 +57,38 @@ package struct OutputFiles: Hashable, Sendable {
     for (key, file) in named {
       let field = "\(path).\(key)"
       if file.isEmpty || file.utf8.last == UInt8(ascii: "/") {
-        throw Refusal(.invalid, field: field, "\(file.quoted) names no file. Use a path such as out.txt.")
+        throw Refusal(
+          .invalid,
+          field: field,
+          "\(file.quoted) isn't the path of a file",
+          hint: "use a path such as out.txt"
+        )
       }
       if file.utf8.count > Limits.pathBytes {
         throw Refusal(
           .invalid,
           field: field,
-          "the path has \(file.utf8.count) bytes; the system takes at most \(Limits.pathBytes)."
+          "the path has \(file.utf8.count) bytes, but the limit is \(Limits.pathBytes)",
+          hint: "use a shorter path"
         )
       }
       try refuseNUL(file, what: "path", field: field)
       if let unknown = Self.unknownPlaceholder(in: file) {
         let known = Self.placeholders.map { "%{\($0)}" }.joined(separator: ", ")
-        throw Refusal(.invalid, field: field, "unknown placeholder \(unknown) in a file name. Use \(known).")
+        throw Refusal(
+          .invalid,
+          field: field,
+          "unknown placeholder \(unknown) in a file name",
+          hint: "use one of: \(known)"
+        )
       }
     }
     if appends, named.isEmpty {
       throw Refusal(
         .invalid,
         field: "\(path).appendOutput",
-        "there is no file to append to. Name one with stdout or stderr."
+        "no output file to append to",
+        hint: "name a file with stdout or stderr"
       )
     }
   }
@@ -115,8 +127,8 @@ extension JobSpec {
       throw Refusal(
         .invalid,
         field: "tasks[\(entry)].\(key)",
-        "several tasks would write to \(file.quoted), and each would empty it. Add %{index} or %{task} to the name, "
-          + "or append to the file."
+        "several tasks would overwrite the file \(file.quoted)",
+        hint: "add %{index} or %{task} to the name, or append to the file"
       )
     }
   }

@@ -55,14 +55,16 @@ package struct PlacementRequest: Hashable, Sendable {
       throw Refusal(
         .invalid,
         field: "\(path).apart",
-        "\(antiAffinity.quoted) is no name of tasks to keep apart. Use up to 64 letters, digits, '-', '_', '.', ':' or '/', such as web."
+        "invalid group name \(antiAffinity.quoted)",
+        hint: "use up to 64 letters, digits, '-', '_', '.', ':' or '/', such as web"
       )
     }
     guard !antiAffinity.isEmpty || antiAffinityDomain == .node else {
       throw Refusal(
         .invalid,
         field: "\(path).apartBy",
-        "\"\(antiAffinityDomain.word)\" says over what tasks keep apart, and not which. Give a name to those that do with \"apart\", such as web."
+        "\"apartBy\" is set to \"\(antiAffinityDomain.word)\", but \"apart\" is missing",
+        hint: "name the group of tasks to keep apart with \"apart\", such as web"
       )
     }
     try units.validate(field: "\(path).resources")
@@ -70,14 +72,16 @@ package struct PlacementRequest: Hashable, Sendable {
       throw Refusal(
         .invalid,
         field: "\(path).resources",
-        "the resources are not sorted by name: \(b.name.quoted) comes after \(a.name.quoted)."
+        "the resources aren't sorted by name: \(b.name.quoted) comes after \(a.name.quoted)",
+        hint: "sort them by name"
       )
     }
     guard let unit = units.first(where: { !$0.ids.isEmpty }) else { return }
     throw Refusal(
       .invalid,
       field: "\(path).resources.\(unit.name)",
-      "which of \(unit.name.quoted) a task gets is its node's choice. Ask for a number, such as \(unit.count)."
+      "a task can't choose specific units of the resource \(unit.name.quoted)",
+      hint: "request a number, such as \(unit.count)"
     )
   }
 }

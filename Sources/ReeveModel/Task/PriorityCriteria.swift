@@ -122,12 +122,12 @@ extension PriorityCriteria.Factor {
     }
   }
 
-  /// The error message for an unknown factor.
-  package static func unknown(_ word: String) -> String {
+  /// The error for an unknown factor.
+  package static func unknown(_ word: String) -> Refusal {
     let words = named.map(\.word)
-    return
-      "\(word.quoted) is no term.\(suggestion(for: word, among: words)) Use one of: \(words.joined(separator: ", ")); "
-      + "or a label."
+    let hint =
+      suggestion(for: word, among: words) ?? "use a label, or one of: \(words.joined(separator: ", "))"
+    return Refusal(.invalid, "unknown term \(word.quoted)", hint: hint)
   }
 
   /// All factors except labels.
@@ -147,7 +147,8 @@ extension PriorityCriteria {
       throw Refusal(
         .invalid,
         field: "terms",
-        "there are \(terms.count) terms. Give 1 to \(Self.termsMax), such as {\"term\": \"priority\"}."
+        "invalid number of terms (\(terms.count))",
+        hint: "use 1 to \(Self.termsMax) terms, such as {\"term\": \"priority\"}"
       )
     }
     for (i, term) in terms.enumerated() { try term.validate("terms[\(i)]") }
@@ -155,12 +156,13 @@ extension PriorityCriteria {
       throw Refusal(
         .invalid,
         field: "shares",
-        "there are \(shares.count) users. Give at most \(Self.entriesMax)."
+        "too many users (\(shares.count))",
+        hint: "list at most \(Self.entriesMax)"
       )
     }
     try Self.check(names: shares.map(\.user), "shares")
     for share in shares {
-      try Self.check(unit: share.share, "shares.\(share.user)", "what the user is due, such as 2")
+      try Self.check(unit: share.share, "shares.\(share.user)", "the user's share, such as 2")
     }
   }
 
@@ -172,25 +174,39 @@ extension PriorityCriteria {
         a == b ? .duplicate : .invalid,
         field: field,
         a == b
-          ? "\(a.quoted) is there twice. Keep one."
-          : "\(b.quoted) comes after \(a.quoted). Sort them by name."
+          ? "duplicate entry \(a.quoted)"
+          : "\(b.quoted) comes after \(a.quoted)",
+        hint: a == b ? "remove one of them" : "sort the entries by name"
       )
     }
   }
 
   static func check(number: Double, _ field: String) throws(Refusal) {
     guard abs(number) <= largest else {
-      throw Refusal(.invalid, field: field, "\(number) is out of range. Use -1000000000 to 1000000000.")
+      throw Refusal(
+        .invalid,
+        field: field,
+        "\(number) is out of range",
+        hint: "use -1000000000 to 1000000000"
+      )
     }
   }
 
   static func check(unit: Double, _ field: String, _ right: String) throws(Refusal) {
-    guard unit != 0 else { throw Refusal(.invalid, field: field, "0 would be divided by. Use \(right).") }
+    guard unit != 0 else {
+      throw Refusal(
+        .invalid,
+        field: field,
+        "the value can't be 0, because it is a divisor",
+        hint: "use \(right)"
+      )
+    }
     guard unit >= smallest, unit <= largest else {
       throw Refusal(
         .invalid,
         field: field,
-        "\(unit) is out of range. Use \(right), from 0.000000001 to 1000000000."
+        "\(unit) is out of range",
+        hint: "use \(right), from 0.000000001 to 1000000000"
       )
     }
   }
@@ -199,20 +215,22 @@ extension PriorityCriteria {
 extension PriorityCriteria.Term {
   fileprivate func validate(_ path: String) throws(Refusal) {
     try PriorityCriteria.check(number: weight, "\(path).weight")
-    try PriorityCriteria.check(unit: per, "\(path).per", "how much of it counts as one, such as \(example)")
+    try PriorityCriteria.check(unit: per, "\(path).per", "the amount that counts as 1, such as \(example)")
     guard case .label(let name, let values) = factor else { return }
     guard !name.isEmpty, name.utf8.count <= Limits.nameBytes else {
       throw Refusal(
         .invalid,
         field: "\(path).label",
-        "\(name.quoted) is no name of a label. Use 1 to \(Limits.nameBytes) bytes, such as \"team\"."
+        "invalid label name \(name.quoted)",
+        hint: "use 1 to \(Limits.nameBytes) bytes, such as \"team\""
       )
     }
     guard values.table.count <= PriorityCriteria.entriesMax else {
       throw Refusal(
         .invalid,
         field: "\(path).values",
-        "there are \(values.table.count) words. Give at most \(PriorityCriteria.entriesMax)."
+        "too many values (\(values.table.count))",
+        hint: "list at most \(PriorityCriteria.entriesMax)"
       )
     }
     try PriorityCriteria.check(number: values.otherwise, "\(path).otherwise")

@@ -61,7 +61,8 @@ package struct TimeWarning: Hashable, Sendable {
     throw Refusal(
       .invalid,
       field: field,
-      "signal \(signal) is none to warn with. Use one of: \(Self.signals.map(\.name).joined(separator: ", "))."
+      "signal \(signal) can't be used as a warning",
+      hint: "use one of: \(Self.signals.map(\.name).joined(separator: ", "))"
     )
   }
 
@@ -77,8 +78,9 @@ package struct TimeWarning: Hashable, Sendable {
       throw Refusal(
         .invalid,
         field: field,
-        "\(text.quoted) is no warning. Write SIGNAL@TIME, such as USR1@60s: the signal, and how long before the time limit. "
-          + "Signals: \(signals.map(\.name).joined(separator: ", "))."
+        "invalid warning \(text.quoted)",
+        hint: "use SIGNAL@TIME, such as USR1@60s for 60 seconds before the limit; signals: "
+          + "\(signals.map(\.name).joined(separator: ", "))"
       )
     }
     return TimeWarning(signal: signal.number, before: try Quantity.duration(String(parts[1]), field: field))

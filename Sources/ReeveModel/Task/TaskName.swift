@@ -15,17 +15,16 @@ extension JobID {
       throw Refusal(
         .invalid,
         field: field,
-        "\"last\" is no job id: it stands for your newest job. Choose another."
+        "the job ID \"last\" is reserved for your newest job",
+        hint: "choose another ID"
       )
     }
     if isAllowed, (1...Limits.jobIDBytes).contains(text.utf8.count), text != ".", text != ".." { return }
     throw Refusal(
       .invalid,
       field: field,
-      """
-      \(text.quoted) is no job id. Use 1 to \(Limits.jobIDBytes) letters (a–z), digits, '-', '_' or '.', \
-      such as "nightly-2".
-      """
+      "invalid job ID \(text.quoted)",
+      hint: "use 1 to \(Limits.jobIDBytes) letters (a–z), digits, '-', '_' or '.', such as \"nightly-2\""
     )
   }
 
@@ -39,7 +38,8 @@ extension JobID {
       throw Refusal(
         .invalid,
         field: field,
-        "\(text.quoted) is reserved for uploaded files. Choose another ID."
+        "the job ID \(text.quoted) is reserved for uploaded files",
+        hint: "choose another ID"
       )
     }
     // Parsing the indices is slow, and most IDs begin with a letter.
@@ -48,16 +48,16 @@ extension JobID {
       throw Refusal(
         .invalid,
         field: field,
-        "\(text.quoted) can't be chosen: Reeve gives numbers to jobs without an ID. Add a letter, such as "
-          + "\"job-\(text)\"."
+        "the job ID \(text.quoted) is reserved, because jobs without an ID get numbers",
+        hint: "add a letter, such as \"job-\(text)\""
       )
     }
     guard let indexed = TaskSelector.indexed(text), JobID(indexed.name).isNumber else { return }
     throw Refusal(
       .invalid,
       field: field,
-      "\(text.quoted) can't be chosen: it stands for a task of job \(indexed.name). Add a letter, such as "
-        + "\"v\(text)\"."
+      "the job ID \(text.quoted) is reserved, because it names a task of job \(indexed.name)",
+      hint: "add a letter, such as \"v\(text)\""
     )
   }
 }
@@ -101,10 +101,16 @@ package enum TaskName {
 
   static func refusal(_ text: String, of what: String = "task", field: String) -> Refusal {
     let right =
-      "Use 1 to \(Limits.nameBytes) bytes of printable characters without blanks and '/', such as \"tile-3\"."
+      "use 1 to \(Limits.nameBytes) bytes of printable characters without spaces and '/', such as "
+      + "\"tile-3\""
     if text.utf8.count > Limits.nameBytes {
-      return Refusal(.invalid, field: field, "\(text.quoted) has \(text.utf8.count) bytes. \(right)")
+      return Refusal(
+        .invalid,
+        field: field,
+        "\(what) name \(text.quoted) is too long (\(text.utf8.count) bytes)",
+        hint: right
+      )
     }
-    return Refusal(.invalid, field: field, "\(text.quoted) is no \(what) name. \(right)")
+    return Refusal(.invalid, field: field, "invalid \(what) name \(text.quoted)", hint: right)
   }
 }

@@ -30,7 +30,8 @@ package struct TaskOutputs: Hashable, Sendable {
         throw Refusal(
           .invalid,
           field: "output",
-          "\(one.name.quoted) is no key. Use letters, digits, '_' and '-', as in best-score=0.93."
+          "invalid key \(one.name.quoted)",
+          hint: "use letters, digits, '_' and '-', such as best-score=0.93"
         )
       }
       try refuseNUL(one.value, what: "value of \(one.name)", field: "output")
@@ -41,8 +42,8 @@ package struct TaskOutputs: Hashable, Sendable {
       throw Refusal(
         .tooLarge,
         field: "output",
-        "the values of this task would have \(bytes) bytes with their keys, and may have \(Limits.outputBytes). "
-          + "Write what is larger to a file, and publish that."
+        "the task's keys and values would have \(bytes) bytes, but the limit is \(Limits.outputBytes)",
+        hint: "write large values to a file and publish it"
       )
     }
     values = byKey.map { TaskTemplate.Variable(name: $0.key, value: $0.value) }.sorted { $0.name < $1.name }

@@ -142,10 +142,8 @@ extension TaskTemplate {
       throw Refusal(
         .invalid,
         field: "\(path).priority",
-        """
-        \(priority) is out of range. Use \(Limits.priority.lowerBound) to \(Limits.priority.upperBound); \
-        larger is more urgent.
-        """
+        "priority \(priority) is out of range",
+        hint: "use \(Limits.priority.lowerBound) to \(Limits.priority.upperBound); higher is more urgent"
       )
     }
     try validateDirectory(at: path)
@@ -170,14 +168,16 @@ extension TaskTemplate {
         throw Refusal(
           .invalid,
           field: field,
-          "\(Quantity.text(timeLimit)) is no time to run in. Use more than 0, or leave it out for no limit."
+          "invalid time limit \(Quantity.text(timeLimit))",
+          hint: "use more than 0, or leave it out for no limit"
         )
       }
       if timeLimit > Limits.timeLimit {
         throw Refusal(
           .invalid,
           field: field,
-          "\(Quantity.text(timeLimit)) is more than ten years. Leave it out for no limit."
+          "time limit \(Quantity.text(timeLimit)) is longer than ten years",
+          hint: "leave it out for no limit"
         )
       }
     }
@@ -185,14 +185,16 @@ extension TaskTemplate {
       throw Refusal(
         .invalid,
         field: "\(path).deadline",
-        "\(Quantity.text(deadline)) after its submission is no deadline. Use more than 0, up to ten years."
+        "deadline \(Quantity.text(deadline)) is out of range",
+        hint: "use more than 0 and at most ten years"
       )
     }
     if grace < .zero || grace > Limits.grace {
       throw Refusal(
         .invalid,
         field: "\(path).grace",
-        "\(Quantity.text(grace)) is out of range. Use 0s to 1h."
+        "grace period \(Quantity.text(grace)) is out of range",
+        hint: "use 0s to 1h"
       )
     }
   }

@@ -11,14 +11,17 @@ extension TaskTemplate {
         throw Refusal(
           .duplicate,
           field: field,
-          "\(other.quoted) and \(text.quoted) would both be \(name.path.quoted) in the task's sandbox. Keep one of them."
+          "the inputs \(other.quoted) and \(text.quoted) would both be \(name.path.quoted) in the "
+            + "task's sandbox",
+          hint: "remove one of them"
         )
       }
       if name.path == Self.messagesFile {
         throw Refusal(
           .invalid,
           field: field,
-          "\(text.quoted) would be in the place of the file in which a task finds what its framework tells it."
+          "the name \(text.quoted) is reserved for the file with the framework's messages",
+          hint: "choose another name"
         )
       }
     }
@@ -35,12 +38,13 @@ extension TaskTemplate {
         throw Refusal(
           .invalid,
           field: field,
-          "\(text.quoted) names the set \(name.set.quoted), and what a task writes is in its own job's. "
-            + "Leave it out, or put a ':' in front of a path that has a colon in it."
+          "the output \(text.quoted) names the data set \(name.set.quoted), but outputs always "
+            + "belong to the task's job",
+          hint: "leave the set out; if the path contains a colon, put ':' in front of it"
         )
       }
       if !seen.insert(name.path).inserted {
-        throw Refusal(.duplicate, field: field, "the output \(text.quoted) is given twice. Keep one.")
+        throw Refusal(.duplicate, field: field, "duplicate output \(text.quoted)", hint: "remove one of them")
       }
     }
   }
@@ -50,7 +54,8 @@ extension TaskTemplate {
     throw Refusal(
       .tooLarge,
       field: field,
-      "\(names.count) names are too many; the most is \(Limits.dataNames)."
+      "too many names (\(names.count))",
+      hint: "use at most \(Limits.dataNames)"
     )
   }
 }

@@ -15,16 +15,17 @@ extension TaskTemplate {
       throw Refusal(
         .tooLarge,
         field: "\(path).stdin",
-        "standard input has more than \(Quantity.text(bytes: Int64(Limits.inputBytes))). Put it where the nodes can read "
-          + "it, and let the command open the file."
+        "standard input is larger than \(Quantity.text(bytes: Int64(Limits.inputBytes)))",
+        hint: "put the file where the nodes can read it, and let the command open it"
       )
     }
     if wireBytesMax - standardInput.count > Limits.templateBytes {
       throw Refusal(
         .tooLarge,
         field: path,
-        "a task of \(Quantity.text(bytes: Int64(wireBytesMax))) is too large; the most is "
-          + "\(Quantity.text(bytes: Int64(Limits.templateBytes))). Put lists of files into a file."
+        "the task's settings take \(Quantity.text(bytes: Int64(wireBytesMax))), but the limit is "
+          + "\(Quantity.text(bytes: Int64(Limits.templateBytes)))",
+        hint: "put long lists into a file"
       )
     }
   }
@@ -36,14 +37,16 @@ extension TaskTemplate {
       throw Refusal(
         .invalid,
         field: field,
-        "up to \(most) are allowed, and nothing is asked for to begin with. Say how much memory it starts with."
+        "the task has a memory maximum of \(most), but no memory request",
+        hint: "set the memory that it starts with"
       )
     }
     if memoryMax < resources.memory || memoryMax > Limits.bytes {
       throw Refusal(
         .invalid,
         field: field,
-        "\(most) are out of range. Use the \(Quantity.text(bytes: resources.memory)) that it starts with, or more, up to 1EiB."
+        "memory maximum \(most) is out of range",
+        hint: "use at least the request of \(Quantity.text(bytes: resources.memory)), and at most 1EiB"
       )
     }
   }
@@ -53,22 +56,25 @@ extension TaskTemplate {
       throw Refusal(
         .invalid,
         field: "\(path).retries",
-        "\(retry.limit) retries are too many; the most is \(Limits.retries)."
+        "too many retries (\(retry.limit))",
+        hint: "use at most \(Limits.retries)"
       )
     }
     if retry.delay < .zero || retry.delay > Limits.timeLimit {
       throw Refusal(
         .invalid,
         field: "\(path).retries",
-        "\(Quantity.text(retry.delay)) is no time to wait before a retry. Use 0s to ten years."
+        "retry delay \(Quantity.text(retry.delay)) is out of range",
+        hint: "use 0s to ten years"
       )
     }
     if let reason = retry.reasons.first(where: { !$0.mayBeRetried }) {
       throw Refusal(
         .invalid,
         field: "\(path).retries",
-        "\(reason.code.quoted) is no reason to try again. Use one of: "
-          + "\(FailureReason.allCases.filter(\.mayBeRetried).map(\.code).joined(separator: ", "))."
+        "tasks can't be retried for the reason \(reason.code.quoted)",
+        hint: "use one of: "
+          + "\(FailureReason.allCases.filter(\.mayBeRetried).map(\.code).joined(separator: ", "))"
       )
     }
     guard let warning else { return }
@@ -77,8 +83,9 @@ extension TaskTemplate {
       throw Refusal(
         .invalid,
         field: "\(path).warning",
-        "a warning \(Quantity.text(warning.before)) before the time limit needs a time limit longer than that, "
-          + "and is more than 0. \(timeLimit.map { "It is \(Quantity.text($0))." } ?? "There is none: give one with \"time\".")"
+        "warning time \(Quantity.text(warning.before)) must be more than 0 and less than the time limit",
+        hint: timeLimit.map { "use less than the time limit of \(Quantity.text($0))" }
+          ?? "set a limit with \"time\""
       )
     }
   }
@@ -90,14 +97,16 @@ extension TaskTemplate {
       throw Refusal(
         .invalid,
         field: field,
-        "\(directory.quoted) is no absolute path. Begin it with '/', or leave it out for the task's own sandbox."
+        "directory \(directory.quoted) isn't an absolute path",
+        hint: "start it with '/', or leave it out to use the task's sandbox"
       )
     }
     if directory.utf8.count > Limits.pathBytes {
       throw Refusal(
         .invalid,
         field: field,
-        "the path has \(directory.utf8.count) bytes; the system takes at most \(Limits.pathBytes)."
+        "the path has \(directory.utf8.count) bytes, but the limit is \(Limits.pathBytes)",
+        hint: "use a shorter path"
       )
     }
     try refuseNUL(directory, what: "path", field: field)
@@ -111,7 +120,8 @@ extension Resources {
       throw Refusal(
         .invalid,
         field: "\(path)cpus",
-        "\(Quantity.text(cpuMillis: cpuMillis)) is out of range. Use more than 0 and at most 1000000 cores."
+        "number of CPUs \(Quantity.text(cpuMillis: cpuMillis)) is out of range",
+        hint: "use more than 0 and at most 1000000"
       )
     }
     // 0 is allowed: the task then reserves no memory and has no memory limit.
@@ -119,17 +129,16 @@ extension Resources {
       throw Refusal(
         .invalid,
         field: "\(path)memory",
-        """
-        \(Quantity.text(bytes: memory)) is out of range. Use \(Quantity.text(bytes: Limits.leastMemory)) \
-        to 1EiB, or 0 to ask for none.
-        """
+        "memory \(Quantity.text(bytes: memory)) is out of range",
+        hint: "use \(Quantity.text(bytes: Limits.leastMemory)) to 1EiB, or 0 to request none"
       )
     }
     if disk < 0 || disk > Limits.bytes {
       throw Refusal(
         .invalid,
         field: "\(path)disk",
-        "\(Quantity.text(bytes: disk)) is out of range. Use 0 to 1EiB."
+        "disk space \(Quantity.text(bytes: disk)) is out of range",
+        hint: "use 0 to 1EiB"
       )
     }
   }
@@ -150,10 +159,8 @@ extension [TaskTemplate.Variable] {
         throw Refusal(
           .invalid,
           field: field,
-          """
-          \(variable.name.quoted) is no name of a variable. Use 1 to \(Limits.nameBytes) printable ASCII \
-          characters without '=', such as "MODE".
-          """
+          "invalid variable name \(variable.name.quoted)",
+          hint: "use 1 to \(Limits.nameBytes) printable ASCII characters without '=', such as \"MODE\""
         )
       }
       try validateWord(variable.value, what: "value of \(variable.name)", field: field)
@@ -166,12 +173,18 @@ extension [TaskTemplate.Variable] {
       throw Refusal(
         .tooLarge,
         field: field,
-        "\(count) labels are too many; the most is \(Limits.labels). Put what nobody searches for into the environment."
+        "too many labels (\(count))",
+        hint: "use at most \(Limits.labels), and pass other values in environment variables"
       )
     }
     for label in self {
       if label.name.isEmpty {
-        throw Refusal(.invalid, field: field, "a label has no name. Write it as in {team: imaging}.")
+        throw Refusal(
+          .invalid,
+          field: field,
+          "a label has no name",
+          hint: "use a form such as {team: imaging}"
+        )
       }
       try validateLine(label.name, field: field)
       try validateLine(label.value, field: field)
@@ -183,12 +196,18 @@ extension [TaskTemplate.Variable] {
   func validateOrder(what: String, field: String) throws(Refusal) {
     for (a, b) in zip(self, dropFirst()) where a.name >= b.name {
       if a.name == b.name {
-        throw Refusal(.duplicate, field: field, "the \(what) \(a.name.quoted) is given twice. Keep one.")
+        throw Refusal(
+          .duplicate,
+          field: field,
+          "duplicate \(what) \(a.name.quoted)",
+          hint: "remove one of them"
+        )
       }
       throw Refusal(
         .invalid,
         field: field,
-        "the \(what)s are not sorted by name: \(b.name.quoted) comes after \(a.name.quoted)."
+        "the \(what)s aren't sorted by name: \(b.name.quoted) comes after \(a.name.quoted)",
+        hint: "sort them by name"
       )
     }
   }
@@ -200,14 +219,16 @@ func validateLine(_ text: String, field: String) throws(Refusal) {
     throw Refusal(
       .invalid,
       field: field,
-      "\(text.quoted) has \(text.utf8.count) bytes. Use at most \(Limits.nameBytes)."
+      "\(text.quoted) is too long (\(text.utf8.count) bytes)",
+      hint: "use at most \(Limits.nameBytes) bytes"
     )
   }
   if !text.unicodeScalars.allSatisfy({ $0.isPrintable || $0 == " " }) {
     throw Refusal(
       .invalid,
       field: field,
-      "\(text.quoted) has characters that cannot be shown. Use one line of plain text."
+      "\(text.quoted) contains unprintable characters",
+      hint: "use one line of plain text"
     )
   }
 }
@@ -222,7 +243,8 @@ func tooLong(_ bytes: Int, what: String, field: String) -> Refusal {
   Refusal(
     .tooLarge,
     field: field,
-    "the \(what) has \(bytes) bytes; the system takes at most \(Limits.argumentBytes). Put it into a file."
+    "the \(what) has \(bytes) bytes, but the limit is \(Limits.argumentBytes)",
+    hint: "put it into a file"
   )
 }
 
@@ -233,19 +255,26 @@ func tooMuch(_ bytes: Int, at path: String) -> Refusal {
   Refusal(
     .tooLarge,
     field: "\(path).command",
-    "the arguments and variables have \(bytes) bytes; the system takes at most \(Limits.commandBytes). Put them into a file."
+    "the arguments and variables have \(bytes) bytes, but the limit is \(Limits.commandBytes)",
+    hint: "put them into a file"
   )
 }
 
 func refuseNUL(_ text: String, what: String, field: String) throws(Refusal) {
   guard text.utf8.contains(0) else { return }
-  throw Refusal(.invalid, field: field, "the \(what) \(text.quoted) has a NUL byte in it. Leave it out.")
+  throw Refusal(
+    .invalid,
+    field: field,
+    "the \(what) \(text.quoted) contains a NUL byte",
+    hint: "remove the NUL byte"
+  )
 }
 
 func emptyProgram(at path: String) -> Refusal {
   Refusal(
     .invalid,
     field: "\(path).command",
-    #"the command is empty. Give a program and its arguments, such as ["echo", "hello"]."#
+    "the command is empty",
+    hint: "give a program and its arguments, such as [\"echo\", \"hello\"]"
   )
 }

@@ -7,7 +7,12 @@ extension TaskSelector {
     if !job.isEmpty { try JobID(Self.indexed(job)?.name ?? job).validate(field: "job") }
     if let task {
       if job.isEmpty {
-        throw Refusal(.invalid, field: "job", "task \(task.quoted) is named, and no job. Name both.")
+        throw Refusal(
+          .invalid,
+          field: "job",
+          "task \(task.quoted) is given without a job",
+          hint: "name the job, too"
+        )
       }
       try TaskName.validate(task, of: "task", field: "task")
     }
@@ -15,7 +20,8 @@ extension TaskSelector {
       throw Refusal(
         .invalid,
         field: "state",
-        "\(state.quoted) is no state of a task. Use one of: \(Self.states.joined(separator: ", "))."
+        "unknown task state \(state.quoted)",
+        hint: "use one of: \(Self.states.joined(separator: ", "))"
       )
     }
     if let label { try [label].validateLabels(field: "label") }
@@ -25,7 +31,7 @@ extension TaskSelector {
   /// Validates a selector that must not select all tasks of all jobs.
   package func validateNamed() throws(Refusal) {
     guard self != TaskSelector(job: "") else {
-      throw Refusal(.invalid, field: "job", "no job is named. Name one, such as \"nightly\".")
+      throw Refusal(.invalid, field: "job", "no job given", hint: "name a job, such as \"nightly\"")
     }
     try validate()
   }
@@ -63,7 +69,8 @@ extension FrameworkInfo {
       throw Refusal(
         .invalid,
         field: "framework",
-        "\"\(id)\" is the queue of the cluster itself. Choose another id."
+        "the framework ID \"\(id)\" is reserved for the cluster's own queue",
+        hint: "choose another ID"
       )
     }
     try TaskName.validate(role, of: "role", field: "role")
@@ -79,7 +86,8 @@ extension PolicySetting {
       throw Refusal(
         .invalid,
         field: "preempt",
-        "the policy \(order.word) does not look at priorities. Preempt under the policy priority."
+        "the policy \(order.word) ignores priorities, so it can't preempt",
+        hint: "use the policy priority"
       )
     }
   }
@@ -90,14 +98,19 @@ extension OperatorCommand {
   package func validate(of what: [TaskSelector]) throws(Refusal) {
     if isOfCluster {
       guard what.isEmpty else {
-        throw Refusal(.invalid, field: "what", "the order is of the whole cluster: select nothing.")
+        throw Refusal(
+          .invalid,
+          field: "what",
+          "this command applies to the whole cluster",
+          hint: "don't select jobs or tasks"
+        )
       }
       if case .role(let change) = self { try change.validate() }
       if case .policy(let setting) = self { try setting.validate() }
       if case .drain(let nodes, let span) = self {
         try Self.validate(nodes)
         guard (span ?? .zero) >= .zero, (span ?? .zero) <= Limits.timeLimit else {
-          throw Refusal(.invalid, field: "within", "the time is out of range. Use 0s to 3650d.")
+          throw Refusal(.invalid, field: "within", "the deadline is out of range", hint: "use 0s to 3650d")
         }
       }
       if case .resume(let nodes) = self { try Self.validate(nodes) }
@@ -107,7 +120,8 @@ extension OperatorCommand {
           throw Refusal(
             .invalid,
             field: "nodes",
-            "\(nodes.count) nodes are more than are moved at one time. Name \(Limits.movedNodes) at most."
+            "too many nodes (\(nodes.count))",
+            hint: "move at most \(Limits.movedNodes) at a time"
           )
         }
         if let rack { try TaskName.validate(rack, of: "rack", field: "rack") }
@@ -117,14 +131,14 @@ extension OperatorCommand {
       return
     }
     guard !what.isEmpty else {
-      throw Refusal(.invalid, field: "what", "nothing is selected. Name a job, or a task of it.")
+      throw Refusal(.invalid, field: "what", "no job or task given", hint: "name a job or a task")
     }
     for selector in what { try selector.validateNamed() }
   }
 
   private static func validate(_ nodes: [String]) throws(Refusal) {
     guard !nodes.isEmpty else {
-      throw Refusal(.invalid, field: "nodes", "no node is named. `reeve nodes` lists what there is.")
+      throw Refusal(.invalid, field: "nodes", "no node given", hint: "list all nodes with `reeve nodes`")
     }
     for (i, name) in nodes.enumerated() { try TaskName.validate(name, of: "node", field: "nodes[\(i)]") }
   }

@@ -11,7 +11,8 @@ package struct TaskProgress: Hashable, Sendable {
       throw Refusal(
         .invalid,
         field: "fraction",
-        "\(fraction) is no part of a whole. Use a number from 0 to 1."
+        "progress \(fraction) is out of range",
+        hint: "use a number from 0 to 1"
       )
     }
     try validateLine(message, field: "message")

@@ -177,7 +177,7 @@ private final class SlotStream {
     var found = stat()
     guard fstat(file, &found) == 0, found.st_mode & S_IFMT == S_IFREG else {
       close(file)
-      throw FileError(action: "read \(path), which is no file", errno: EINVAL)
+      throw FileError(action: "read \(path), which isn't a regular file", errno: EINVAL)
     }
     let count = found.st_size > OutputPack.streamBytes ? 0 : Int(found.st_size)
     bytes =

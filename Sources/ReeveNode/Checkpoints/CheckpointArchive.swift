@@ -129,8 +129,8 @@ package struct CheckpointArchive: Sendable {
     switch command.run() {
     case .ended(.code(let code), let output): return (code, message(in: output))
     case .ended(.signal(let signal), let output): return (128 + signal, message(in: output))
-    case .late: throw DataError(.system, "nothing has moved for \(timeout.components.seconds) s")
-    case .stuck(let group): throw DataError(.system, "process \(group) cannot be ended")
+    case .late: throw DataError(.system, "no progress for \(timeout.components.seconds) s")
+    case .stuck(let group): throw DataError(.system, "can't stop process \(group)")
     case .notStarted(let error): throw DataError(.system, "\(error)")
     }
   }
@@ -139,6 +139,6 @@ package struct CheckpointArchive: Sendable {
   private static func message(in output: [UInt8]) -> String {
     let lines = String(decoding: output, as: UTF8.self).split(whereSeparator: \.isNewline)
     return lines.map { $0.drop { $0 == "." } }.first { !$0.isEmpty }.map(String.init)
-      ?? "tar or zstd does not say why"
+      ?? "tar or zstd failed without a message"
   }
 }

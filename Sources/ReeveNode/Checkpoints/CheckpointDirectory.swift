@@ -32,7 +32,7 @@ package struct CheckpointDirectory: CheckpointStore {
 
   private func checkThatItIsThere() throws(DataError) {
     guard access("\(root)/\(Self.mark)", F_OK) != 0 else { return }
-    throw DataError(.system, "\(root) is not what it was: \(Self.mark) is not in it. Is it mounted?")
+    throw DataError(.system, "\(Self.mark) is missing in \(root); check that the file system is mounted")
   }
 
   package func list(_ task: String) throws(DataError) -> [Checkpoint] {
@@ -75,7 +75,7 @@ package struct CheckpointDirectory: CheckpointStore {
       throw error
     }
     guard rename(part, path) == 0 else {
-      throw DataError(.system, "cannot rename \(part): \(String(cString: strerror(errno)))")
+      throw DataError(.system, "can't rename \(part): \(String(cString: strerror(errno)))")
     }
     try sync(directory)
     try remove(Self.ending, of: task, after: Self.kept) { $0 <= checkpoint }
@@ -98,7 +98,7 @@ package struct CheckpointDirectory: CheckpointStore {
     let file = open(path, O_RDONLY | O_CLOEXEC)
     defer { if file >= 0 { close(file) } }
     guard file >= 0, fsync(file) == 0 else {
-      throw DataError(.system, "cannot write \(path) to the disk: \(String(cString: strerror(errno)))")
+      throw DataError(.system, "can't sync \(path): \(String(cString: strerror(errno)))")
     }
   }
 
@@ -114,7 +114,7 @@ package struct CheckpointDirectory: CheckpointStore {
     let file = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC)
     guard file >= 0, let stamp = FileStamp(file: file) else {
       if file >= 0 { close(file) }
-      throw DataError(.missing, "checkpoint \(checkpoint) of task \(task) is not here")
+      throw DataError(.missing, "checkpoint \(checkpoint) of task \(task) not found on this node")
     }
     return FileReader(file, size: stamp.size)
   }

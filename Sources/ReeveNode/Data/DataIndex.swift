@@ -37,7 +37,7 @@ struct DataIndex: Sendable {
     let text = Self.boot + "\n" + entries.map { "+ \($0.line)\n" }.joined()
     try write(text, to: path + ".new", O_TRUNC)
     guard rename(path + ".new", path) == 0 else {
-      throw FileError(action: "put \(path) in its place", errno: errno)
+      throw FileError(action: "move \(path) into place", errno: errno)
     }
   }
 

@@ -36,7 +36,7 @@ extension DataStore {
   private func missing(_ pattern: String, in files: SandboxFiles) -> DataError {
     // If the path exists but isn't a regular file, `open` throws a better description.
     do throws(DataError) { close(try files.open(pattern)) } catch { return error }
-    return DataError(.missing, "\(pattern.quoted) is not there")
+    return DataError(.missing, "\(pattern.quoted) not found")
   }
 
   /// Computes the checksum of a file and links it into `incoming`.
@@ -55,7 +55,8 @@ extension DataStore {
     if let known = row(name), known.isShared(in: directory) {
       throw DataError(
         .missing,
-        "\(path.quoted) would be \(name), which this node shares from \(known.path.quoted): give the job another id"
+        "\(path.quoted) would become \(name), which this node shares from \(known.path.quoted); give "
+          + "the job another ID"
       )
     }
     // Makes the file read-only, because published content must not change. Programs stay executable.
@@ -67,20 +68,21 @@ extension DataStore {
     var sum = RunningChecksum()
     let size = try sum.add(all: file, called: path)
     guard let stamp = FileStamp(file: file), stamp.size == size else {
-      throw DataError(.damaged, "\(path.quoted) was written to while it was read")
+      throw DataError(.damaged, "\(path.quoted) changed while it was read")
     }
     let staged = "\(directory)/incoming/\(Self.fileName(of: name))-\(origin)"
     Glibc.unlink(staged)
     // Links the opened file instead of its name. The task may have replaced it meanwhile.
     guard linkat(AT_FDCWD, "/proc/self/fd/\(file)", AT_FDCWD, staged, AT_SYMLINK_FOLLOW) == 0 else {
-      throw DataError(.system, "\(path.quoted) cannot be linked: \(String(cString: strerror(errno)))")
+      throw DataError(.system, "\(path.quoted) can't be linked: \(String(cString: strerror(errno)))")
     }
     let item = DataItem(name: name, size: size, checksum: try sum.value(), origin: origin)
     if let known = row(name)?.held.item, known.origin == origin, !known.isSame(as: item) {
       Glibc.unlink(staged)
       throw DataError(
         .damaged,
-        "\(path.quoted) is not what this task has published before: a name stands for one content, so give this another"
+        "\(path.quoted) differs from the file that the task published earlier; use a new name for "
+          + "new content"
       )
     }
     return Row(held: HeldData(item, isCopy: false), stamp: stamp, path: staged)

@@ -34,7 +34,7 @@ extension DataStore {
   }
 
   private func link(_ name: DataName, in files: SandboxFiles) throws(DataError) -> SandboxLink {
-    guard let row = row(name) else { throw DataError(.missing, "\(name) is not in the node's store") }
+    guard let row = row(name) else { throw DataError(.missing, "\(name) not found in the node's store") }
     guard FileStamp(path: row.path) == row.stamp else { throw changed(name) }
     let (parent, last) = files.openParent(of: name.path, isMade: true)
     defer { if parent >= 0 { close(parent) } }
@@ -46,7 +46,7 @@ extension DataStore {
     else {
       throw DataError(
         .system,
-        "cannot make \(name.path.quoted) in the sandbox: \(String(cString: strerror(errno)))"
+        "can't create \(name.path.quoted) in the sandbox: \(String(cString: strerror(errno)))"
       )
     }
     return SandboxLink(name, inode: UInt64(found.st_ino))

@@ -76,7 +76,7 @@ extension DataStore {
   }
 
   private static func unwritable(_ path: String) -> DataError {
-    DataError(.system, "cannot write \(path): \(String(cString: strerror(errno)))")
+    DataError(.system, "can't write \(path): \(String(cString: strerror(errno)))")
   }
 
   /// Marks the archives among some inputs as used.

@@ -102,7 +102,7 @@ package final class DataStore: Sendable {
       try state.withLock { state in
         if state.rows[name]?.held.item.supersedes(row.held.item) != true {
           guard rename(staged.path, row.path) == 0 else {
-            throw FileError(action: "put \(name) in its place", errno: errno)
+            throw FileError(action: "move \(name) into place", errno: errno)
           }
           try state.index.append(DataIndex.Entry(held: row.held, stamp: row.stamp))
           state.rows[name] = row
@@ -167,7 +167,7 @@ package final class DataStore: Sendable {
   /// - Throws: `.missing` if there is no file with this name and checksum. `.damaged` if it was changed.
   package func read(_ name: DataName, _ checksum: DataChecksum) throws(DataError) -> FileReader {
     guard let row = row(name), row.held.item.checksum == checksum else {
-      throw DataError(.missing, "\(name) is not here with the checksum \(checksum)")
+      throw DataError(.missing, "\(name) with the checksum \(checksum) not found on this node")
     }
     let file = open(row.path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC)
     guard file >= 0 else { throw changed(name) }
@@ -179,7 +179,7 @@ package final class DataStore: Sendable {
   }
 
   func changed(_ name: DataName) -> DataError {
-    DataError(.damaged, "\(name) has been changed or removed by somebody else")
+    DataError(.damaged, "\(name) was changed or removed by another process")
   }
 }
 

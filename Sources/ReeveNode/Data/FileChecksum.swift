@@ -11,7 +11,7 @@ struct RunningChecksum {
   /// - Throws: if the length of the checksum is wrong, which would be a bug.
   func value() throws(DataError) -> DataChecksum {
     guard let checksum = DataChecksum(bytes: Array(hash.finalize())) else {
-      throw DataError(.system, "a SHA-256 has not \(DataChecksum.byteCount) bytes")
+      throw DataError(.system, "a SHA-256 must have \(DataChecksum.byteCount) bytes")
     }
     return checksum
   }
@@ -31,7 +31,7 @@ struct RunningChecksum {
         offset += Int64(count)
       }
     }
-    if let failure { throw DataError(.system, "cannot read \(path): \(String(cString: strerror(failure)))") }
+    if let failure { throw DataError(.system, "can't read \(path): \(String(cString: strerror(failure)))") }
     return offset
   }
 

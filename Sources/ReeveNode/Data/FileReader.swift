@@ -42,7 +42,7 @@ package struct FileReader: ~Copyable, Sendable {
         filled += more
       }
     }
-    if let failure { throw DataError(.system, "cannot be read: \(String(cString: strerror(failure)))") }
+    if let failure { throw DataError(.system, "can't be read: \(String(cString: strerror(failure)))") }
     return bytes
   }
 }

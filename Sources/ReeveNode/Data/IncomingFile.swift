@@ -22,7 +22,7 @@ package struct IncomingFile: ~Copyable, Sendable {
     sum = RunningChecksum()
     offset = 0
     guard file >= 0 else {
-      throw DataError(.system, "cannot make \(path): \(String(cString: strerror(errno)))")
+      throw DataError(.system, "can't create \(path): \(String(cString: strerror(errno)))")
     }
     offset = try sum.add(all: file, called: path)
     if offset > item.size { try restart() }
@@ -32,7 +32,7 @@ package struct IncomingFile: ~Copyable, Sendable {
 
   private mutating func restart() throws(DataError) {
     guard ftruncate(file, 0) == 0 else {
-      throw DataError(.system, "cannot empty \(path): \(String(cString: strerror(errno)))")
+      throw DataError(.system, "can't truncate \(path): \(String(cString: strerror(errno)))")
     }
     sum = RunningChecksum()
     offset = 0
@@ -43,14 +43,14 @@ package struct IncomingFile: ~Copyable, Sendable {
   ///   be written.
   package mutating func append(_ bytes: [UInt8], at start: Int64) throws(DataError) {
     guard start == offset else {
-      throw DataError(.damaged, "bytes from \(start) on came where those from \(offset) on were to")
+      throw DataError(.damaged, "expected data at offset \(offset), received offset \(start)")
     }
     guard offset + Int64(bytes.count) <= item.size else {
       try restart()
-      throw DataError(.damaged, "more than the \(item.size) bytes came that it has")
+      throw DataError(.damaged, "received more than the expected \(item.size) bytes")
     }
     guard Files.write(bytes[...], to: file, at: offset) else {
-      throw DataError(.system, "cannot write \(path): \(String(cString: strerror(errno)))")
+      throw DataError(.system, "can't write \(path): \(String(cString: strerror(errno)))")
     }
     bytes.withUnsafeBytes { sum.add($0) }
     offset += Int64(bytes.count)
@@ -64,15 +64,15 @@ package struct IncomingFile: ~Copyable, Sendable {
   ///   file, and starts again after a wrong checksum.
   package mutating func finish(isExecutable: Bool = false, isCopy: Bool = true) throws(DataError) {
     guard offset == item.size else {
-      throw DataError(.damaged, "it ended after \(offset) of \(item.size) bytes")
+      throw DataError(.damaged, "the transfer ended after \(offset) of \(item.size) bytes")
     }
     let found = try sum.value()
     guard found == item.checksum else {
       try restart()
-      throw DataError(.damaged, "its checksum is \(found), and should be \(item.checksum)")
+      throw DataError(.damaged, "checksum mismatch: found \(found), expected \(item.checksum)")
     }
     _ = fchmod(file, isExecutable ? 0o555 : 0o444)
-    guard let stamp = FileStamp(file: file) else { throw DataError(.system, "\(path) is no file") }
+    guard let stamp = FileStamp(file: file) else { throw DataError(.system, "\(path) isn't a regular file") }
     try store.install(DataStore.Row(held: HeldData(item, isCopy: isCopy), stamp: stamp, path: path))
   }
 }

@@ -67,7 +67,7 @@ struct SandboxFiles {
       guard let text = name.text else {
         throw DataError(
           .missing,
-          "\(name.quoted) has a name that isn't UTF-8: rename it, or choose other outputs"
+          "\(name.quoted) has a name that isn't UTF-8; rename it, or choose other outputs"
         )
       }
       names.append(text)
@@ -85,7 +85,7 @@ struct SandboxFiles {
     guard file >= 0 else { throw notReached(path) }
     guard FileStamp(file: file) != nil else {
       close(file)
-      throw DataError(.missing, "\(path.quoted) is no file")
+      throw DataError(.missing, "\(path.quoted) isn't a regular file")
     }
     return file
   }
@@ -102,14 +102,15 @@ struct SandboxFiles {
       if sandbox.st_uid == 0 || found.st_uid == sandbox.st_uid || isStored { return file }
     }
     close(file)
-    throw DataError(.missing, "\(path.quoted) belongs to another user: let the task make a copy of it")
+    throw DataError(.missing, "\(path.quoted) belongs to another user; let the task copy it")
   }
 
   private func notReached(_ path: String) -> DataError {
     switch errno {
-    case ELOOP: DataError(.missing, "\(path.quoted) is a link, or is behind one; links are not followed")
-    case ENOENT: DataError(.missing, "\(path.quoted) is not there")
-    default: DataError(.missing, "\(path.quoted) cannot be opened: \(String(cString: strerror(errno)))")
+    case ELOOP:
+      DataError(.missing, "\(path.quoted) is a symbolic link or lies below one, and links aren't followed")
+    case ENOENT: DataError(.missing, "\(path.quoted) not found")
+    default: DataError(.missing, "\(path.quoted) can't be opened: \(String(cString: strerror(errno)))")
     }
   }
 

@@ -20,7 +20,7 @@ package final class SandboxReader: Sendable {
     upload = UploadMark(of: path)
     if opened < 0 {
       if [ENOENT, ENOTDIR, ELOOP].contains(reason) { return nil }
-      throw DataError(.system, "the sandbox cannot be opened: \(String(cString: strerror(reason)))")
+      throw DataError(.system, "can't open the sandbox: \(String(cString: strerror(reason)))")
     }
   }
 
@@ -46,7 +46,7 @@ package final class SandboxReader: Sendable {
       try Self.check(path)
       let matches = try files.paths(matching: path)
       let here = (matches.isEmpty ? [path] : matches).compactMap { entry(at: $0) }
-      guard !here.isEmpty else { throw DataError(.missing, "\(path.quoted) is not there") }
+      guard !here.isEmpty else { throw DataError(.missing, "\(path.quoted) not found") }
       found += here
     }
     return SandboxListing(self, found)
@@ -54,7 +54,10 @@ package final class SandboxReader: Sendable {
 
   private static func check(_ path: String) throws(DataError) {
     guard !TaskFile(path: path, kind: .file).isPathValid else { return }
-    throw DataError(.missing, "\(path.quoted) is no path in the sandbox, such as \"results/a.csv\"")
+    throw DataError(
+      .missing,
+      "invalid sandbox path \(path.quoted); use a relative path, such as \"results/a.csv\""
+    )
   }
 
   /// - Returns: `nil` if nothing is there.

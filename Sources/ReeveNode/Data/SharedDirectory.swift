@@ -17,7 +17,8 @@ package struct SharedDirectory: Sendable {
       throw Refusal(
         .invalid,
         field: field,
-        "\(path.quoted) is no directory. Give an absolute path, as in genomes=/data/genomes."
+        "\(path.quoted) isn't a directory",
+        hint: "use an absolute path, such as genomes=/data/genomes"
       )
     }
     self.set = set

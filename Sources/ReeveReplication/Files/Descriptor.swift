@@ -89,26 +89,29 @@ extension JournalError {
     case ENOSPC:
       return JournalError(
         .diskFull,
-        "cannot \(verb) \(path): its file system is full (\(freeMebibytes(near: path)) MiB free). "
-          + "Make room there, then start again."
+        "can't \(verb) \(path): the file system is full (\(freeMebibytes(near: path)) MiB free)",
+        hint: "free some space, and start again"
       )
     case EDQUOT:
       return JournalError(
         .diskFull,
-        "cannot \(verb) \(path): the disk quota of this user is used up. Raise it, then start again."
+        "can't \(verb) \(path): the user's disk quota is used up",
+        hint: "raise the quota, and start again"
       )
     case EFBIG:
       return JournalError(
         .diskFull,
-        "cannot \(verb) \(path): the file size limit of this process is reached. Raise it (`ulimit -f`), then start again."
+        "can't \(verb) \(path): the file size limit of this process is reached",
+        hint: "raise it with `ulimit -f`, and start again"
       )
     case EACCES, EPERM, EROFS:
       return JournalError(
         .unwritable,
-        "cannot \(verb) \(path): \(reason). The user that runs the master must be able to write there."
+        "can't \(verb) \(path): \(reason)",
+        hint: "give the master's user write access"
       )
     default:
-      return JournalError(.inputOutput, "cannot \(verb) \(path): \(reason).")
+      return JournalError(.inputOutput, "can't \(verb) \(path): \(reason)")
     }
   }
 

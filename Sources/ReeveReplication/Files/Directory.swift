@@ -11,7 +11,7 @@ enum Directory {
     case ENOENT where parent(of: path) != path:
       try make(parent(of: path))
       try make(path)
-    default: throw .system(errno, "make the directory", path)
+    default: throw .system(errno, "create the directory", path)
     }
   }
 

@@ -90,7 +90,8 @@ package final class FileHistory: Sendable {
         guard state.pending.isEmpty else {
           throw JournalError(
             .diskFull,
-            "how \(state.pending.count) tasks ended cannot be written to \(ends.path): there is no room."
+            "can't write the results of \(state.pending.count) tasks to \(ends.path): the disk is full",
+            hint: "free some space"
           )
         }
       }

@@ -102,7 +102,11 @@ package final class FileJournal: Journal {
 
   package func append(_ payload: [UInt8]) throws -> UInt64 {
     if let failure {
-      throw JournalError(.unusable, "an earlier append failed, so this process must end: \(failure.message)")
+      throw JournalError(
+        .unusable,
+        "an earlier append failed, so this process must exit: \(failure.message)",
+        hint: failure.hint
+      )
     }
     do {
       try write(payload)
@@ -120,7 +124,8 @@ package final class FileJournal: Journal {
     guard try !file.isDeleted() else {
       throw JournalError(
         .segmentMissing,
-        "\(file.path) was deleted while the master ran. Put it back, or run `reeve store reset`."
+        "\(file.path) was deleted while the master was running",
+        hint: "restore the file, or run `reeve store reset`"
       )
     }
     try writer.load(payload)

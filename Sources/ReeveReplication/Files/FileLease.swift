@@ -134,8 +134,8 @@ package final class FileLease: Lease {
     let holder = holder(of: directory).map { "process \($0.process.pid)" } ?? "another process"
     return JournalError(
       .locked,
-      "\(holder) has the journal open (it holds \(path(directory))). Two masters cannot write one journal: stop that process "
-        + "first, or give this one another directory."
+      "the journal is in use by \(holder), which holds \(path(directory))",
+      hint: "stop that process first, or use another directory"
     )
   }
 }

@@ -37,14 +37,14 @@ package struct FileSnapshots: Snapshots, Sendable {
         bytes = try Descriptor(opening: path, flags: O_RDONLY).contents()
       } catch {
         list.unreadable = max(list.unreadable, position)
-        warn("The snapshot of position \(position) is passed over for now and left as it is: \(error)")
+        warn("the snapshot at position \(position) is skipped and left unchanged: \(error)")
         continue
       }
       guard let manifest = try ManifestFile.decode(bytes, path, content: content),
         manifest.position == position
       else {
         warn(
-          "\(path) is damaged: its checksum is not that of its content. There is no such snapshot any more."
+          "the snapshot \(path) is damaged and is ignored: checksum mismatch"
         )
         continue
       }
@@ -65,14 +65,14 @@ package struct FileSnapshots: Snapshots, Sendable {
       }
       let bytes = try Descriptor(opening: path, flags: O_RDONLY).contents()
       guard bytes.count == part.bytes else {
-        throw JournalError.damagedPart(path, because: "it has \(bytes.count) bytes of \(part.bytes)")
+        throw JournalError.damagedPart(path, because: "it has \(bytes.count) of \(part.bytes) bytes")
       }
       let unpacked = bytes.withUnsafeBytes { bytes in
         CRC32C.checksum(bytes) == part.checksum
           ? compressor.unpack(bytes, length: part.unpackedBytes) : nil
       }
       guard let unpacked else {
-        throw JournalError.damagedPart(path, because: "its checksum is not that of its content")
+        throw JournalError.damagedPart(path, because: "checksum mismatch")
       }
       try body(unpacked)
     }
@@ -159,7 +159,7 @@ package struct FileSnapshots: Snapshots, Sendable {
     let length = part.withUnsafeBytes { source in
       packed.withUnsafeMutableBytes { compressor.pack(source, into: $0) }
     }
-    guard let length else { throw JournalError(.inputOutput, "zstd cannot pack \(part.count) bytes.") }
+    guard let length else { throw JournalError(.inputOutput, "zstd can't compress \(part.count) bytes") }
     let file = try Descriptor(opening: "\(directory)/\(name)", flags: O_RDWR | O_CREAT | O_TRUNC)
     try file.write(packed[..<length], at: 0)
     try file.sync()

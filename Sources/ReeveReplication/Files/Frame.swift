@@ -105,8 +105,9 @@ struct FrameWriter: ~Copyable {
     guard payload.count <= Frame.payloadBytesMax else {
       throw JournalError(
         .payloadTooLarge,
-        "a payload of \(payload.count) bytes is more than a journal's frame can hold (\(Frame.payloadBytesMax)). "
-          + "Split it."
+        "a payload of \(payload.count) bytes exceeds the limit of \(Frame.payloadBytesMax) for a "
+          + "journal frame",
+        hint: "split the request"
       )
     }
     if bytes.capacity > Self.keptBufferBytes { bytes = [] }

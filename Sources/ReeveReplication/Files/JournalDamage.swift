@@ -9,18 +9,20 @@ extension JournalError {
   ) -> JournalError {
     JournalError(
       .damaged,
-      "\(path) is damaged at byte \(offset), where position \(position) should be; it is no interrupted append, because "
-        + "\(reason). Nothing has been changed. Restore the file from a copy. Where there is none, "
-        + "`truncate --size=\(offset) \(path)`\(laterSegments ? ", with all later segments moved away," : "") makes the "
-        + "journal end before position \(position): that and everything after it is then lost."
+      "\(path) is damaged at byte \(offset) (position \(position)), and not by an interrupted "
+        + "append, because \(reason); nothing was changed",
+      hint: "restore the file from a backup; without one, run `truncate --size=\(offset) "
+        + "\(path)`\(laterSegments ? " and move all later segments away" : ""), which loses position "
+        + "\(position) and all later ones"
     )
   }
 
   static func unreadable(_ path: String, offset: Int, position: UInt64) -> JournalError {
     JournalError(
       .damaged,
-      "\(path) no longer has position \(position) at byte \(offset), which was whole when the journal was opened: the "
-        + "disk is failing, or somebody else writes there. Nothing has been changed."
+      "position \(position) has disappeared from byte \(offset) of \(path) since the journal was "
+        + "opened; nothing was changed",
+      hint: "check the disk, and that no other process writes there"
     )
   }
 
@@ -32,9 +34,10 @@ extension JournalError {
   ) -> JournalError {
     JournalError(
       .newerFormat,
-      "\(path) has an entry at byte \(offset), position \(position), that this version of Reeve cannot read: \(reason). Nothing "
-        + "has been changed. Start the version that wrote it, or a later one. Otherwise `truncate --size=\(offset) \(path)`, with "
-        + "all later segments moved away, makes the journal end before it: that and everything after it is then lost."
+      "this version of Reeve can't read the entry at byte \(offset) (position \(position)) of "
+        + "\(path): \(reason); nothing was changed",
+      hint: "start the version that wrote it, or a later one; otherwise run `truncate --size=\(offset) "
+        + "\(path)` and move all later segments away, which loses this entry and all later ones"
     )
   }
 
@@ -43,9 +46,9 @@ extension JournalError {
     case .damaged:
       JournalError(
         .damaged,
-        "\(path) is damaged at byte 0: it does not begin with a segment's header. Nothing has been changed. Restore the "
-          + "file from a copy. Where there is none, moving it and all later segments away makes the journal end before "
-          + "the position in its name: that and everything after it is then lost."
+        "\(path) is damaged at byte 0: the segment header is missing; nothing was changed",
+        hint: "restore the file from a backup; without one, move it and all later segments away, which "
+          + "loses their entries"
       )
     case .newer(let version):
       newer(path, what: "format \(version)")
@@ -57,32 +60,33 @@ extension JournalError {
   static func older(_ path: String, what: String) -> JournalError {
     JournalError(
       .olderFormat,
-      "\(path) has \(what), which this version of Reeve cannot read any more. Nothing has been changed. Let the version that "
-        + "wrote it finish its jobs, then begin with a new data directory."
+      "\(path) has \(what), which this version of Reeve no longer reads; nothing was changed",
+      hint: "finish its jobs with the version that wrote it, then use a new data directory"
     )
   }
 
   static func newer(_ path: String, what: String) -> JournalError {
     JournalError(
       .newerFormat,
-      "\(path) has a \(what) that this version of Reeve does not know (it knows format \(SegmentHeader.version)). Start "
-        + "the version that wrote it, or a later one."
+      "\(path) has \(what), but this version of Reeve reads format \(SegmentHeader.version)",
+      hint: "start the version that wrote it, or a later one"
     )
   }
 
   static func renamed(_ path: String, first: UInt64) -> JournalError {
     JournalError(
       .damaged,
-      "\(path) is damaged at byte 32: its first position is \(first), which is not what its name says. Nothing has been "
-        + "changed. If it was renamed, its name was \(PositionFileName.segment.of(first))."
+      "\(path) is damaged at byte 32: its first position \(first) doesn't match its name; nothing "
+        + "was changed",
+      hint: "if the file was renamed, restore its name \(PositionFileName.segment.of(first))"
     )
   }
 
   static func otherCluster(_ path: String, found: UInt128, expected: UInt128) -> JournalError {
     JournalError(
       .otherCluster,
-      "\(path) belongs to the cluster \(hexadecimal(found)), not to \(hexadecimal(expected)). Start that cluster here, or "
-        + "give this one another directory."
+      "\(path) belongs to cluster \(hexadecimal(found)), not to \(hexadecimal(expected))",
+      hint: "start that cluster here, or use another directory"
     )
   }
 
@@ -90,10 +94,10 @@ extension JournalError {
   static func missing(_ path: String, _ positions: Range<UInt64>, _ directory: String) -> JournalError {
     JournalError(
       .segmentMissing,
-      "\(path) is missing: \(directory) has nothing for the positions \(positions.lowerBound) to "
-        + "\(positions.upperBound - 1), but later ones. Nothing has been changed. Restore the file from a copy. Where there "
-        + "is none, moving all later segments away makes the journal end before position \(positions.lowerBound): that "
-        + "and everything after it is then lost."
+      "\(path) is missing: \(directory) has a gap from position \(positions.lowerBound) to "
+        + "\(positions.upperBound - 1); nothing was changed",
+      hint: "restore the file from a backup; without one, move all later segments away, which loses "
+        + "position \(positions.lowerBound) and all later ones"
     )
   }
 
@@ -104,13 +108,13 @@ extension JournalError {
     after snapshot: UInt64,
     in directory: String
   ) -> JournalError {
-    let start = snapshot > 0 ? "the snapshot of position \(snapshot)" : "nothing at all"
+    let start = snapshot > 0 ? "the snapshot at position \(snapshot)" : "an empty state"
     return JournalError(
       .segmentMissing,
-      "\(path) is missing: \(directory) begins at position \(first), and no snapshot that can be used has the positions "
-        + "\(snapshot + 1) to \(first - 1). Nothing has been changed. Restore that file, or a newer snapshot beside "
-        + "\(directory), from a copy. Where there is none, moving all segments away makes the master go on from \(start): "
-        + "everything later is then lost."
+      "\(path) is missing: \(directory) starts at position \(first), and no usable snapshot has the "
+        + "positions \(snapshot + 1) to \(first - 1); nothing was changed",
+      hint: "restore that file, or a newer snapshot next to \(directory), from a backup; without one, "
+        + "move all segments away to continue from \(start), which loses all later entries"
     )
   }
 
@@ -120,22 +124,23 @@ extension JournalError {
     position: UInt64,
     _ expected: JournalExpectation
   ) -> JournalError {
-    let snapshot = "there is a snapshot of position \(expected.reaches)"
+    let snapshot = "a snapshot at position \(expected.reaches) exists"
     let (flaw, remedy) =
       expected.reaches > expected.after
       ? (
-        "\(snapshot), which cannot be read at the moment: what is needed is there only",
-        "Make it readable, or restore it from a copy. Where neither can be done, moving it away makes the journal end at "
-          + "position \(position): everything after that is then lost."
+        "\(snapshot) and can't be read at the moment",
+        "make the snapshot readable, or restore it from a backup; otherwise move it away, which "
+          + "loses all entries after position \(position)"
       )
       : (
-        "\(snapshot): something is missing",
-        "Restore the files from a copy. Where there is none, moving all segments away makes the journal go on after the "
-          + "snapshot: everything after it is then lost."
+        "\(snapshot), so entries are missing",
+        "restore the files from a backup; without one, move all segments away, which loses all "
+          + "entries after the snapshot"
       )
     return JournalError(
       .segmentMissing,
-      "\(directory) ends at position \(position), but \(flaw). \(remedy)"
+      "\(directory) ends at position \(position), but \(flaw)",
+      hint: remedy
     )
   }
 
@@ -143,9 +148,9 @@ extension JournalError {
   static func lastMissing(_ path: String, position: UInt64, mark: Int, in last: String) -> JournalError {
     JournalError(
       .segmentMissing,
-      "\(path) is missing: \(last) says at byte \(mark) that the journal goes on there. Nothing has been changed. Restore "
-        + "the file from a copy. Where there is none, `truncate --size=\(mark) \(last)` makes the journal end before "
-        + "position \(position): that and everything after it is then lost."
+      "\(path) is missing: \(last) refers to it at byte \(mark); nothing was changed",
+      hint: "restore the file from a backup; without one, run `truncate --size=\(mark) \(last)`, which "
+        + "loses position \(position) and all later ones"
     )
   }
 

@@ -62,8 +62,8 @@ struct JournalRecovery {
   }
 
   private static func emptiness(_ directory: String, after: UInt64) -> String {
-    "\(directory) is empty, but there is a snapshot: the journal goes on after its position \(after). What came after that, "
-      + "if anything did, is lost."
+    "\(directory) is empty, so the journal continues after the snapshot at position \(after); any "
+      + "later entries are lost"
   }
 
   /// Reads the segment at `path` from the disk.
@@ -93,7 +93,7 @@ struct JournalRecovery {
           path,
           offset: walk.end,
           position: walk.position,
-          because: "the journal goes on in later segments",
+          because: "the journal continues in later segments",
           laterSegments: true
         )
       }
@@ -129,7 +129,7 @@ struct JournalRecovery {
         path,
         offset: walk.end,
         position: walk.position,
-        because: "position \(later.frame.position) stands whole behind it, at byte \(later.offset)",
+        because: "position \(later.frame.position) follows intact at byte \(later.offset)",
         laterSegments: false
       )
     }
@@ -147,8 +147,9 @@ struct JournalRecovery {
     }
     if let torn {
       warn(
-        "\(path) ends in an append that was interrupted: position \(walk.position), from byte \(walk.end) to \(torn). "
-          + "It was never answered and \(isDry ? "will be" : "has been") cut; everything before it is whole."
+        "\(path) ends with an interrupted append (position \(walk.position), bytes \(walk.end) to "
+          + "\(torn)), which was never acknowledged and \(isDry ? "will be" : "has been") cut; all "
+          + "earlier entries are intact"
       )
     }
   }
@@ -156,9 +157,9 @@ struct JournalRecovery {
   private mutating func keep(_ image: SegmentImage, _ path: String, _ walk: Walk, warn: (String) -> Void) {
     for hole in walk.holes {
       warn(
-        "\(path) is damaged from byte \(hole.bytes.lowerBound) to \(hole.bytes.upperBound - 1), where the positions "
-          + "\(hole.positions.lowerBound) to \(hole.positions.upperBound - 1) were. They are stepped over, because the "
-          + "snapshot of position \(after) has them; but the disk may be failing."
+        "\(path) is damaged from byte \(hole.bytes.lowerBound) to \(hole.bytes.upperBound - 1) "
+          + "(positions \(hole.positions.lowerBound) to \(hole.positions.upperBound - 1)); the snapshot "
+          + "at position \(after) has these entries, but the disk may be failing"
       )
     }
     last = Segment(path: path, header: image.header, seed: image.seed, end: walk.end)

@@ -126,8 +126,9 @@ extension JournalError {
     let process = holder.map { "process \($0.process.pid)\(host)" } ?? "another master"
     return JournalError(
       .locked,
-      "\(process) leads in \(directory). That is on a network file system (\(fileSystem)), where locks don't keep two masters "
-        + "apart for sure, so a second one does not start. For several masters use an etcd cluster: --store etcd://HOST:PORT."
+      "\(process) is the leader in \(directory), which is on a network file system (\(fileSystem)) "
+        + "where locks aren't reliable",
+      hint: "for several masters, use etcd: --store etcd://HOST:PORT"
     )
   }
 }

@@ -32,7 +32,7 @@ enum ManifestFile {
       throw JournalError.newerSnapshot(path, versions.format, versions.content, known: (format, content))
     }
     guard versions.content == content else {
-      throw JournalError.older(path, what: "content of version \(versions.content)")
+      throw JournalError.older(path, what: "content version \(versions.content)")
     }
     return try? JSONDecoder().decode(SnapshotManifest.self, from: Data(line))
   }
@@ -54,20 +54,21 @@ extension JournalError {
   ) -> JournalError {
     JournalError(
       .newerFormat,
-      "\(path) is of format \(format).\(content), which this version of Reeve does not know (it knows "
-        + "\(known.0).\(known.1)). Nothing has been changed. Start the version that wrote it, or a later one."
+      "\(path) has format \(format).\(content), but this version of Reeve reads "
+        + "\(known.0).\(known.1); nothing was changed",
+      hint: "start the version that wrote it, or a later one"
     )
   }
 
   static func snapshotOfOther(_ path: String, found: String, expected: String) -> JournalError {
     JournalError(
       .otherCluster,
-      "\(path) belongs to the cluster \(found), not to \(expected). Nothing has been changed. Start that cluster here, or "
-        + "give this one another directory."
+      "\(path) belongs to cluster \(found), not to \(expected); nothing was changed",
+      hint: "start that cluster here, or use another directory"
     )
   }
 
   static func damagedPart(_ path: String, because reason: String) -> JournalError {
-    JournalError(.damaged, "\(path) is damaged: \(reason).")
+    JournalError(.damaged, "\(path) is damaged: \(reason)")
   }
 }

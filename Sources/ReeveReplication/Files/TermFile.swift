@@ -133,8 +133,8 @@ extension JournalError {
   fileprivate static func noTerm(_ path: String) -> JournalError {
     JournalError(
       .damaged,
-      "\(path) is damaged: it should have the cluster's highest term. Restore the file from a copy. Where there is none, and the "
-        + "journal is whole, remove it."
+      "\(path) is damaged: it should contain the cluster's highest term",
+      hint: "restore the file from a backup; without one, remove it if the journal is intact"
     )
   }
 
@@ -155,14 +155,15 @@ extension JournalError {
       found == 0
       ? "has no journal"
       : hasJournal
-        ? "has a journal up to position \(found)" : "has no journal, only a snapshot of position \(found)"
+        ? "has a journal up to position \(found)" : "has no journal, only a snapshot at position \(found)"
     let data = directory.hasSuffix("/master") ? String(directory.dropLast("/master".count)) : directory
     return JournalError(
       .segmentMissing,
-      "\(directory) \(end), and the master of term \(record.term) had written position \(record.position): files are missing, "
-        + "or an older copy is in their place. Nothing has been changed. Put the latest files back into \(directory). Where there "
-        + "are none, `reeve store reset --data \(data)` makes a new cluster"
-        + (found == 0 ? "." : ", and with --keep it goes on with what is left.")
+      "\(directory) \(end), but the master of term \(record.term) wrote position \(record.position): "
+        + "files are missing or outdated; nothing was changed",
+      hint: "restore the latest files in \(directory); without them, `reeve store reset --data \(data)` "
+        + "creates a new cluster"
+        + (found == 0 ? "" : ", or continues with the remaining files if you add --keep")
     )
   }
 }

@@ -28,7 +28,12 @@ package struct Gate: Sendable {
   /// Admits a gRPC call if its peer is a user whose level allows the action. A rejection is recorded.
   package func authorize(_ peer: Peer, _ action: AccessAction, object: String) throws(Refusal) -> Permit {
     guard let caller = peer.caller else {
-      let refusal = Refusal(.denied, field: "token", "only users can call \(object). Send a user's token.")
+      let refusal = Refusal(
+        .denied,
+        field: "token",
+        "only users can call \(object)",
+        hint: "send a user's token"
+      )
       record(PeerCheck.Rejection(peer: peer, method: object, refusal: refusal))
       throw refusal
     }

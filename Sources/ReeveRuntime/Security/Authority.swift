@@ -65,7 +65,7 @@ package struct Authority: Sendable {
       )
       return try certificate.serializeAsPEM().derBytes
     } catch {
-      throw Refusal(.invalid, field: "key", "No certificate can be made for the key of \(name): \(error).")
+      throw Refusal(.invalid, field: "key", "can't create a certificate for the key of \(name): \(error)")
     }
   }
 
@@ -85,7 +85,7 @@ package struct Authority: Sendable {
       )
       return try certificate.serializeAsPEM().pemString + "\n"
     } catch {
-      throw Refusal(.unavailable, "The certificate of the cluster can't be made: \(error).")
+      throw Refusal(.unavailable, "can't create the cluster's certificate: \(error)")
     }
   }
 

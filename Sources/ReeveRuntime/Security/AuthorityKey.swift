@@ -44,9 +44,10 @@ package struct AuthorityKey: Sendable, Equatable, CustomStringConvertible {
       throw Refusal(
         .denied,
         field: "certificate",
-        "The certificate of \(process.name) is valid from \(utcText(Int64(from))) to \(utcText(Int64(until))), "
-          + "but the clock of its peer shows \(utcText(now.wholeSeconds)). Set the clocks of both machines."
-          + (hasExpired ? " If they are right, remove the node, and let it join with a new invitation." : "")
+        "the certificate of \(process.name) is valid from \(utcText(Int64(from))) to "
+          + "\(utcText(Int64(until))), but the clock of its peer shows \(utcText(now.wholeSeconds))",
+        hint: "check the clocks of both machines"
+          + (hasExpired ? "; if they are right, remove the node, and let it join with a new invitation" : "")
       )
     }
     return process
@@ -58,14 +59,19 @@ package struct AuthorityKey: Sendable, Equatable, CustomStringConvertible {
       certificate.notValidBefore <= certificate.notValidAfter,
       let (process, cluster) = CertifiedProcess.read(certificate)
     else {
-      throw Refusal(.denied, field: "certificate", "The certificate isn't from Reeve. Check the address.")
+      throw Refusal(
+        .denied,
+        field: "certificate",
+        "the certificate isn't from Reeve",
+        hint: "check the address"
+      )
     }
     guard Certificate.PublicKey(key).isValidSignature(certificate.signature, for: certificate) else {
       throw Refusal(
         .denied,
         field: "certificate",
-        "The certificate belongs to another cluster: \(cluster.quoted) instead of \(self.cluster.quoted). "
-          + "Use the address and the token or login of the same cluster."
+        "the certificate belongs to another cluster: \(cluster.quoted) instead of \(self.cluster.quoted)",
+        hint: "use the address and the token or login of the same cluster"
       )
     }
     return (process, certificate.notValidBefore...certificate.notValidAfter)

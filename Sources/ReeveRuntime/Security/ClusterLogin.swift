@@ -45,8 +45,8 @@ package struct ClusterLogin: Sendable {
       Refusal(
         .denied,
         field: "login",
-        "The login in \"\(source)\" is incomplete: the \(part) is missing or damaged. Copy the whole output of "
-          + "`reeve token create` again."
+        "the login in \"\(source)\" is incomplete: the \(part) is missing or damaged",
+        hint: "copy the whole output of `reeve token create` again"
       )
     }
     func value(_ key: String) -> String {

@@ -128,7 +128,7 @@ final class ConnectionTable: Sendable {
     throw Self.closed
   }
 
-  private static let closed = Refusal(.unavailable, "The connection was closed.")
+  private static let closed = Refusal(.unavailable, "the connection was closed")
 
   /// The number of a call's connection.
   func number(in metadata: Metadata) throws(Refusal) -> UInt64 {
@@ -153,7 +153,11 @@ final class ConnectionTable: Sendable {
     let firstUse = try state.withLock { state throws(Refusal) -> (any NIOCore.Channel)? in
       guard state.entries[number] != nil else { throw Self.closed }
       guard state.calls[client, default: 0] < limit else {
-        throw Refusal(.unavailable, "You have \(limit) open calls, which is the limit. End some of them.")
+        throw Refusal(
+          .unavailable,
+          "you have reached the limit of \(limit) open calls",
+          hint: "end some of them"
+        )
       }
       if peer.identity != .anonymous, state.entries[number]?.client == nil { try admit(peer, number, &state) }
       state.calls[client, default: 0] += 1
@@ -168,11 +172,19 @@ final class ConnectionTable: Sendable {
   private func admit(_ peer: Peer, _ number: UInt64, _ state: inout State) throws(Refusal) {
     let (limit, isUser) = (min(Self.connectionsMax, allUsersMax / 4), peer.caller != nil)
     guard !peer.isLimited || state.connections[peer.account, default: 0] < limit else {
-      throw Refusal(.unavailable, "You have \(limit) connections, which is the limit. Close some of them.")
+      throw Refusal(
+        .unavailable,
+        "you have reached the limit of \(limit) connections",
+        hint: "close some of them"
+      )
     }
     // Operators must still get in, so that they can revoke tokens.
     guard !isUser || state.userConnections < (peer.isLimited ? allUsersMax * 9 / 10 : allUsersMax) else {
-      throw Refusal(.unavailable, "The master has too many connections. Raise its limit of open files.")
+      throw Refusal(
+        .unavailable,
+        "the master has too many connections",
+        hint: "raise its limit of open files"
+      )
     }
     state.entries[number]?.client = peer.account
     state.entries[number]?.isLimited = peer.isLimited

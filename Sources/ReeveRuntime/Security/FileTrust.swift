@@ -21,8 +21,9 @@ package enum FileTrust {
     throw Refusal(
       .denied,
       field: "token",
-      "The token file \"\(path)\" belongs to the user \(userName(of: found.st_uid)), which could control the "
-        + "cluster. If you trust it, run: chown \(userName(of: geteuid())) \(path). Otherwise, remove it."
+      "the token file \"\(path)\" belongs to the user \(userName(of: found.st_uid)), who could "
+        + "control the cluster",
+      hint: "remove the file, or run `chown \(userName(of: geteuid())) \(path)` if you trust that user"
     )
   }
 
@@ -34,20 +35,21 @@ package enum FileTrust {
       throw Refusal(
         .denied,
         field: "token",
-        "The directory \"\(directory)\" belongs to the user \(userName(of: found.st_uid)), which could replace "
-          + "the token in it. Start Reeve as that user, or use a directory of your own."
+        "the directory \"\(directory)\" belongs to the user \(userName(of: found.st_uid)), who could "
+          + "replace the token in it",
+        hint: "start Reeve as that user, or use a directory of your own"
       )
     }
     guard found.st_mode & S_IWOTH != 0 || (found.st_mode & S_IWGRP != 0 && !hasPrivateGroup(found)) else {
       return
     }
     // Directories such as /tmp must stay writable.
-    let repair = found.st_mode & S_ISVTX == 0 ? ", or run: chmod go-w \(directory)" : "."
+    let repair = found.st_mode & S_ISVTX == 0 ? ", or run `chmod go-w \(directory)`" : ""
     throw Refusal(
       .denied,
       field: "token",
-      "Other users can write to \"\(directory)\", and could choose the token in it. "
-        + "Use a directory of your own\(repair)"
+      "other users can write to \"\(directory)\" and could replace the token in it",
+      hint: "use a directory of your own\(repair)"
     )
   }
 

@@ -28,7 +28,8 @@ package struct Invitation: Sendable, Equatable {
       throw Refusal(
         .invalid,
         field: "join",
-        "The invitation is incomplete or damaged. Copy the whole line that `reeve nodes invite` has printed."
+        "the invitation is incomplete or damaged",
+        hint: "copy the whole line that `reeve nodes invite` printed"
       )
     }
     (self.addresses, self.authority, self.id, secret) = (addresses, authority, id, String(parts[3]))
@@ -42,7 +43,8 @@ package struct Invitation: Sendable, Equatable {
     throw Refusal(
       .denied,
       field: "join",
-      "The invitation was changed, or belongs to another cluster. Get a new one with `reeve nodes invite`."
+      "the invitation was changed, or belongs to another cluster",
+      hint: "get a new one with `reeve nodes invite`"
     )
   }
 

@@ -42,7 +42,8 @@ package enum LoginSocket {
       let text =
         switch result {
         case .success(let login): login.text
-        case .failure(let refusal): refusal.code == .unavailable ? "" : "error=\(refusal.message)\n"
+        case .failure(let refusal):
+          refusal.code == .unavailable ? "" : "error=\(refusal.message)\nhint=\(refusal.hint)\n"
         }
       _ = send(descriptor, text, text.utf8.count, Int32(MSG_NOSIGNAL | MSG_DONTWAIT))
     }
@@ -95,16 +96,24 @@ package enum LoginSocket {
       throw Refusal(
         .denied,
         field: "login",
-        "You may not use \"\(path)\". Ask the cluster's operator for a login from `reeve token create`."
+        "you don't have permission to use \"\(path)\"",
+        hint: "ask an operator for a login from `reeve token create`"
       )
     }
     guard !text.isEmpty else { throw noAnswer(from: path, "") }
     guard text.hasPrefix("error=") else { return try ClusterLogin(parsing: text, from: path) }
-    throw Refusal(.denied, field: "login", String(text.dropFirst("error=".count).prefix { $0 != "\n" }))
+    let lines = text.split(separator: "\n")
+    let hint = lines.first { $0.hasPrefix("hint=") }?.dropFirst("hint=".count) ?? ""
+    throw Refusal(.denied, field: "login", String(lines[0].dropFirst("error=".count)), hint: String(hint))
   }
 
   private static func noAnswer(from path: String, _ reason: String) -> Refusal {
-    Refusal(.unavailable, field: "login", "no login from \"\(path)\"\(reason). Is the cluster up?")
+    Refusal(
+      .unavailable,
+      field: "login",
+      "no login from \"\(path)\"\(reason)",
+      hint: "check that the cluster is running"
+    )
   }
 
   private static func read(_ path: String) throws(UnixSocket.Failure) -> String {

@@ -54,8 +54,8 @@ package struct Peer: Sendable, ServerContext.TransportSpecific {
     throw Refusal(
       .denied,
       field: "certificate",
-      "The certificate is for \(process?.name.description ?? "no process"), not for node \(node). Start the "
-        + "agent with the name under which it has joined."
+      "the certificate is for \(process?.name.description ?? "no process"), not for node \(node)",
+      hint: "start the agent with the name under which it joined"
     )
   }
 }

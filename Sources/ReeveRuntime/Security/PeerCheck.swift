@@ -92,18 +92,30 @@ package final class PeerCheck: ServerInterceptor {
     let header = metadata[stringValues: "authorization"].first { _ in true }
     if header == nil, mayBeAnonymous { return .anonymous }
     guard let tokens else {
-      throw Refusal(.denied, "This port is only for processes of the cluster. Use the address of a master.")
+      throw Refusal(
+        .denied,
+        "this port is only for processes of the cluster",
+        hint: "use the address of a master"
+      )
     }
     return .user(try tokens.verify(header: header))
   }
 
   private func checkIsActive(_ peer: Peer) throws(Refusal) {
     guard let active, !active.contains(peer.credential) else { return }
-    guard let process = peer.process else { throw Refusal(.denied, field: "token", "The token was revoked.") }
+    guard let process = peer.process else {
+      throw Refusal(
+        .denied,
+        field: "token",
+        "the token was revoked",
+        hint: "ask an operator for a new one from `reeve token create`"
+      )
+    }
     throw Refusal(
       .denied,
       field: "certificate",
-      "The \(process.name) was removed from the cluster. To add it again, run `reeve nodes invite`."
+      "the \(process.name) was removed from the cluster",
+      hint: "to add it again, run `reeve nodes invite`"
     )
   }
 
@@ -112,13 +124,14 @@ package final class PeerCheck: ServerInterceptor {
       return Refusal(
         .denied,
         field: "token",
-        "Users can't call \(method). It is for processes of the cluster."
+        "users can't call \(method), because it is only for processes of the cluster"
       )
     }
     return Refusal(
       .denied,
       field: "certificate",
-      "The certificate is for \(process.name.kind.noun), which can't call \(method). Check the address."
+      "the certificate is for \(process.name.kind.noun), which can't call \(method)",
+      hint: "check the address"
     )
   }
 

@@ -20,7 +20,8 @@ package struct PlacementTicket: Sendable {
     throw Refusal(
       .denied,
       field: "ticket",
-      "The master hasn't placed node \(name.quoted) in this rack under this number. Ask the master first."
+      "the master hasn't assigned node \(name.quoted) to this rack under this number",
+      hint: "ask the master first"
     )
   }
 }

@@ -75,7 +75,7 @@ package final class ProcessCertificate: Sendable {
   package func replace(_ certificate: [UInt8]) throws(Refusal) {
     let (process, valid) = try authority.read(certificate)
     guard process.name == name else {
-      throw Refusal(.denied, field: "certificate", "The certificate is for \(process.name), not for \(name).")
+      throw Refusal(.denied, field: "certificate", "the certificate is for \(process.name), not for \(name)")
     }
     issued.withLock { $0 = Issued(bytes: certificate, time: valid.lowerBound + Authority.lead) }
   }

@@ -15,7 +15,8 @@ package struct Token: Sendable {
       throw Refusal(
         .denied,
         field: "token",
-        "\"\(path)\" has the token of a user. Use the file `token` from the data directory of the master."
+        "\"\(path)\" contains a user's token",
+        hint: "use the file `token` from the master's data directory"
       )
     }
     return Token(text: text)
@@ -32,20 +33,26 @@ package struct Token: Sendable {
       throw Refusal(
         .denied,
         field: "token",
-        "The token file \"\(path)\" cannot be read (\(String(cString: strerror(errno)))). "
-          + "Set REEVE_TOKEN_FILE to the file `token` in the data directory of the cluster."
+        "can't read the token file \"\(path)\": \(String(cString: strerror(errno)))",
+        hint: "set REEVE_TOKEN_FILE to the file `token` in the cluster's data directory"
       )
     }
     // The content is checked before the mode. Otherwise a user might be told to change the mode of /dev/null.
     let text = String(decoding: bytes, as: UTF8.self).trimmingCharacters(in: .whitespacesAndNewlines)
     guard text.utf8.count >= 16 else {
-      throw Refusal(.denied, field: "token", "The token file \"\(path)\" holds no token.")
+      throw Refusal(
+        .denied,
+        field: "token",
+        "the token file \"\(path)\" contains no token",
+        hint: "copy the file `token` from the cluster's data directory"
+      )
     }
     guard mode & 0o077 == 0 else {
       throw Refusal(
         .denied,
         field: "token",
-        "The token file \"\(path)\" can be read by others. Run: chmod 600 \(path)"
+        "other users can read the token file \"\(path)\"",
+        hint: "run `chmod 600 \(path)`"
       )
     }
     return text
@@ -79,7 +86,7 @@ package struct Token: Sendable {
     throw Refusal(
       .unavailable,
       field: "token",
-      "\"\(path)\" cannot be made: \(String(cString: strerror(errno)))."
+      "can't create \"\(path)\": \(String(cString: strerror(errno)))"
     )
   }
 

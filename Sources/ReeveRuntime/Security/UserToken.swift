@@ -61,7 +61,8 @@ package struct TokenVerifier: Sendable {
   package func verify(header: String?) throws(Refusal) -> UserToken {
     guard let header, header.hasPrefix("Bearer ") else {
       throw Self.refusal(
-        "The request has no token. Set REEVE_TOKEN_FILE, or send `Authorization: Bearer TOKEN`."
+        "the request has no token",
+        hint: "set REEVE_TOKEN_FILE, or send `Authorization: Bearer TOKEN`"
       )
     }
     return try verify(String(header.dropFirst("Bearer ".count)))
@@ -74,12 +75,13 @@ package struct TokenVerifier: Sendable {
     guard let given = UserToken(unverified: text) else {
       throw Self.refusal(
         text.hasPrefix(UserToken.prefix)
-          ? "The token is incomplete or damaged. Copy it again."
-          : "This isn't a token of this cluster. \(Self.advice)"
+          ? "the token is incomplete or damaged"
+          : "the token doesn't belong to this cluster",
+        hint: text.hasPrefix(UserToken.prefix) ? "copy the whole token again" : Self.advice
       )
     }
     guard Token(text: given.signed(by: token)).matches(text.utf8) else {
-      throw Self.refusal("The token belongs to another cluster, or was changed. \(Self.advice)")
+      throw Self.refusal("the token belongs to another cluster, or was changed", hint: Self.advice)
     }
     try check(given, at: now)
     return given
@@ -89,18 +91,21 @@ package struct TokenVerifier: Sendable {
   package func check(_ given: UserToken, at now: WallTime = .machine) throws(Refusal) {
     guard now.wholeSeconds < given.expires else {
       throw Self.refusal(
-        "The token of \(given.caller.user.quoted) expired at \(utcText(given.expires)), and the master's clock "
-          + "shows \(utcText(now.wholeSeconds)). \(Self.advice)"
+        "the token of \(given.caller.user.quoted) expired at \(utcText(given.expires)), and the "
+          + "master's clock shows \(utcText(now.wholeSeconds))",
+        hint: Self.advice
       )
     }
     guard active.contains(given.id) else {
-      throw Self.refusal("The token of \(given.caller.user.quoted) was revoked. \(Self.advice)")
+      throw Self.refusal("the token of \(given.caller.user.quoted) was revoked", hint: Self.advice)
     }
   }
 
-  private static let advice = "An operator can make a new one with `reeve token create`."
+  private static let advice = "ask an operator for a new one from `reeve token create`"
 
-  private static func refusal(_ message: String) -> Refusal { Refusal(.denied, field: "token", message) }
+  private static func refusal(_ message: String, hint: String) -> Refusal {
+    Refusal(.denied, field: "token", message, hint: hint)
+  }
 }
 
 /// The name of a user of this machine. If the user has none, its number.

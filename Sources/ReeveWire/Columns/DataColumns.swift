@@ -25,7 +25,11 @@ extension Array where Element == DataItem {
       guard checksums.count == width * names.count,
         let checksum = DataChecksum(bytes: checksums[width * i..<width * (i + 1)])
       else {
-        throw WireError("checksums", "\(checksums.count) bytes are not \(width) for each of \(names.count)")
+        throw WireError(
+          "checksums",
+          "expected \(width) bytes for each of \(names.count) names, found \(checksums.count) bytes "
+            + "in total"
+        )
       }
       append(DataItem(name: names[i], size: sizes[i], checksum: checksum, origin: AttemptID(origins[i])))
     }

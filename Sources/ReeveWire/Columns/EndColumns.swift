@@ -142,7 +142,7 @@ extension TaskEnd.Detail {
 
   private static func check(_ field: String, _ count: Int) throws(WireError) {
     guard count <= Limits.tail || OwnRecords.areRead else {
-      throw WireError(field, "\(count) bytes are more than \(Limits.tail)")
+      throw WireError(field, "\(count) bytes exceed the limit of \(Limits.tail)")
     }
   }
 }

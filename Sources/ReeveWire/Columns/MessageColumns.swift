@@ -15,7 +15,7 @@ extension TaskMessages {
     try check("\(field).lines", length: wire.lines.count, is: wire.attempts.count)
     for (attempt, line) in zip(wire.attempts, wire.lines) {
       guard add(TaskMessage(to: AttemptID(attempt), [UInt8](line))) else {
-        throw WireError(field, "they take more than \(Self.bytesMax) bytes")
+        throw WireError(field, "the messages exceed \(Self.bytesMax) bytes")
       }
     }
   }

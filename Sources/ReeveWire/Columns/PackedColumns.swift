@@ -23,7 +23,7 @@ extension PackedStrings {
     guard let strings = PackedStrings(bytes: [UInt8](wire.data), ends: wire.ends) else {
       // Finds the exact error. This check comes last, because the model has already checked valid data.
       try check("ends", ends: wire.ends, of: wire.data.count)
-      throw WireError("ends", "do not divide the data")
+      throw WireError("ends", "don't match the data")
     }
     self = strings
   }
@@ -55,7 +55,7 @@ extension PackedLists {
     let strings = try PackedStrings("strings", wire: wire.strings)
     guard let lists = PackedLists(strings: strings, ends: wire.ends) else {
       try check("ends", ends: wire.ends, of: strings.count)
-      throw WireError("ends", "do not divide the strings")
+      throw WireError("ends", "don't match the strings")
     }
     self = lists
   }

@@ -33,7 +33,7 @@ extension Array where Element == SnapshotJob {
       do throws(WireError) {
         let job = try SubmittedJob(wire: wire.jobs[i])
         guard let states = TaskStates(bytes: [UInt8](states[i]), count: try job.spec.checkedCount()) else {
-          throw WireError("states", "they are not those of \(job.spec.count) tasks")
+          throw WireError("states", "expected the states of \(job.spec.count) tasks")
         }
         let last = LastEnd(reason: try FailureReason("last_reasons", number: reasons[i]), status: statuses[i])
         append(
@@ -74,11 +74,11 @@ extension JobSpec {
     for array in arrays where Int(array.entry) >= entryCount || array.runs.isEmpty {
       throw WireError(
         "spec.arrays",
-        "one is of entry \(array.entry), of \(entryCount), with \(array.runs.count) runs"
+        "invalid array at entry \(array.entry) of \(entryCount), with \(array.runs.count) ranges"
       )
     }
     for (a, b) in zip(arrays, arrays.dropFirst()) where a.entry >= b.entry {
-      throw WireError("spec.arrays", "they are not in the order of their entries")
+      throw WireError("spec.arrays", "not sorted by entry")
     }
     return count
   }

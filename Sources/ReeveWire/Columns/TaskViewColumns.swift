@@ -110,7 +110,7 @@ extension TaskView {
   /// Decodes columns that contain exactly one task.
   package init(wire: Reeve_V1_TaskViewColumns) throws(WireError) {
     let tasks = try [TaskView](wire: wire)
-    guard tasks.count == 1 else { throw WireError("numbers", "\(tasks.count) tasks where it should be one") }
+    guard tasks.count == 1 else { throw WireError("numbers", "expected one task, found \(tasks.count)") }
     self = tasks[0]
   }
 }
@@ -139,7 +139,9 @@ extension Reeve_V1_TaskViewColumns {
 
   fileprivate func checkValues() throws(WireError) {
     try check("numbers", numbers, bits: Limits.numberBits)
-    guard numbers.isEmpty || !kinds.isEmpty else { throw WireError("kinds", "none, and there are tasks") }
+    guard numbers.isEmpty || !kinds.isEmpty else {
+      throw WireError("kinds", "missing, although the message has tasks")
+    }
     try check("kind_places", indices: kindPlaces, of: kinds.count)
     try check("marks", [UInt8](marks), bits: TaskMarks.bits)
     // Node and rack indices are stored plus 1, because 0 means none.

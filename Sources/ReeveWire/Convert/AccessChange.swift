@@ -24,7 +24,7 @@ extension CredentialRecord {
       purpose = .user(Caller(user: user.name, access: access))
     case .invitationUses(let count): purpose = .invitation(usesLeft: count)
     case .node(let node): purpose = .node(name: node.name, keyDigest: node.keyDigest)
-    case nil: throw WireError("purpose", "none that this version knows")
+    case nil: throw WireError("purpose", "missing, or unknown to this version")
     }
     self.init(id: wire.id, purpose, expires: try WallTime("expires_micros", wire: wire.expiresMicros))
   }
@@ -52,7 +52,7 @@ extension AccessChange {
     case .dropped(let dropped): self = .dropped(dropped.ids)
     case .blockedName(let name): self = .nameBlocked(name, true)
     case .unblockedName(let name): self = .nameBlocked(name, false)
-    case nil: throw WireError(field, "none that this version knows")
+    case nil: throw WireError(field, "missing, or unknown to this version")
     }
   }
 }

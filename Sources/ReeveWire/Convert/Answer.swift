@@ -108,6 +108,6 @@ extension Answer {
 extension Reeve_V1_Answer {
   fileprivate func expect(nothingBut wanted: String...) throws(WireError) {
     guard let other = kinds.subtracting(wanted).min() else { return }
-    throw WireError(other, "in an answer that should have only \(wanted[0])")
+    throw WireError(other, "unexpected in an answer with \(wanted[0])")
   }
 }

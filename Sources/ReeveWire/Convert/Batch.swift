@@ -40,9 +40,9 @@ extension BatchedMessage {
     guard let carried else { return [self] }
     return try parts("batch.messages", carried.messages) { bytes throws(WireError) in
       guard let message = try? Self(serializedBytes: bytes) else {
-        throw WireError("", "\(bytes.count) bytes are no message of this kind")
+        throw WireError("", "can't decode a message of \(bytes.count) bytes")
       }
-      guard message.carried == nil else { throw WireError("", "a batch is in a batch") }
+      guard message.carried == nil else { throw WireError("", "nested batch") }
       return message
     }
   }

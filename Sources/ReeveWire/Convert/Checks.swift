@@ -16,7 +16,7 @@ enum OwnRecords {
 /// Throws if a column's length differs from that of the other columns.
 func check(_ field: String, length: Int, is expected: Int) throws(WireError) {
   guard length == expected else {
-    throw WireError(field, "\(length) entries where the first column has \(expected)")
+    throw WireError(field, "found \(length) entries, but the first column has \(expected)")
   }
 }
 
@@ -72,10 +72,12 @@ func check<T: FixedWidthInteger>(_ field: String, _ column: [T], bits: Int) thro
 func check(_ field: String, ends: [UInt32], of count: Int) throws(WireError) {
   var last: UInt32 = 0
   for (i, end) in ends.enumerated() {
-    guard end >= last else { throw WireError("\(field)[\(i)]", "falls from \(last) to \(end)") }
+    guard end >= last else { throw WireError("\(field)[\(i)]", "decreases from \(last) to \(end)") }
     last = end
   }
-  guard Int(last) == count else { throw WireError(field, "the last is \(last), and there are \(count)") }
+  guard Int(last) == count else {
+    throw WireError(field, "the last value is \(last), but the count is \(count)")
+  }
 }
 
 /// Throws if an entry isn't an index below `count`.
@@ -83,7 +85,7 @@ func check(_ field: String, indices: [UInt32], of count: Int) throws(WireError) 
   var highest: UInt32 = 0
   for index in indices { highest = max(highest, index) }
   guard indices.isEmpty || Int(highest) < count else {
-    throw WireError(field, "place \(highest) is out of range: there are \(count)")
+    throw WireError(field, "index \(highest) is out of range for \(count) entries")
   }
 }
 
@@ -93,7 +95,7 @@ func cases<Case: RawRepresentable<UInt8>>(_ field: String, _ bytes: Data) throws
   cases.reserveCapacity(bytes.count)
   for byte in bytes {
     guard let known = Case(rawValue: byte) else {
-      throw WireError("\(field)[\(cases.count)]", "\(byte) is none that this version knows")
+      throw WireError("\(field)[\(cases.count)]", "unknown value \(byte)")
     }
     cases.append(known)
   }

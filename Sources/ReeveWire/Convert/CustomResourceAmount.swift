@@ -14,7 +14,7 @@ extension CustomResourceAmount {
   init(wire: Reeve_V1_Units) throws(WireError) {
     self.init(wire.name, try check("count", wire.count, in: Limits.nodeFreeAmounts))
     guard wire.ids.isEmpty || wire.ids.count == wire.count else {
-      throw WireError("ids", "\(wire.ids.count) ids of \(wire.count)")
+      throw WireError("ids", "found \(wire.ids.count) IDs for \(wire.count) units")
     }
     ids = wire.ids
   }

@@ -91,6 +91,6 @@ extension DataFigures {
     placements = wire.placements
     localPlacements = wire.localPlacements
     let all = [files, bytes, cachedBytes, localBytes, fetchedBytes, servedBytes, placements, localPlacements]
-    guard all.allSatisfy({ $0 >= 0 }) else { throw WireError(field, "a count of \(all) is below zero") }
+    guard all.allSatisfy({ $0 >= 0 }) else { throw WireError(field, "negative count in \(all)") }
   }
 }

@@ -21,7 +21,7 @@ extension Reeve_V1_Explanation {
 extension Explanation {
   package init(wire: Reeve_V1_Explanation) throws(WireError) {
     guard let code = Code(rawValue: wire.code) else {
-      throw WireError("code", "\"\(wire.code)\" is none that this version knows")
+      throw WireError("code", "unknown code \"\(wire.code)\"")
     }
     self.init(
       task: try part("task") { () throws(WireError) in try TaskView(wire: wire.task) },

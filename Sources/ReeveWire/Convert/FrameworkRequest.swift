@@ -14,21 +14,26 @@ extension FrameworkRequest {
     case .decline(let decline): self = .decline(decline.offers.map { OfferID($0) })
     case .kill(let kill):
       guard !kill.tasks.isEmpty else {
-        throw Refusal(.invalid, field: "tasks", "no task is named. Name those that are to end.")
+        throw Refusal(.invalid, field: "tasks", "no task given", hint: "name the tasks to stop")
       }
       self = .kill(try kill.tasks.checked())
     case .acknowledge(let acknowledge): self = .acknowledge(acknowledge.ids)
     case .reconcile(let reconcile): self = .reconcile(try reconcile.tasks.checked())
     case .tearDown: self = .tearDown
     case .subscribe:
-      throw Refusal(.invalid, field: "subscribe", "a subscription is said once, at the start of a stream.")
+      throw Refusal(
+        .invalid,
+        field: "subscribe",
+        "duplicate subscription",
+        hint: "subscribe once, at the start of the stream"
+      )
     case .taskMessage(let message):
       try TaskName.validate(message.task, of: "task", field: "task")
       let line = [UInt8](message.data)
       try TaskMessage.validate(line)
       self = .message(message.task, line)
     case .heartbeat, .batch, nil:
-      throw Refusal(.invalid, field: "message", "there is none in it that this version knows.")
+      throw Refusal(.invalid, field: "message", "the message is empty, or unknown to this version")
     }
   }
 }
@@ -40,15 +45,17 @@ extension Reeve_V1_Accept {
       throw Refusal(
         .invalid,
         field: "tasks",
-        "the tasks are of job \(spec.id.text.quoted) and addition \(spec.addition.quoted). Their id is the framework's, "
-          + "\"\(info.id)\", and the addition names this accept, such as \"accept-1\"."
+        "the tasks have the job ID \(spec.id.text.quoted) and the addition \(spec.addition.quoted)",
+        hint: "use the framework's ID \"\(info.id)\", and name the accept in the addition, such as "
+          + "\"accept-1\""
       )
     }
     guard spec.count > 0 else {
       throw Refusal(
         .invalid,
         field: "tasks",
-        "there is no task. Decline offers that nothing is to be put into."
+        "the accept has no tasks",
+        hint: "decline the offers that you don't use"
       )
     }
     try spec.validate()
@@ -65,7 +72,8 @@ extension Reeve_V1_Demand {
       throw Refusal(
         .tooLarge,
         field: "shapes",
-        "\(shapes.count) shapes are demanded; the most is \(shapesMax). Leave out what can wait."
+        "too many shapes (\(shapes.count))",
+        hint: "demand at most \(shapesMax)"
       )
     }
     var keys: Set<UInt32> = []
@@ -75,21 +83,24 @@ extension Reeve_V1_Demand {
         throw Refusal(
           .duplicate,
           field: "shapes[\(i)].key",
-          "key \(demand.key) is that of an earlier shape. Give each its own."
+          "duplicate shape key \(demand.key)",
+          hint: "give each shape its own key"
         )
       }
       guard demand.resources.cpuMillis > 0 else {
         throw Refusal(
           .invalid,
           field: "shapes[\(i)].shape",
-          "the shape has no cpus, and every task needs some. Say what one needs: 0.001 is the least."
+          "the shape has no CPUs",
+          hint: "request at least 0.001 CPUs"
         )
       }
       if case .UNRECOGNIZED(let kind) = wire.kind {
         throw Refusal(
           .invalid,
           field: "shapes[\(i)].kind",
-          "\(kind) is no kind of slice that this version knows. Use pooled (0) or pinned (1)."
+          "unknown slice kind \(kind)",
+          hint: "use pooled (0) or pinned (1)"
         )
       }
       try demand.constraints.validate(field: "shapes[\(i)].constraints")

@@ -24,7 +24,7 @@ extension Generation {
   init(_ field: String, text: String) throws(WireError) {
     let halves = text.split(separator: ".", omittingEmptySubsequences: false)
     guard halves.count == 2, let term = UInt32(halves[0]), let number = UInt64(halves[1]) else {
-      throw WireError(field, "\"\(text)\" is no generation: it wants to be term.number")
+      throw WireError(field, "invalid generation \"\(text)\", expected TERM.NUMBER")
     }
     self.init(term: try Term(field, wire: term), number: try check(field, number: number))
   }

@@ -68,7 +68,7 @@ extension Reeve_V1_OuterDependency {
 extension ExternalDependency {
   fileprivate init(wire: Reeve_V1_OuterDependency) throws(WireError) {
     guard let kind = UInt8(exactly: wire.kind).flatMap(DependencyKind.init(code:)) else {
-      throw WireError("kind", "\(wire.kind) is none that this version knows")
+      throw WireError("kind", "unknown value \(wire.kind)")
     }
     self.init(entry: wire.entry, job: JobID(wire.job), task: wire.task, kind)
   }

@@ -16,13 +16,13 @@ package struct JobStaging: Sendable {
 
   /// Adds the next chunk. Returns the job after the commit, and `nil` before.
   package mutating func take(_ chunk: Reeve_V1_SubmitChunk) throws(WireError) -> JobSpec? {
-    guard !isOver else { throw WireError("", "a chunk after the end of the job") }
+    guard !isOver else { throw WireError("", "chunk after the end of the job") }
     do throws(WireError) {
       switch chunk.part {
       case .head(let head): try begin(head)
       case .tasks(let columns): try extend(columns)
       case .commit(let commit): return try complete(commit)
-      case nil: throw WireError("", "a chunk with nothing known in it")
+      case nil: throw WireError("", "the chunk is empty, or unknown to this version")
       }
       return nil
     } catch {
@@ -33,22 +33,22 @@ package struct JobStaging: Sendable {
   }
 
   private mutating func begin(_ head: Reeve_V1_JobSpec) throws(WireError) {
-    guard case nil = spec else { throw WireError("head", "a second head of one job") }
+    guard case nil = spec else { throw WireError("head", "duplicate head of the job") }
     try grow(by: head.footprint)
     spec = try part("head") { () throws(WireError) in try JobSpec(first: head) }
   }
 
   private mutating func extend(_ columns: Reeve_V1_TaskColumns) throws(WireError) {
-    guard case .some = spec else { throw WireError("tasks", "came before the head of their job") }
+    guard case .some = spec else { throw WireError("tasks", "sent before the head of the job") }
     try grow(by: columns.footprint)
     // Appends in place. Otherwise each chunk would copy all previous ones, which takes quadratic time.
     do { try spec?.append(wire: columns) } catch { throw error.inside("tasks") }
   }
 
   private mutating func complete(_ commit: Reeve_V1_SubmitCommit) throws(WireError) -> JobSpec {
-    guard let job = spec else { throw WireError("commit", "came before the head of its job") }
+    guard let job = spec else { throw WireError("commit", "sent before the head of the job") }
     guard commit.tasks == UInt64(job.entryCount) else {
-      throw WireError("commit.tasks", "\(commit.tasks) where \(job.entryCount) tasks came")
+      throw WireError("commit.tasks", "says \(commit.tasks) tasks, but \(job.entryCount) were sent")
     }
     try part("tasks") { () throws(WireError) in try job.checkDependencies() }
     spec = nil

@@ -124,7 +124,7 @@ extension JournalEntry {
     case .accessChanged(let change): self = .accessChanged(try AccessChange("access_changed", wire: change))
     case .commanded(let record):
       self = .commanded(try part("commanded") { () throws(WireError) in try CommandRecord(wire: record) })
-    case nil: throw WireError("fact", "none that this version knows")
+    case nil: throw WireError("fact", "missing, or unknown to this version")
     }
   }
 
@@ -145,7 +145,7 @@ extension JournalEntry {
   private init(assigned: Reeve_V1_Assigned) throws(WireError) {
     let tasks = try [TaskNumber]("tasks", wire: assigned.tasks)
     let (_, overflow) = assigned.firstAttempt.addingReportingOverflow(UInt64(tasks.count))
-    guard !overflow else { throw WireError("first_attempt", "leaves no room for \(tasks.count) attempts") }
+    guard !overflow else { throw WireError("first_attempt", "too large for \(tasks.count) attempts") }
     self = .assigned(RackNumber(assigned.rack), first: AttemptID(assigned.firstAttempt), tasks: tasks)
   }
 }
@@ -180,7 +180,7 @@ extension FailureReason {
   /// Creates the field's name only for errors. Columns of reasons are on the hot path.
   init(_ field: @autoclosure () -> String, number: UInt32) throws(WireError) {
     guard let reason = UInt8(exactly: number).flatMap(FailureReason.init(rawValue:)) else {
-      throw WireError(field(), "\(number) is no known reason")
+      throw WireError(field(), "unknown reason \(number)")
     }
     self = reason
   }
@@ -213,7 +213,7 @@ extension SubmittedJob {
     let spec = try part("spec") { () throws(WireError) in try JobSpec(wire: wire.spec) }
     let templates = spec.templates.withMemorySteps.count
     guard UInt64(wire.firstTemplate) + UInt64(templates) <= UInt64(UInt32.max) else {
-      throw WireError("first_template", "\(wire.firstTemplate) leaves no room for the templates")
+      throw WireError("first_template", "\(wire.firstTemplate) is too large for the templates")
     }
     self.init(
       number: JobNumber(wire.job),

@@ -27,7 +27,7 @@ extension Reeve_V1_NodeStatement {
 extension NodeRegistration {
   package init(wire: Reeve_V1_NodeStatement) throws(WireError) {
     guard TaskName.isValid(wire.name) else {
-      throw WireError("name", "\(wire.name.quoted) is no name of a node")
+      throw WireError("name", "invalid node name \(wire.name.quoted)")
     }
     self.init(
       node: NodeNumber(wire.node),
@@ -64,7 +64,7 @@ extension NodeRegistration {
     var attempts = zip(starts, held).map { HeldAttempt(start: $0, resources: $1) }
     for claim in wire.claims {
       guard Int(claim.place) < attempts.count else {
-        throw WireError("claims", "place \(claim.place) of \(attempts.count)")
+        throw WireError("claims", "index \(claim.place) is out of range for \(attempts.count) attempts")
       }
       attempts[Int(claim.place)].claim = try PlacementRequest("claims", wire: claim.claim)
     }

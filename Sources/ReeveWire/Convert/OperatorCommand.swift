@@ -41,7 +41,8 @@ extension OperatorCommand {
         throw Refusal(
           .invalid,
           field: "priority",
-          "\(order.priority) is out of range. Use \(Limits.priority.lowerBound) to \(Limits.priority.upperBound)."
+          "priority \(order.priority) is out of range",
+          hint: "use \(Limits.priority.lowerBound) to \(Limits.priority.upperBound)"
         )
       }
       self = .priority(order.priority)
@@ -70,7 +71,7 @@ extension OperatorCommand {
     case .moveRack(let order): self = .moveRack(order.rack, to: order.address)
     case .removeNode(let order): self = .removeNode(order.node)
     case nil:
-      throw Refusal(.invalid, field: "order", "There is no order in the request that this version knows.")
+      throw Refusal(.invalid, field: "order", "the command is missing, or unknown to this version")
     }
   }
 }

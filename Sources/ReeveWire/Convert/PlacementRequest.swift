@@ -14,7 +14,7 @@ extension Reeve_V1_PlacementRequest {
 extension PlacementRequest {
   init(wire: Reeve_V1_PlacementRequest) throws(WireError) {
     guard let domain = UInt8(exactly: wire.apartBy).flatMap(FailureDomain.init(rawValue:)) else {
-      throw WireError("apart_by", "\(wire.apartBy) is nothing to keep apart by that this version knows")
+      throw WireError("apart_by", "unknown value \(wire.apartBy)")
     }
     self.init(
       rule: try PlacementRule.numbered("rule", wire.rule),
@@ -41,7 +41,7 @@ extension PlacementRule {
   static func numbered(_ field: String, _ number: UInt32) throws(WireError) -> PlacementRule? {
     guard number > 0 else { return nil }
     guard let rule = UInt8(exactly: number - 1).flatMap(PlacementRule.init(rawValue:)) else {
-      throw WireError(field, "\(number) is no rule of placement that this version knows")
+      throw WireError(field, "unknown placement rule \(number)")
     }
     return rule
   }
@@ -49,7 +49,7 @@ extension PlacementRule {
   /// Decodes a rule's name, as users enter it.
   static func named(_ field: String, _ word: String) throws(WireError) -> PlacementRule {
     guard let rule = PlacementRule(word: word) else {
-      throw WireError(field, "\(word.quoted) is no rule of placement. Use one of: \(PlacementRule.words).")
+      throw WireError(field, "unknown placement rule \(word.quoted); use one of: \(PlacementRule.words)")
     }
     return rule
   }

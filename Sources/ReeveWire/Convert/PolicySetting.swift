@@ -15,7 +15,7 @@ extension Reeve_V1_PolicySet {
 extension PolicySetting {
   init(wire: Reeve_V1_PolicySet) throws(WireError) {
     guard let order = UInt8(exactly: wire.order).flatMap(QueueOrder.init(rawValue:)) else {
-      throw WireError("order", "\(wire.order) is no order that this version knows")
+      throw WireError("order", "unknown queue order \(wire.order)")
     }
     self.init(
       order,
@@ -64,7 +64,7 @@ extension PriorityCriteria {
   fileprivate init(wire: Reeve_V1_PriorityCriteria) throws(WireError) {
     let shares = wire.shares.map { UserShare(user: $0.user, share: $0.share) }.sorted { $0.user < $1.user }
     for (a, b) in zip(shares, shares.dropFirst()) where a.user == b.user {
-      throw WireError("shares", "\(a.user.quoted) comes twice")
+      throw WireError("shares", "duplicate entry \(a.user.quoted)")
     }
     self.init(terms: try parts("terms", wire.terms, Term.init(wire:)), shares: shares)
   }
@@ -92,11 +92,11 @@ extension PriorityCriteria.Term {
       let table = wire.values.map { PriorityCriteria.LabelValues.Entry(word: $0.word, value: $0.value) }
         .sorted { $0.word < $1.word }
       for (a, b) in zip(table, table.dropFirst()) where a.word == b.word {
-        throw WireError("values", "\(a.word.quoted) comes twice")
+        throw WireError("values", "duplicate entry \(a.word.quoted)")
       }
       factor = .label(wire.label, PriorityCriteria.LabelValues(table: table, otherwise: wire.otherwise))
     } else {
-      throw WireError("factor", PriorityCriteria.Factor.unknown(wire.factor))
+      throw WireError("factor", PriorityCriteria.Factor.unknown(wire.factor).text)
     }
     self.init(factor, weight: wire.weight, per: wire.per)
   }
@@ -124,7 +124,7 @@ extension ObservedRunTimes {
     try check("expected_micros", length: wire.expectedMicros.count, is: wire.kinds.count)
     try check("ends", length: wire.ends.count, is: wire.kinds.count)
     guard Int(wire.older) <= wire.kinds.count else {
-      throw WireError("older", "\(wire.older) of \(wire.kinds.count) kinds")
+      throw WireError("older", "\(wire.older) is out of range for \(wire.kinds.count) kinds")
     }
     var (recent, older): ([TaskKind: Mean], [TaskKind: Mean]) = ([:], [:])
     for i in wire.kinds.indices {

@@ -43,7 +43,7 @@ extension Query {
     case .overview: self = .overview
     case .fileNeeds(let query):
       self = .fileNeeds(query.jobs.map { JobID($0) }, withInputs: query.inputs)
-    case nil: throw WireError("question", "none that this version knows")
+    case nil: throw WireError("question", "missing, or unknown to this version")
     }
   }
 

@@ -14,10 +14,10 @@ extension Reeve_V1_RackHello {
 extension RackHello {
   package init(wire: Reeve_V1_RackHello) throws(WireError) {
     guard let claim = UInt8(exactly: wire.claim).flatMap(Claim.init(rawValue:)) else {
-      throw WireError("claim", "\(wire.claim) is none that this version knows")
+      throw WireError("claim", "unknown value \(wire.claim)")
     }
     guard claim == .standby ? wire.rack.isEmpty : TaskName.isValid(wire.rack) else {
-      throw WireError("rack", "\(wire.rack.quoted) is no name of a rack whose claim is \"\(claim)\"")
+      throw WireError("rack", "invalid rack name \(wire.rack.quoted) for the claim \"\(claim)\"")
     }
     self.init(rack: wire.rack, claim: claim, address: wire.address, incarnation: wire.incarnation)
   }

@@ -34,7 +34,7 @@ extension JobSpec {
     guard read.templates == templates, read.labels == labels,
       read.externalDependencies == externalDependencies
     else {
-      throw Refusal(ofRecord: WireError("job", "it would be read as another"))
+      throw Refusal(ofRecord: WireError("job", "it would be read back differently"))
     }
   }
 }
@@ -57,7 +57,8 @@ extension Refusal {
     self.init(
       .invalid,
       field: error.field,
-      "the journal could not keep this: \(error.problem). It is a defect of Reeve: please report it with this message."
+      "the journal can't store this request: \(error.problem)",
+      hint: "this is a bug in Reeve; please report it with this message"
     )
   }
 }

@@ -22,7 +22,7 @@ extension Refusal {
 
   package init(wire: Reeve_V1_Problem) throws(WireError) {
     guard let code = Code(rawValue: wire.code) else {
-      throw WireError("code", "\"\(wire.code)\" is no known code, of: \(wire.message)")
+      throw WireError("code", "unknown code \"\(wire.code)\" in the error: \(wire.message)")
     }
     self.init(code, field: wire.field, wire.message, hint: wire.hint)
   }

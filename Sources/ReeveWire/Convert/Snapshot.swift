@@ -62,7 +62,7 @@ extension SnapshotPart {
       )
     case .cancellations(let rows):
       self = .cancellations(try parts("cancellations.records", rows.records, CommandRecord.init(wire:)))
-    case nil: throw WireError("part", "none that this version knows")
+    case nil: throw WireError("part", "missing, or unknown to this version")
     }
   }
 }

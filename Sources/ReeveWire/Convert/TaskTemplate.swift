@@ -144,7 +144,7 @@ extension TaskTemplate {
   /// Checks only sizes. The scheduler checks the order of names and whether any node can run the task.
   package init(wire: Reeve_V1_TaskTemplate) throws(WireError) {
     guard let onNodeLoss = UInt8(exactly: wire.onNodeLoss).flatMap(NodeLossChoice.init(rawValue:)) else {
-      throw WireError("on_node_loss", "\(wire.onNodeLoss) is no choice that this version knows")
+      throw WireError("on_node_loss", "unknown value \(wire.onNodeLoss)")
     }
     self.init(
       command: wire.command,
@@ -191,7 +191,9 @@ extension [TaskTemplate] {
   init(wire: [Reeve_V1_TaskTemplate]) throws(WireError) {
     self = try parts("templates", wire, TaskTemplate.init(wire:))
     for i in indices where wire[i].inheritsAlike {
-      guard i > 0 else { throw WireError("templates[0].inherits_alike", "there is no template before it") }
+      guard i > 0 else {
+        throw WireError("templates[0].inherits_alike", "the first template has no template to inherit from")
+      }
       self[i].inheritedEnvironment = self[i - 1].inheritedEnvironment
     }
   }

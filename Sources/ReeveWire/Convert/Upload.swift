@@ -12,7 +12,7 @@ extension Reeve_V1_Upload {
 extension UploadedArchive {
   package init(wire: Reeve_V1_Upload) throws(WireError) {
     guard let checksum = DataChecksum(bytes: wire.checksum) else {
-      throw WireError("upload.checksum", "\(wire.checksum.count) bytes are no SHA-256")
+      throw WireError("upload.checksum", "invalid SHA-256 of \(wire.checksum.count) bytes")
     }
     self.init(checksum: checksum, size: try check("upload.size", wire.size, in: 0...Limits.archiveBytes))
   }

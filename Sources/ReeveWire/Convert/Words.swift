@@ -5,7 +5,7 @@ extension FailureReason {
   private static let byCode = Dictionary(uniqueKeysWithValues: allCases.map { ($0.code, $0) })
 
   init(wire code: String) throws(WireError) {
-    guard let reason = Self.byCode[code] else { throw WireError("reason", "\"\(code)\" is no known reason") }
+    guard let reason = Self.byCode[code] else { throw WireError("reason", "unknown reason \"\(code)\"") }
     self = reason
   }
 }
@@ -13,7 +13,7 @@ extension FailureReason {
 extension QueueOrder {
   init(wire word: String) throws(WireError) {
     guard let order = Self(word: word) else {
-      throw WireError("policy", "\(word.quoted) is no policy. Use one of: \(Self.words).")
+      throw WireError("policy", "unknown policy \(word.quoted); use one of: \(Self.words)")
     }
     self = order
   }
@@ -27,7 +27,7 @@ extension TaskState {
   var phaseWord: String { Self.phases[Int(rawValue)] }
 
   init(wire phase: String) throws(WireError) {
-    guard let state = Self.byPhase[phase] else { throw WireError("phase", "\"\(phase)\" is no known phase") }
+    guard let state = Self.byPhase[phase] else { throw WireError("phase", "unknown phase \"\(phase)\"") }
     self = state
   }
 }
@@ -35,7 +35,7 @@ extension TaskState {
 extension NodeStatus.State {
   init(wire word: String) throws(WireError) {
     guard let state = Self(rawValue: word) else {
-      throw WireError("state", "\"\(word)\" is no known state of a node")
+      throw WireError("state", "unknown node state \"\(word)\"")
     }
     self = state
   }
@@ -44,7 +44,7 @@ extension NodeStatus.State {
 extension FrameworkView.State {
   init(wire word: String) throws(WireError) {
     guard let state = Self(rawValue: word) else {
-      throw WireError("state", "\"\(word)\" is no known state of a framework")
+      throw WireError("state", "unknown framework state \"\(word)\"")
     }
     self = state
   }
@@ -52,7 +52,7 @@ extension FrameworkView.State {
 
 extension FrameworkView.Code {
   init(wire word: String) throws(WireError) {
-    guard let code = Self(rawValue: word) else { throw WireError("code", "\"\(word)\" is no known code") }
+    guard let code = Self(rawValue: word) else { throw WireError("code", "unknown code \"\(word)\"") }
     self = code
   }
 }
@@ -60,7 +60,7 @@ extension FrameworkView.Code {
 extension RackView.State {
   init(wire word: String) throws(WireError) {
     guard let state = Self(rawValue: word) else {
-      throw WireError("state", "\"\(word)\" is no known state of a rack")
+      throw WireError("state", "unknown rack state \"\(word)\"")
     }
     self = state
   }

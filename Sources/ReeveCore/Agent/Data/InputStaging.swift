@@ -161,8 +161,8 @@ package struct InputStaging: Sendable {
       let reason = fetch.failures > 0 ? FailureReason.dataUnavailable : .dataMissing
       let message =
         fetch.failures > 0
-        ? "Its input \(name) could not be fetched; the last try was from \(fetch.problem)."
-        : name.isUpload ? Self.missingUpload : "Its input \(name) is on no node that is up."
+        ? "The input \(name) couldn't be fetched. The last try was from \(fetch.problem)."
+        : name.isUpload ? Self.missingUpload : "The input \(name) isn't on any node that is up."
       for attempt in fetch.attempts {
         if let spawn = remove(attempt) {
           found.append(GivenUp(spawn: spawn, reason: reason, message: message))
@@ -174,7 +174,7 @@ package struct InputStaging: Sendable {
 
   /// Uploaded files are deleted some time after the end of their job, which users can still retry.
   private static let missingUpload =
-    "The files from --upload or --stdin are on no node that is up. Submit the job again, which sends them."
+    "The files from --upload or --stdin aren't on any node that is up. Submit the job again to send them."
 
   /// The time of the next request to the rack scheduler.
   package var nextQuestion: Instant? { fetches.values.lazy.filter(\.isWanted).map(\.askAt).min() }

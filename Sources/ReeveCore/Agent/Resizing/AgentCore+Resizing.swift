@@ -45,7 +45,7 @@ extension AgentCore {
   /// - Returns: the new resources of the attempt.
   private func resized(_ request: ResizeRequest) throws(Refusal) -> Resources {
     guard let row = attempts[request.attempt], row.isStarted, row.kill == .none else {
-      throw Refusal(.conflict, "Attempt \(request.attempt) does not run, or is to end.")
+      throw Refusal(.conflict, "attempt \(request.attempt) isn't running or is being stopped")
     }
     let new = request.change.applied(to: row.resources)
     try new.validate(at: "")
@@ -54,16 +54,17 @@ extension AgentCore {
     if !more.fits(in: free) {
       throw Refusal(
         .unavailable,
-        "Its node has only \(free.words) free, and \(more.words) more are wanted. "
-          + "Ask for less, or again when others have ended."
+        "the task requests \(more.words) more, but its node has only \(free.words) free",
+        hint: "request less, or try again when other tasks have ended"
       )
     }
     if new.memory < row.resources.memory, new.memory > 0, new.memory < request.memoryUsed {
       throw Refusal(
         .conflict,
         field: "memory",
-        "\(Quantity.text(bytes: new.memory)) are less than the \(Quantity.text(bytes: request.memoryUsed)) "
-          + "that it uses now."
+        "the new limit of \(Quantity.text(bytes: new.memory)) is less than the "
+          + "\(Quantity.text(bytes: request.memoryUsed)) that the task uses now",
+        hint: "request at least \(Quantity.text(bytes: request.memoryUsed))"
       )
     }
     return new

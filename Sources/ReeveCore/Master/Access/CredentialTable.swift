@@ -48,8 +48,8 @@ package struct CredentialTable: Equatable, Sendable {
     return Refusal(
       .denied,
       field: "node",
-      "Node \(name.quoted) was removed from the cluster. Stop its agent. To accept the node again, run: "
-        + "reeve nodes forget \(name)"
+      "node \(name.quoted) was removed from the cluster",
+      hint: "stop its agent, or accept the node again with `reeve nodes forget \(name)`"
     )
   }
 }
@@ -60,8 +60,8 @@ extension Refusal {
     Refusal(
       .denied,
       field: "node",
-      "Node \(name.quoted) was removed from the cluster. To add it again, run `reeve nodes invite` on the "
-        + "master, and start the agent with the new invitation."
+      "node \(name.quoted) was removed from the cluster",
+      hint: "run `reeve nodes invite` on the master, and start the agent with the new invitation"
     )
   }
 }

@@ -58,17 +58,18 @@ extension MasterCore {
 
   private func checkRoom(for record: CredentialRecord) throws(Refusal) {
     guard !leadership.isDiskLow else {
-      throw Refusal(.unavailable, "The disk of the master is nearly full. Free some space, and try again.")
+      throw Refusal(.unavailable, "the master's disk is nearly full", hint: "free some space, and try again")
     }
     guard cluster.state.credentials.records.count < CredentialTable.recordsMax else {
       throw Refusal(
         .tooLarge,
-        "The cluster has \(CredentialTable.recordsMax) tokens, invitations and joined nodes, which is the "
-          + "limit. Revoke some with `reeve token revoke`."
+        "the cluster has reached its limit of \(CredentialTable.recordsMax) tokens, invitations and "
+          + "joined nodes",
+        hint: "revoke some with `reeve token revoke`"
       )
     }
     guard record.id != 0, cluster.state.credentials.records[record.id] == nil else {
-      throw Refusal(.unavailable, "The random ID is in use. Try again.")
+      throw Refusal(.unavailable, "the random ID is already in use", hint: "try again")
     }
   }
 
@@ -79,7 +80,8 @@ extension MasterCore {
       throw Refusal(
         .notFound,
         field: "id",
-        "Token \(CredentialRecord.text(ofID: id)) not found. List all tokens with `reeve token list`."
+        "token \(CredentialRecord.text(ofID: id)) not found",
+        hint: "list all tokens with `reeve token list`"
       )
     }
     commit(.accessChanged(.dropped([id])), into: &effects)
@@ -101,8 +103,8 @@ extension MasterCore {
       throw Refusal(
         .conflict,
         field: "name",
-        "The cluster already has a node \(name.quoted). Choose another --name. To replace the node, first run "
-          + "on the master: reeve nodes remove \(name)"
+        "node \(name.quoted) already exists",
+        hint: "choose another --name, or first run `reeve nodes remove \(name)` on the master"
       )
     }
     try checkRoom(for: record)
@@ -115,7 +117,12 @@ extension MasterCore {
   /// The record of an invitation with one use less.
   private func invitation(afterUseOf id: UInt64, at wall: WallTime) throws(Refusal) -> CredentialRecord {
     func rejection(_ problem: String) -> Refusal {
-      Refusal(.denied, field: "join", "The invitation \(problem). Get a new one with `reeve nodes invite`.")
+      Refusal(
+        .denied,
+        field: "join",
+        "the invitation \(problem)",
+        hint: "get a new one with `reeve nodes invite`"
+      )
     }
     guard var record = cluster.state.credentials.records[id], case .invitation(let usesLeft) = record.purpose
     else { throw rejection("has expired or was revoked") }
@@ -141,7 +148,12 @@ extension MasterCore {
     let record = cluster.state.credentials.record(ofNode: name)
     let node = cluster.state.registry.node(named: name)
     guard record != nil || node != nil || cluster.state.credentials.blockedNames.contains(name) else {
-      throw Refusal(.notFound, field: "node", "Node \(name.quoted) not found. List all with `reeve nodes`.")
+      throw Refusal(
+        .notFound,
+        field: "node",
+        "node \(name.quoted) not found",
+        hint: "list all nodes with `reeve nodes`"
+      )
     }
     if let record { commit(.accessChanged(.dropped([record.id])), into: &effects) }
     if !cluster.state.credentials.blockedNames.contains(name) {

@@ -115,14 +115,14 @@ extension MasterCore {
   /// Explains why a preempted task waits again.
   func preempted(_ retryState: RetryState) -> String {
     let times =
-      retryState.preemptions == 1 ? "" : ", and was preempted \(retryState.preemptions) times in all"
+      retryState.preemptions == 1 ? "" : " (\(retryState.preemptions) preemptions in total)"
     guard cluster.state.jobs.number(of: retryState.preemptor) != nil else {
-      return "It had to make room\(times)."
+      return "The task was preempted\(times)."
     }
     let job = cluster.state.jobs.job(of: retryState.preemptor)
     let place = cluster.state.jobs[job].place(retryState.preemptor)
     let name = "\(cluster.state.jobs[job].spec.id)/\(cluster.state.jobs[job].name(at: place))"
-    return "It had to make room for \(name) (priority \(urgency(at: place, of: job)))\(times)."
+    return "The task was preempted for \(name) (priority \(urgency(at: place, of: job)))\(times)."
   }
 }
 

@@ -38,8 +38,8 @@ extension MasterCore {
       throw Refusal(
         .conflict,
         field: "framework",
-        "Framework \"\(info.id)\" has been removed, and its id is not taken again. Its tasks are job \"\(info.id)\"; "
-          + "subscribe with another id."
+        "framework \"\(info.id)\" was removed, and its ID can't be reused",
+        hint: "subscribe with another ID; its tasks are in job \"\(info.id)\""
       )
     }
     guard row.info != info else { return }
@@ -71,7 +71,8 @@ extension MasterCore {
       throw Refusal(
         .conflict,
         field: "framework",
-        "A job \"\(info.id)\" exists already, and a framework's tasks are a job of its id. Choose another id."
+        "job \"\(info.id)\" already exists, so a framework can't use this ID",
+        hint: "choose another ID"
       )
     }
     try info.id.validateChoice(field: "framework")
@@ -88,13 +89,14 @@ extension MasterCore {
   }
 
   private static func superseded(_ id: JobID) -> Refusal {
-    Refusal(.conflict, field: "framework", "Framework \"\(id)\" has opened a newer stream.")
+    Refusal(.conflict, field: "framework", "framework \"\(id)\" has opened a newer stream")
   }
 
   private static let notSubscribed = Refusal(
     .conflict,
     field: "framework",
-    "The framework is not subscribed on this stream, or not any more."
+    "the framework isn't subscribed on this stream",
+    hint: "subscribe on a new stream"
   )
 
   mutating func disconnectFramework(
@@ -151,7 +153,7 @@ extension MasterCore {
   }
 
   private static func tornDown(_ id: JobID) -> Refusal {
-    Refusal(.conflict, field: "framework", "Framework \"\(id)\" is torn down, as it asked for.")
+    Refusal(.conflict, field: "framework", "framework \"\(id)\" was torn down at its own request")
   }
 
   /// Removes frameworks that have been disconnected for longer than their fail-over time.
@@ -313,7 +315,8 @@ extension MasterCore {
       throw Refusal(
         .tooLarge,
         field: "tasks",
-        "\(names.count) tasks are named in one message; the most is \(Self.namesMax). Name them in several."
+        "the message names \(names.count) tasks, but the limit is \(Self.namesMax)",
+        hint: "split it into several messages"
       )
     }
     let job = cluster.state.frameworks[framework].info.id.text

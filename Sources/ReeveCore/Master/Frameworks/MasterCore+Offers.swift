@@ -22,7 +22,8 @@ extension MasterCore {
         throw Refusal(
           .notFound,
           field: "shapes[\(i)].racks",
-          "There is no rack \(unknown.quoted). `reeve racks` lists what there is."
+          "rack \(unknown.quoted) not found",
+          hint: "list all racks with `reeve racks`"
         )
       }
     }
@@ -200,8 +201,8 @@ extension MasterCore {
       throw Refusal(
         .tooLarge,
         field: "tasks",
-        "the \(spec.count) tasks with their command lines are more than one message to a rack takes, and pinned offers are "
-          + "used by one. Accept with fewer tasks at a time."
+        "the \(spec.count) tasks don't fit into one message to the rack, which pinned offers require",
+        hint: "accept with fewer tasks at a time"
       )
     }
     guard hasRoom, !leadership.isDiskLow else { throw Self.diskLow }
@@ -257,20 +258,26 @@ extension MasterCore {
 
   private func rows(_ ids: [OfferID], of framework: FrameworkNumber) throws(Refusal) -> [OfferTable.Row] {
     guard !ids.isEmpty else {
-      throw Refusal(.invalid, field: "offers", "no offer is named. Name one or several that are open.")
+      throw Refusal(.invalid, field: "offers", "no offer given", hint: "name at least one open offer")
     }
     var rows: [OfferTable.Row] = []
     var named: Set<OfferID> = []
     for (i, id) in ids.enumerated() {
       guard named.insert(id).inserted else {
-        throw Refusal(.duplicate, field: "offers[\(i)]", "offer \(id) is named twice. Name each once.")
+        throw Refusal(
+          .duplicate,
+          field: "offers[\(i)]",
+          "duplicate offer \(id)",
+          hint: "name each offer once"
+        )
       }
       guard let row = allocator.offers[id], row.framework == framework else {
         throw Refusal(
           .conflict,
           field: "offers[\(i)]",
-          "offer \(id) is not open to framework \"\(cluster.state.frameworks[framework].info.id)\": it has expired, was rescinded or "
-            + "answered, or is another's. Wait for the next."
+          "offer \(id) isn't open to framework \"\(cluster.state.frameworks[framework].info.id)\": "
+            + "it has expired, was rescinded or answered, or belongs to another framework",
+          hint: "wait for the next offer"
         )
       }
       rows.append(row)
@@ -284,8 +291,9 @@ extension MasterCore {
     throw Refusal(
       .invalid,
       field: "offers[\(other)]",
-      "the offers are of racks \(cluster.state.registry[rack].name.quoted) and \(cluster.state.registry[rows[other].rack].name.quoted). Accept "
-        + "those of one rack at a time."
+      "the offers belong to different racks, \(cluster.state.registry[rack].name.quoted) and "
+        + "\(cluster.state.registry[rows[other].rack].name.quoted)",
+      hint: "accept offers of one rack at a time"
     )
   }
 
@@ -298,7 +306,8 @@ extension MasterCore {
     throw Refusal(
       .invalid,
       field: "offers[\(other)]",
-      "it is of nodes that meet other constraints than those of the first. Accept offers of one kind at a time."
+      "the offer has other constraints than the first one",
+      hint: "accept offers with the same constraints together"
     )
   }
 
@@ -311,7 +320,8 @@ extension MasterCore {
       throw Refusal(
         .invalid,
         field: "tasks[\(task)].resources",
-        "task \(spec.taskNames[task].quoted) asks for no resources. Say what of its slice it needs."
+        "task \(spec.taskNames[task].quoted) requests no resources",
+        hint: "set the resources that it needs from its slice"
       )
     }
     if let template = spec.templates.firstIndex(where: { !$0.constraints.isEmpty }) {
@@ -319,8 +329,8 @@ extension MasterCore {
       throw Refusal(
         .invalid,
         field: "tasks[\(task)].constraints",
-        "task \(spec.taskNames[task].quoted) names constraints. Say them in the demand: its offers are of nodes that meet them, "
-          + "and so do its tasks."
+        "task \(spec.taskNames[task].quoted) has constraints",
+        hint: "put the constraints into the demand, so that its offers meet them"
       )
     }
     if let template = spec.templates.firstIndex(where: { $0.placement != .none }) {
@@ -328,7 +338,8 @@ extension MasterCore {
       throw Refusal(
         .invalid,
         field: "tasks[\(task)].placement",
-        "task \(spec.taskNames[task].quoted) says how it is placed. A slice has its place, and is of cores, memory and disk alone."
+        "task \(spec.taskNames[task].quoted) has placement settings, but a slice is already placed",
+        hint: "request only CPUs, memory and disk"
       )
     }
     if let template = spec.templates.firstIndex(where: { $0.memoryMax != nil }) {
@@ -336,22 +347,25 @@ extension MasterCore {
       throw Refusal(
         .invalid,
         field: "tasks[\(task)].memory.max",
-        "task \(spec.taskNames[task].quoted) may come to have more memory than it asks for. A slice has no more: ask for all of it."
+        "task \(spec.taskNames[task].quoted) has a memory maximum above its request, but a slice "
+          + "can't grow",
+        hint: "request all of the memory"
       )
     }
-    let waits = "the tasks of an accept start at once: accept for those alone that are ready."
-    if spec.isHeld { throw Refusal(.invalid, field: "held", "the tasks are held, and \(waits)") }
+    let waits = "the tasks of an accept start at once, so send only tasks that are ready"
+    if spec.isHeld { throw Refusal(.invalid, field: "held", "the tasks are held", hint: waits) }
     if spec.templates.contains(where: { $0.beginTime != nil }) {
-      throw Refusal(.invalid, field: "begin", "a task has a begin time, and \(waits)")
+      throw Refusal(.invalid, field: "begin", "a task has a begin time", hint: waits)
     }
     if spec.hasDependencies {
-      throw Refusal(.invalid, field: "dependencies", "there are dependencies, and \(waits)")
+      throw Refusal(.invalid, field: "dependencies", "the tasks have dependencies", hint: waits)
     }
     if let array = spec.arrays.firstIndex(where: { $0.parallel > 0 }) {
       throw Refusal(
         .invalid,
         field: "arrays[\(array)].parallel",
-        "only so many may run at a time, and \(waits)"
+        "the array limits its running tasks",
+        hint: waits
       )
     }
   }
@@ -367,9 +381,10 @@ extension MasterCore {
     throw Refusal(
       .tooLarge,
       field: "tasks[\(task)]",
-      "the offers hold less than the tasks ask for: \(spec.taskNames[task].quoted) (\(left.words)) finds no room beside the "
-        + "others in \(rows.map { "\($0.count) x \($0.resources.words)" }.joined(separator: " and ")). Accept with fewer "
-        + "or smaller tasks."
+      "the tasks request more than the offers hold: \(spec.taskNames[task].quoted) (\(left.words)) "
+        + "doesn't fit next to the others in "
+        + "\(rows.map { "\($0.count) x \($0.resources.words)" }.joined(separator: " and "))",
+      hint: "accept with fewer or smaller tasks"
     )
   }
 }

@@ -27,7 +27,8 @@ extension MasterCore {
       throw Refusal(
         .invalid,
         field: "guarantee",
-        "role \(role.name.quoted) is guaranteed more \(name) than its limit allows. Raise the limit, or guarantee less."
+        "the \(name) guarantee of role \(role.name.quoted) is above its limit",
+        hint: "raise the limit, or lower the guarantee"
       )
     }
     let total = cluster.total
@@ -38,8 +39,9 @@ extension MasterCore {
       throw Refusal(
         .invalid,
         field: "guarantee",
-        "all guarantees together come to \(all.words), and the cluster has \(total.words): \(name) would be short. "
-          + "Guarantee less."
+        "not enough \(name) for all guarantees: they add up to \(all.words), but the cluster has "
+          + "\(total.words)",
+        hint: "lower a guarantee"
       )
     }
   }
@@ -53,7 +55,8 @@ extension MasterCore {
       throw Refusal(
         .notFound,
         field: "role",
-        "Nothing was set of role \(name.quoted). `reeve roles` lists what there is."
+        "role \(name.quoted) has no settings",
+        hint: "list all roles with `reeve roles`"
       )
     }
     commit(.roleForgotten(name), into: &effects)
@@ -72,20 +75,22 @@ extension MasterCore {
         throw Refusal(
           .conflict,
           field: "framework",
-          "\"\(id)\" is the queue itself, which stays. Cancel its jobs instead."
+          "\"\(id)\" is the cluster's own queue and can't be removed",
+          hint: "cancel its jobs instead"
         )
       }
       throw Refusal(
         .notFound,
         field: "framework",
-        "There is no framework \(id.text.quoted). `reeve frameworks` lists what there is."
+        "framework \(id.text.quoted) not found",
+        hint: "list all frameworks with `reeve frameworks`"
       )
     }
     let session = frameworks[number].session
     let count = cluster.state.jobs.counts(of: cluster.state.frameworks[number].job).unfinished
     remove(number, at: now, into: &effects)
     if let session {
-      let refusal = Refusal(.conflict, field: "framework", "Framework \"\(id)\" was removed by an operator.")
+      let refusal = Refusal(.conflict, field: "framework", "framework \"\(id)\" was removed by an operator")
       effects.append(.refuseFramework(session, refusal))
     }
     return count

@@ -14,36 +14,41 @@ extension MasterCore {
       throw Refusal(
         .notFound,
         field: "task",
-        "framework \"\(id)\" has no task \(name.quoted). Name one that it has accepted an offer with."
+        "task \(name.quoted) not found in framework \"\(id)\"",
+        hint: "name a task from an accepted offer"
       )
     }
     guard runs.count == 1, runs[0].count == 1 else {
       throw Refusal(
         .invalid,
         field: "task",
-        "\(name.quoted) is an array. Name one task of it, such as \"\(name).0\"."
+        "\(name.quoted) is an array",
+        hint: "name one of its tasks, such as \"\(name).0\""
       )
     }
     guard let active = cluster.state.active[task], active.hasStarted else {
       throw Refusal(
         .conflict,
         field: "task",
-        "task \(name.quoted) does not run, and a message is for what does. Wait for the update that says so."
+        "task \(name.quoted) isn't running",
+        hint: "wait for the update that reports its start"
       )
     }
     guard cluster.racks[active.rack].isSynchronized else {
       throw Refusal(
         .unavailable,
         field: "task",
-        "the rack of task \(name.quoted), \(cluster.state.registry[active.rack].name.quoted), is away. Send it again later."
+        "rack \(cluster.state.registry[active.rack].name.quoted) of task \(name.quoted) is disconnected",
+        hint: "send the message again later"
       )
     }
     guard cluster.racks.send(TaskMessage(to: active.attempt, line), to: active.rack) else {
       throw Refusal(
         .unavailable,
         field: "data",
-        "messages of \(TaskMessages.bytesMax) bytes are on their way to the rack of task \(name.quoted) at this moment. Send it "
-          + "again later."
+        "the rack of task \(name.quoted) already has \(TaskMessages.bytesMax) bytes of undelivered "
+          + "messages",
+        hint: "send the message again later"
       )
     }
     return 1

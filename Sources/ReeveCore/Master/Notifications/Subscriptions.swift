@@ -26,7 +26,12 @@ struct Subscriptions: Sendable {
     var numbers: Set<JobNumber> = []
     for id in ids {
       guard let number = jobs[id] else {
-        throw Refusal(.notFound, field: "job", "There is no job \"\(id)\".")
+        throw Refusal(
+          .notFound,
+          field: "job",
+          "job \"\(id)\" not found",
+          hint: "list all jobs with `reeve ps --all`"
+        )
       }
       numbers.insert(number)
     }

@@ -16,7 +16,7 @@ struct LargestNode {
   /// - Returns: a refusal that names the largest possible amount.
   func refusal(of wanted: Resources, on constraints: [AttributeConstraint], field: String) -> Refusal {
     let node = constraints.isEmpty ? "node" : "node with \(constraints.words)"
-    let amounts = zip(Self.texts(of: wanted), Self.texts(of: most))
+    let amounts = zip(Self.texts(of: wanted, .up), Self.texts(of: most, .down))
     let exceeds = [
       wanted.cpuMillis > most.cpuMillis, wanted.memory > most.memory, wanted.disk > most.disk,
     ]
@@ -24,23 +24,28 @@ struct LargestNode {
       return Refusal(
         .exceedsLargestNode,
         field: "\(field).\(amount.name)",
-        "\(amount.name) \"\(amount.value)\" is more than any \(node) has (most: \(limit.value)). "
-          + "Ask for at most \(limit.value); `reeve nodes` lists them."
+        "requested \(amount.words), but the largest \(node) has \(limit.value)",
+        hint: "request at most \(limit.value), or list the nodes with `reeve nodes`"
       )
     }
-    let all = Self.texts(of: wanted).map { "\($0.name) \($0.value)" }.joined(separator: ", ")
+    let all = Self.texts(of: wanted, .up).map(\.words).joined(separator: ", ")
     return Refusal(
       .exceedsLargestNode,
       field: field,
-      "No \(node) has all of it at once: \(all). `reeve nodes` lists what they have."
+      "no \(node) has all of these together: \(all)",
+      hint: "list the nodes with `reeve nodes`"
     )
   }
 
-  private static func texts(of resources: Resources) -> [(name: String, value: String)] {
-    [
-      ("cpus", Quantity.text(cpuMillis: resources.cpuMillis)),
-      ("memory", Quantity.text(bytes: resources.memory)),
-      ("disk", Quantity.text(bytes: resources.disk)),
+  /// Requests are rounded up and limits down, so that the message stays true.
+  private static func texts(of resources: Resources, _ rule: FloatingPointRoundingRule)
+    -> [(name: String, value: String, words: String)]
+  {
+    let memory = Quantity.text(bytes: resources.memory, rounding: rule)
+    let disk = Quantity.text(bytes: resources.disk, rounding: rule)
+    return [
+      ("cpus", Quantity.text(cpuMillis: resources.cpuMillis), Quantity.words(cpuMillis: resources.cpuMillis)),
+      ("memory", memory, "\(memory) of memory"), ("disk", disk, "\(disk) of disk"),
     ]
   }
 }

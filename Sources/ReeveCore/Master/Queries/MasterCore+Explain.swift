@@ -20,7 +20,7 @@ extension MasterCore {
     var explanation = explanation
     explanation.prioritySource = source
     explanation.sentence +=
-      " It counts with priority \(source.priority), because \(source.task) waits for it."
+      " It inherits priority \(source.priority) from \(source.task), which depends on it."
     return explanation
   }
 
@@ -32,17 +32,21 @@ extension MasterCore {
     case .succeeded, .failed, .cancelled, .skipped:
       // The runtime needs the details for the sentence.
       let view = self.view(of: task, in: job, details: true)
-      return Explanation(task: view, code: .ended, sentence: "It has ended.")
+      return Explanation(task: view, code: .ended, sentence: "The task has ended.")
     case .running where view.awaitsNode: return awaitsNode(view)
     case .running:
-      return Explanation(task: view, code: .running, sentence: "It runs on node \(view.node.quoted).")
+      return Explanation(
+        task: view,
+        code: .running,
+        sentence: "The task is running on node \(view.node.quoted)."
+      )
     case .assigned where view.awaitsNode: return awaitsNode(view)
     case .assigned: return atRack(view)
     case .blocked, .queued: break
     }
     if view.isHeld {
       let order = "reeve release \(view.job)/\(view.name)"
-      return Explanation(task: view, code: .held, sentence: "It is held. Let it go with `\(order)`.")
+      return Explanation(task: view, code: .held, sentence: "The task is held. Release it with `\(order)`.")
     }
     if view.state == .blocked { return waits(view, job, place) }
     if let begin = view.beginTime, now.machineWall < begin {
@@ -53,12 +57,12 @@ extension MasterCore {
         task: view,
         code: .backOff,
         sentence:
-          "It failed (\(view.reason.code)) in attempt \(view.attempts), and is tried again in a while."
+          "Attempt \(view.attempts) failed (\(view.reason.code)). The task is retried after a delay."
       )
     }
     if let key = cluster.state.arrayKey(of: task, job), !queue.throttle.isOut(task, of: key) {
       let most = cluster.state.jobs[job].spec.arrays[key.array].parallel
-      let sentence = "Of its array at most \(most) may be on their way at one time, and as many are."
+      let sentence = "Waiting for the array limit: \(most) of \(most) allowed tasks are running or starting."
       return Explanation(task: view, code: .arrayLimit, sentence: sentence)
     }
     return explainQueued(view, job, at: now)
@@ -70,7 +74,8 @@ extension MasterCore {
     return Explanation(
       task: view,
       code: .beginTime,
-      sentence: "It starts in \(Quantity.text(.seconds(seconds))) at the earliest, because of its begin time."
+      sentence: "Waiting for the begin time: the task starts in \(Quantity.text(.seconds(seconds))) at the "
+        + "earliest."
     )
   }
 
@@ -78,24 +83,25 @@ extension MasterCore {
     if let awaited = cluster.state.awaited[view.number], cluster.state.registry.has(awaited) {
       guard cluster.state.registry[awaited].isLost else {
         let name = cluster.state.registry[awaited].name.quoted
-        let sentence = "Its rack scheduler hasn't heard node \(name) yet."
+        let sentence = "Waiting for node \(name) to connect to its rack scheduler."
         return Explanation(task: view, code: .awaitsNode, sentence: sentence)
       }
     } else if cluster.state.active[view.number].map({ isUnheard($0.rack) }) ?? false {
-      let sentence = "Its rack scheduler has restarted, and hasn't heard all of its nodes yet."
+      let sentence = "The rack scheduler has restarted and is waiting for its nodes to connect."
       return Explanation(task: view, code: .awaitsNode, sentence: sentence)
     }
-    let node = view.node.isEmpty ? "a node that is lost" : "node \(view.node.quoted), which is lost"
+    let node = view.node.isEmpty ? "a lost node" : "the lost node \(view.node.quoted)"
     return Explanation(
       task: view,
       code: .awaitsNode,
-      sentence: "It waits for \(node), as its job says. `reeve nodes forget` would end that."
+      sentence:
+        "Waiting for \(node) to return, as the job requests. To stop waiting, run `reeve nodes forget`."
     )
   }
 
   private func atRack(_ view: TaskView) -> Explanation {
     guard let rack = cluster.state.active[view.number]?.rack else {
-      return Explanation(task: view, code: .starting, sentence: "It is about to start.")
+      return Explanation(task: view, code: .starting, sentence: "The task is about to start.")
     }
     let waiting = cluster.shapes.known(view.shape).map { cluster.racks[rack].waiting($0) } ?? 0
     return waiting > 0
@@ -103,9 +109,10 @@ extension MasterCore {
         task: view,
         code: .waitsAtRack,
         sentence:
-          "It is at rack \(view.rack.quoted), where \(waiting) of its shape wait for a slot to become free."
+          "Waiting for a free slot in rack \(view.rack.quoted) (tasks with the same request waiting "
+          + "there: \(waiting))."
       )
-      : Explanation(task: view, code: .starting, sentence: "Rack \(view.rack.quoted) is starting it.")
+      : Explanation(task: view, code: .starting, sentence: "Rack \(view.rack.quoted) is starting the task.")
   }
 
   private func waits(_ view: TaskView, _ job: JobNumber, _ place: Int) -> Explanation {
@@ -115,7 +122,7 @@ extension MasterCore {
     (found.waitsFor, found.waitsForCount) = (unmet.first, count)
     let first = found.waitsFor.first.map { "\($0.selector) (\($0.shown))" } ?? "other tasks"
     found.sentence =
-      count <= 1 ? "It waits for \(first)." : "It waits for \(count) tasks and arrays, such as \(first)."
+      count <= 1 ? "Waiting for \(first)." : "Waiting for \(count) tasks and arrays, such as \(first)."
     return found
   }
 
@@ -182,7 +189,7 @@ extension Resources {
   /// A text for users.
   var words: String {
     var parts = [
-      "\(Quantity.text(cpuMillis: cpuMillis)) cpus", "\(Quantity.text(bytes: memory)) of memory",
+      Quantity.words(cpuMillis: cpuMillis), "\(Quantity.text(bytes: memory)) of memory",
     ]
     if disk > 0 { parts.append("\(Quantity.text(bytes: disk)) of disk") }
     return parts.joined(separator: ", ")

@@ -41,21 +41,24 @@ extension MasterCore {
         throw Refusal(
           .invalid,
           field: "job",
-          "\(selector.description.quoted) is not a whole job. Files are deleted for all tasks of a job: name the job alone."
+          "\(selector.description.quoted) isn't a whole job",
+          hint: "name only the job, because files are deleted for all of its tasks"
         )
       }
       guard !needs.unfinished.contains(id) else {
         throw Refusal(
           .conflict,
           field: "job",
-          "Job \"\(id)\" hasn't ended, so its files can't be deleted. Wait for it, or run `reeve cancel \(id)` first."
+          "job \"\(id)\" hasn't ended, so its files can't be deleted",
+          hint: "wait for it, or run `reeve cancel \(id)` first"
         )
       }
       guard !needs.inputs.contains(id) else {
         throw Refusal(
           .conflict,
           field: "job",
-          "Data of job \"\(id)\" is an input of tasks that haven't ended. Wait for them, or cancel them first."
+          "data of job \"\(id)\" is an input of tasks that haven't ended",
+          hint: "wait for them, or cancel them first"
         )
       }
       count += cluster.state.jobs.counts(of: job).total

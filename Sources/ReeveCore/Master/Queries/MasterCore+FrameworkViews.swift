@@ -83,39 +83,45 @@ extension MasterCore {
     let shapes =
       number == .batch ? queue.ready.readyShapes : account.demands.filter { $0.open > 0 }.map(\.shape)
     if number != .batch, account.session == nil {
-      return (.away, "Its stream has ended, and offers are made on a stream only.")
+      return (.away, "The framework is disconnected, so it gets no offers.")
     }
-    if leadership.isDiskLow { return (.diskLow, "The master's disk is nearly full: nothing is started.") }
+    if leadership.isDiskLow { return (.diskLow, "The master's disk is nearly full, so no tasks start.") }
     if let gathered = allocator.reservations.gathering.first(where: { $0.row.framework == number }) {
       return (
         .gathering,
-        "Room for \(gathered.row.resources.words) is being gathered for it on rack \(cluster.state.registry[gathered.row.rack].name)."
+        "Rack \(cluster.state.registry[gathered.row.rack].name) is reserving "
+          + "\(gathered.row.resources.words) for the framework."
       )
     }
     if shapes.isEmpty {
       return account.offered == .zero
-        ? (.noDemand, "It wants nothing.")
-        : (.offered, "All that it wants is offered, and it has yet to answer.")
+        ? (.noDemand, "The framework has no demand.")
+        : (.offered, "The whole demand is offered. Waiting for the framework's answer.")
     }
     if number != .batch, !account.wants(at: now) {
       return (
-        .resting, "Its last offers came to nothing; its next turn comes after a while, or with new demand."
+        .resting,
+        "The framework didn't use its last offers. It gets new ones after a delay, or when its "
+          + "demand changes."
       )
     }
     let role = cluster.state.frameworks.role(of: number)
     let use = frameworks.use(ofRole: role.name, in: cluster.state.frameworks)
     if !shapes.contains(where: { role.allows(use, and: cluster.shapes.resources(of: $0)) }) {
-      return (.limit, "Role \(role.name.quoted) has as much as its limit allows.")
+      return (.limit, "Role \(role.name.quoted) has reached its limit.")
     }
     if !cluster.racks.rows.contains(where: { $0.isSynchronized && $0.offer?.total ?? .zero != .zero }) {
-      return (.noRack, "No rack with a node is there at the moment.")
+      return (.noRack, "No rack with a node is connected.")
     }
     guard allocator.contenders.contains(number) else {
-      return (.notYetConsidered, "It is considered in the next round.")
+      return (.notYetConsidered, "The framework is considered in the next round.")
     }
     return share < fairShare * 0.98
-      ? (.resources, "It is due more, and no rack has room for one of its shapes now.")
-      : (.share, "It has what it is due, and others take the rest.")
+      ? (
+        .resources,
+        "The framework is below its fair share, but no rack has enough free resources for its demand."
+      )
+      : (.share, "The framework has its fair share. Other frameworks use the rest.")
   }
 
   func offerViews(at now: Instant) -> [OfferView] {

@@ -17,10 +17,10 @@ extension MasterCore {
     case .some(let retryState) where retryState.reason == .preempted:
       found.sentence += " " + preempted(retryState)
     case .some(let retryState) where retryState.reason == .outOfMemory && view.memoryMax != nil:
-      found.sentence += " It has run out of memory, and is tried again with more."
+      found.sentence += " The task ran out of memory and is retried with more."
     default: break
     }
-    if isAlone { found.sentence += " It has lost several nodes, so it runs on a node for itself." }
+    if isAlone { found.sentence += " The task lost several nodes, so it needs a node for itself." }
     found.ahead = ahead
     found.terms = queue.ready.policy.terms(of: task, at: now.wall, share: queue.ready.share(of: user))
     found.racks = funnels
@@ -39,7 +39,7 @@ extension MasterCore {
       return Explanation(
         task: view,
         code: .diskLow,
-        sentence: "The master's disk is nearly full: nothing is started."
+        sentence: "The master's disk is nearly full, so no tasks start."
       )
     }
     if ahead == 0, let gathered = cluster.shapes.known(view.shape).flatMap(allocator.reservations.ofQueue) {
@@ -51,21 +51,22 @@ extension MasterCore {
         task: view,
         code: .priority,
         sentence:
-          "\(ahead == 1 ? "1 task" : "\(ahead) tasks") \(cluster.state.policy.order.words), and what is free is taken."
+          "Waiting in the queue: \(ahead == 1 ? "1 task" : "\(ahead) tasks") ahead, "
+          + "\(cluster.state.policy.order.words)."
       )
     }
     if isLocatingData(of: view, job, at: now) {
       return Explanation(
         task: view,
         code: .locatingData,
-        sentence: "It is next, and racks are being asked how much of its input they have."
+        sentence: "The task is next. The master is asking the racks for the location of its inputs."
       )
     }
     if racks.contains(where: { $0.fitsNow > 0 }) {
       return Explanation(
         task: view,
         code: .notYetConsidered,
-        sentence: "It is next, and there is room for it."
+        sentence: "The task is next, and enough resources are free."
       )
     }
     return onTrial(view, racks) ?? offered(view) ?? waitsForRoom(view, racks)
@@ -77,7 +78,8 @@ extension MasterCore {
       task: view,
       code: .resources,
       sentence:
-        "It is next, and waits for \(Self.text(view)) to become free on one of \(large) nodes that are large enough."
+        "The task is next. Waiting for \(Self.text(view)) to become free (nodes that are large "
+        + "enough: \(large))."
     )
   }
 
@@ -85,18 +87,22 @@ extension MasterCore {
   private func noNode(for view: TaskView, _ racks: [Explanation.RackFunnel]) -> Explanation? {
     if let why = outOfService(view, racks) { return why }
     guard racks.contains(where: { $0.isConnected && $0.nodes > 0 }) else {
-      return Explanation(task: view, code: .noRack, sentence: "No rack with a node is there at the moment.")
+      return Explanation(task: view, code: .noRack, sentence: "No rack with a node is connected.")
     }
     let nodes = racks.reduce(0) { $0 + $1.nodes }
     let matching = racks.reduce(0) { $0 + $1.matching }
     guard matching > 0 else {
       var known = NodeFeasibility(of: cluster)
-      let unmet = known.unmet(view.constraints, field: "")?.message ?? "One that is not up is."
+      let isMetElsewhere = known.unmet(view.constraints, field: "") == nil
+      let advice =
+        isMetElsewhere
+        ? "A matching node exists, but isn't up." : "`reeve nodes -o wide` lists the attributes."
       return Explanation(
         task: view,
         code: .constraints,
         sentence:
-          "It asks for \(view.constraints.words), and none of \(nodes) nodes that are up is such. \(unmet)"
+          "No node matches \(view.constraints.words) (\(nodes) \(nodes == 1 ? "node" : "nodes") up). "
+          + advice
       )
     }
     let large = racks.filter { $0.largeEnough > 0 }
@@ -106,7 +112,7 @@ extension MasterCore {
         task: view,
         code: .tooLarge,
         sentence:
-          "It asks for \(Self.text(view)), and none of \(matching) nodes\(which) has that even when it is empty."
+          "No node\(which) is large enough for \(Self.text(view)) (\(matching) checked)."
       )
     }
     guard !large.contains(where: \.isConnected) else { return nil }
@@ -115,8 +121,8 @@ extension MasterCore {
       task: view,
       code: .noRack,
       sentence:
-        "The nodes that could take it are in \(large.count == 1 ? "rack" : "racks") \(names), of which no rack "
-        + "scheduler is connected at the moment."
+        "The suitable nodes are in \(large.count == 1 ? "rack" : "racks") \(names), but no rack "
+        + "scheduler is connected there."
     )
   }
 
@@ -124,19 +130,19 @@ extension MasterCore {
     let (drained, unhealthy) = racks.reduce((0, 0)) { ($0.0 + $1.drained, $0.1 + $1.unhealthy) }
     guard drained + unhealthy > 0, !racks.contains(where: { $0.largeEnough > 0 }) else { return nil }
     let all = drained + unhealthy
-    let which = all == 1 ? "the only node that could take it is" : "all \(all) nodes that could take it are"
+    let which = all == 1 ? "the only suitable node is" : "all \(all) suitable nodes are"
     let (state, remedy) =
       if unhealthy == 0 {
-        ("out of service", "`reeve nodes resume` ends that.")
+        ("drained", "Put a node back into service with `reeve nodes resume`.")
       } else if drained == 0 {
-        ("unhealthy", "`reeve nodes` says why; it is in service again when its checks pass.")
+        ("unhealthy", "`reeve nodes` shows the reason. A node returns to service when its checks pass.")
       } else {
-        ("out of service or unhealthy", "`reeve nodes` says which, and why.")
+        ("drained or unhealthy", "`reeve nodes` shows the reasons.")
       }
     return Explanation(
       task: view,
       code: drained > 0 ? .drained : .unhealthy,
-      sentence: "It asks for \(Self.text(view)), and \(which) \(state). \(remedy)"
+      sentence: "The task requests \(Self.text(view)), but \(which) \(state). \(remedy)"
     )
   }
 
@@ -144,12 +150,12 @@ extension MasterCore {
     guard !racks.contains(where: { $0.largeEnough > $0.failing }) else { return nil }
     let large = racks.reduce(0) { $0 + $1.largeEnough }
     let which =
-      large == 1 ? "the only node that could take it is" : "the \(large) nodes that could take it are"
+      large == 1 ? "the only suitable node is" : "all \(large) suitable nodes are"
     return Explanation(
       task: view,
       code: .failing,
       sentence:
-        "It is next, and \(which) tried with one task at a time: others failed there that did not elsewhere."
+        "The task is next, but \(which) limited to one task at a time after repeated failures."
     )
   }
 
@@ -161,13 +167,14 @@ extension MasterCore {
         task: view,
         code: .preempting,
         sentence:
-          "It is next, and what runs at a lower priority is ended on rack \(rack.quoted) to make room for it."
+          "The task is next. Tasks with a lower priority are being preempted for it in rack "
+          + "\(rack.quoted)."
       )
       : Explanation(
         task: view,
         code: .gathering,
         sentence:
-          "It is next, and room for \(view.resources.words) is being gathered for it on rack \(rack)."
+          "The task is next. Rack \(rack) is reserving \(view.resources.words) for it."
       )
   }
 
@@ -176,11 +183,13 @@ extension MasterCore {
     let role = cluster.state.frameworks.role(of: .batch)
     let use = frameworks.use(ofRole: role.name, in: cluster.state.frameworks)
     guard !role.allows(use, and: view.resources) else { return nil }
-    let change = "`reeve roles set \(role.name) --limit` changes that."
+    let change = "Change the limit with `reeve roles set \(role.name) --limit`."
     let sentence =
       role.allows(.zero, and: view.resources)
-      ? "Role \(role.name.quoted) may have \(role.limit.words(limitedBy: role.limit)), and has \(use.words(limitedBy: role.limit)). \(change)"
-      : "It asks for \(view.resources.words), and role \(role.name.quoted) may have \(role.limit.words(limitedBy: role.limit)) in all. \(change)"
+      ? "Role \(role.name.quoted) is limited to \(role.limit.words(limitedBy: role.limit)) and uses "
+        + "\(use.words(limitedBy: role.limit)). \(change)"
+      : "The task requests \(view.resources.words), but role \(role.name.quoted) is limited to "
+        + "\(role.limit.words(limitedBy: role.limit)). \(change)"
     return Explanation(task: view, code: .limit, sentence: sentence)
   }
 
@@ -193,7 +202,8 @@ extension MasterCore {
         task: view,
         code: .reserved,
         sentence:
-          "What role \(role.name.quoted) may still have is kept for \(first(of: shape)), which is before it."
+          "The rest of the limit of role \(role.name.quoted) is reserved for \(first(of: shape)), "
+          + "which is ahead in the queue."
       )
     }
     guard !racks.contains(where: { $0.fitsNow > 0 }),
@@ -205,13 +215,13 @@ extension MasterCore {
     let owner =
       kept.framework == .batch
       ? first(of: kept.shape) : "framework \(cluster.state.frameworks[kept.framework].info.id.text.quoted)"
-    let hint = view.timeLimit == nil ? " With a short enough time limit it could start before." : ""
+    let hint = view.timeLimit == nil ? " With a short enough time limit, this task could start first." : ""
     return Explanation(
       task: view,
       code: .reserved,
       sentence:
-        "Room on rack \(cluster.state.registry[kept.rack].name.quoted) is kept for \(owner), which needs \(kept.resources.words) and "
-        + "is before it.\(hint)"
+        "Rack \(cluster.state.registry[kept.rack].name.quoted) is reserving \(kept.resources.words) "
+        + "for \(owner), which is ahead in the queue.\(hint)"
     )
   }
 
@@ -242,8 +252,8 @@ extension MasterCore {
       task: view,
       code: .offered,
       sentence:
-        "It is next, and what is free is offered to framework \(cluster.state.frameworks[offer.framework].info.id.text.quoted), which has "
-        + "yet to answer."
+        "The task is next, but the free resources are offered to framework "
+        + "\(cluster.state.frameworks[offer.framework].info.id.text.quoted), which hasn't answered yet."
     )
   }
 
@@ -282,9 +292,11 @@ extension MasterCore {
   private static func text(_ view: TaskView) -> String {
     let own = view.placement.units.map { ", \($0.words)" }.joined()
     let antiAffinity = view.placement.antiAffinity
-    return view.resources.words + own + (view.placement.isExclusive ? ", a node for itself" : "")
+    return view.resources.words + own + (view.placement.isExclusive ? ", an exclusive node" : "")
       + (antiAffinity.isEmpty
-        ? "" : ", a \(view.placement.antiAffinityDomain.word) without others of \(antiAffinity.quoted)")
+        ? ""
+        : ", a \(view.placement.antiAffinityDomain.word) without other tasks of the group "
+          + "\(antiAffinity.quoted)")
   }
 }
 
@@ -292,7 +304,7 @@ extension Resources {
   /// The amounts that a limit applies to, in words.
   fileprivate func words(limitedBy limit: Resources) -> String {
     var parts: [String] = []
-    if limit.cpuMillis != .max { parts.append("\(Quantity.text(cpuMillis: cpuMillis)) cpus") }
+    if limit.cpuMillis != .max { parts.append(Quantity.words(cpuMillis: cpuMillis)) }
     if limit.memory != .max { parts.append("\(Quantity.text(bytes: memory)) of memory") }
     if limit.disk != .max { parts.append("\(Quantity.text(bytes: disk)) of disk") }
     return parts.joined(separator: ", ")
@@ -303,10 +315,10 @@ extension QueueOrder {
   /// Describes why other tasks come before a task.
   fileprivate var words: String {
     switch self {
-    case .fcfs: "came before it"
-    case .priority: "before it by priority and submission"
-    case .sjf: "before it by run time and submission"
-    case .fair: "before it by what users have, and submission"
+    case .fcfs: "ordered by submission"
+    case .priority: "ordered by priority and submission"
+    case .sjf: "ordered by run time and submission"
+    case .fair: "ordered by fair share and submission"
     }
   }
 }

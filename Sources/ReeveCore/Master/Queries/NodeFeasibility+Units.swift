@@ -18,13 +18,15 @@ extension NodeFeasibility {
       return Refusal(
         .exceedsLargestNode,
         field: field,
-        "\(unit.words) is more than any \(which) has (most: \(most)). Ask for at most \(most); `reeve nodes -o wide` lists them."
+        "requested \(unit.words), but no \(which) has more than \(most)",
+        hint: "request at most \(most), or list the nodes with `reeve nodes -o wide`"
       )
     }
     return Refusal(
       .exceedsLargestNode,
       field: "\(field).resources",
-      "No \(which) has all of it at once: \(shape.placement.units.words). `reeve nodes -o wide` lists what they have."
+      "no \(which) has all of these together: \(shape.placement.units.words)",
+      hint: "list the nodes with `reeve nodes -o wide`"
     )
   }
 
@@ -32,15 +34,17 @@ extension NodeFeasibility {
     -> Refusal
   {
     let names = Set(nodes.flatMap { $0.units.map(\.name) }).sorted()
-    let there =
+    let known = names.prefix(10).map(\.quoted).joined(separator: ", ")
+    let hint =
       names.isEmpty
-      ? "none has any: `reeve agent --resource \(unit.name)=\(unit.count)` would"
-      : (nearest(to: unit.name, among: names).map { "did you mean \($0.quoted)? There" } ?? "there")
-        + " \(names.count == 1 ? "is" : "are") \(names.prefix(10).map(\.quoted).joined(separator: ", "))"
+      ? "offer it with `reeve agent --resource \(unit.name)=\(unit.count)`"
+      : nearest(to: unit.name, among: names).map { "use \($0.quoted) if you meant that" }
+        ?? "use one of: \(known)"
     return Refusal(
       .noMatchingNode,
       field: field,
-      "No \(which) has the resource \(unit.name.quoted); \(there). `reeve nodes -o wide` lists what nodes have."
+      "no \(which) has the resource \(unit.name.quoted)",
+      hint: hint
     )
   }
 }

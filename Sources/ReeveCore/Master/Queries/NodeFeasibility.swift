@@ -66,20 +66,26 @@ struct NodeFeasibility: Sendable {
     let nodes = zip(registry.racks, racks.rows).flatMap { rack, row in
       row.nodes.values.map { $0.attributes(in: rack.name) }
     }
-    let listed = "`reeve nodes -o wide` lists what nodes have."
+    let listed = "list the nodes with `reeve nodes -o wide`"
     guard let first = constraints.first(where: { !nodes.contains(where: $0.isMet) }) else {
       return Refusal(
         .noMatchingNode,
         field: field,
-        "No node meets all of them at once: \(constraints.words). \(listed)"
+        "no node matches all of these together: \(constraints.words)",
+        hint: listed
       )
     }
     let values = Set(nodes.compactMap { $0[first.attribute] }).sorted()
     let there =
       values.isEmpty
-      ? "there are the attributes \(Self.list(Set(nodes.flatMap(\.names)).sorted()))"
-      : "there \(values.count == 1 ? "is" : "are") \(Self.list(values))"
-    return Refusal(.noMatchingNode, field: field, "No node meets \(first.text.quoted); \(there). \(listed)")
+      ? "known attributes: \(Self.list(Set(nodes.flatMap(\.names)).sorted()))"
+      : "known values: \(Self.list(values))"
+    return Refusal(
+      .noMatchingNode,
+      field: field,
+      "no node matches \(first.text.quoted) (\(there))",
+      hint: listed
+    )
   }
 
   private static func list(_ words: [String]) -> String {

@@ -44,7 +44,8 @@ extension MasterCore {
         throw Refusal(
           .notFound,
           field: "nodes[\(i)]",
-          "There is no node \(name.quoted). `reeve nodes` lists what there is."
+          "node \(name.quoted) not found",
+          hint: "list all nodes with `reeve nodes`"
         )
       }
       if !nodes.contains(node) { nodes.append(node) }

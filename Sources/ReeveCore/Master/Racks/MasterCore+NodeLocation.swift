@@ -107,17 +107,17 @@ extension MasterCore {
   }
 
   var mayMakeRack: Bool { cluster.state.registry.racks.count < settings.racksMax }
-  var tooManyRacks: String { "there are \(settings.racksMax) racks already, the most there may be" }
+  var tooManyRacks: String { "the cluster has reached its limit of \(settings.racksMax) racks" }
 
   func unserved(_ name: String) -> Refusal {
-    let message =
+    let (message, hint) =
       if cluster.state.registry.rack(named: name) != nil {
-        "Rack \(name.quoted) has no rack scheduler at the moment."
+        ("rack \(name.quoted) has no rack scheduler", "start one with `reeve rack`")
       } else if mayMakeRack {
-        "No rack-scheduler process is free for the new rack \(name.quoted): start one with `reeve rack`."
+        ("no rack scheduler is available for the new rack \(name.quoted)", "start one with `reeve rack`")
       } else {
-        "Rack \(name.quoted) is not known, and \(tooManyRacks)."
+        ("rack \(name.quoted) not found, and \(tooManyRacks)", "join an existing rack with --rack")
       }
-    return Refusal(.unavailable, field: "rack", message)
+    return Refusal(.unavailable, field: "rack", message, hint: hint)
   }
 }

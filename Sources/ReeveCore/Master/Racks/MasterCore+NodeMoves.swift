@@ -24,7 +24,8 @@ extension MasterCore {
       throw Refusal(
         .unavailable,
         field: "nodes[\(i)]",
-        "Node \(names[i].quoted) is just on its way to its rack. Try again in a moment."
+        "node \(names[i].quoted) is still connecting to its rack",
+        hint: "try again in a moment"
       )
     }
     for node in nodes where !cluster.state.registry[node].isKept {
@@ -48,7 +49,7 @@ extension MasterCore {
     guard old != rack else { return nil }
     let name = cluster.state.registry[node].name.quoted
     if isOnItsWay(node) {
-      return Refusal(.unavailable, field: "rack", "Node \(name) is just on its way to its rack.")
+      return Refusal(.unavailable, field: "rack", "node \(name) is still connecting to its rack")
     }
     // Two agents with the same name would replace each other forever.
     guard cluster.racks[old].isSynchronized, let status = cluster.racks[old].nodes[node], status.state == .up
@@ -58,10 +59,9 @@ extension MasterCore {
     return Refusal(
       .unavailable,
       field: "node",
-      """
-      An agent at \(status.address) is node \(name) already, in rack \(cluster.state.registry[old].name.quoted): stop it, or \
-      choose another --name.
-      """
+      "node \(name) already exists: its agent at \(status.address) is in rack "
+        + "\(cluster.state.registry[old].name.quoted)",
+      hint: "stop that agent, or choose another --name"
     )
   }
 

@@ -58,14 +58,16 @@ extension MasterCore {
       throw Refusal(
         .notFound,
         field: "rack",
-        "There is no rack \(name.quoted). `reeve racks` lists what there is."
+        "rack \(name.quoted) not found",
+        hint: "list all racks with `reeve racks`"
       )
     }
     guard !cluster.racks[rack].isOwn || cluster.racks[rack].session == nil else {
       throw Refusal(
         .conflict,
         field: "rack",
-        "Rack \(name.quoted) belongs to \(cluster.racks[rack].address) by name: stop that process, or start it without the name."
+        "rack \(name.quoted) is bound by name to the rack scheduler at \(cluster.racks[rack].address)",
+        hint: "stop that process, or start it without the name"
       )
     }
     if cluster.racks[rack].session != nil, cluster.racks[rack].address == address { return 0 }
@@ -74,8 +76,8 @@ extension MasterCore {
       throw Refusal(
         .notFound,
         field: "address",
-        "No rack-scheduler process at \(address.quoted) is there to take it. "
-          + (there.isEmpty ? "None is: start one with `reeve rack`." : "There are: \(there).")
+        "no free rack scheduler found at \(address.quoted)",
+        hint: there.isEmpty ? "start one with `reeve rack`" : "use one of: \(there)"
       )
     }
     serve(name, standby.hello, on: standby.session, byOrder: true, at: now, into: &effects)

@@ -16,7 +16,9 @@ extension MasterCore {
       guard let rack = cluster.state.registry.rack(named: hello.rack),
         cluster.state.registry[rack].incarnation == hello.incarnation
       else {
-        return effects.append(.refuseRack(session, "rack \(hello.rack) has another rack scheduler by now"))
+        return effects.append(
+          .refuseRack(session, "rack \(hello.rack) was assigned to another rack scheduler")
+        )
       }
       serve(hello.rack, hello, on: session, at: now, into: &effects)
     }
@@ -31,7 +33,7 @@ extension MasterCore {
     }
     let holder = cluster.racks[rack]
     guard holder.session != nil, holder.isOwn, holder.address != hello.address else { return nil }
-    return "rack \(hello.rack) is served by \(holder.address), which has it by name, too"
+    return "rack \(hello.rack) is already served by \(holder.address), which was started with the same name"
   }
 
   /// Assigns racks without a rack scheduler to standbys. Running tasks continue, because agents follow the

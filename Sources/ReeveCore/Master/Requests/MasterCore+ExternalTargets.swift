@@ -29,8 +29,9 @@ extension MasterCore {
       throw Refusal(
         .cycle,
         field: "tasks[\(external.entry)].after",
-        "it waits for \(external.description.quoted), and that, perhaps by way of others, for all of job \(spec.id.text.quoted), to which "
-          + "it is added: each would wait for the other. Remove this dependency."
+        "dependency cycle: the task depends on \(external.description.quoted), which depends on the "
+          + "whole job \(spec.id.text.quoted)",
+        hint: "remove this dependency"
       )
     }
   }
@@ -48,8 +49,9 @@ extension MasterCore {
     throw Refusal(
       .invalid,
       field: "tasks[\(external.entry)].after",
-      "\(spec.taskNames[Int(external.entry)].quoted) is to wait for \(external.description.quoted) task by task: both have to be "
-        + "arrays of as many tasks (here \(sizes))."
+      "\(spec.taskNames[Int(external.entry)].quoted) can't depend on \(external.description.quoted) "
+        + "task by task (sizes: \(sizes))",
+      hint: "use two arrays of the same size"
     )
   }
 }
@@ -121,7 +123,8 @@ private struct TargetFinder {
     throw Refusal(
       .unknownDependency,
       field: "tasks[\(external.entry)].after",
-      "it waits for \(name.quoted) of job \(jobs[head].spec.id.text.quoted), which has no such task."
+      "task \(name.quoted) not found in job \(jobs[head].spec.id.text.quoted)",
+      hint: "list its tasks with `reeve ps \(jobs[head].spec.id)`"
     )
   }
 
@@ -140,7 +143,8 @@ private struct TargetFinder {
     throw Refusal(
       .unknownDependency,
       field: "tasks[\(external.entry)].after",
-      "it waits for job \(id.text.quoted), which there is not."
+      "job \(id.text.quoted) not found",
+      hint: "submit that job first, or list all jobs with `reeve ps --all`"
     )
   }
 
@@ -160,8 +164,9 @@ private struct TargetFinder {
       .unknownDependency,
       field: "tasks[\(external.entry)].after",
       arrays.isEmpty
-        ? "it waits for tasks of an array of job \(id.text.quoted), which has none."
-        : "it waits for tasks of an array of job \(id.text.quoted), which has several: say which, as \(id)/ARRAY."
+        ? "job \(id.text.quoted) has no array"
+        : "job \(id.text.quoted) has several arrays",
+      hint: arrays.isEmpty ? "depend on the whole job instead" : "name one as \(id)/ARRAY"
     )
   }
 }

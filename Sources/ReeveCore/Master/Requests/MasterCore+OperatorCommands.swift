@@ -90,7 +90,7 @@ extension MasterCore {
     throw Refusal(
       .conflict,
       field: "job",
-      "Job \"\(selector.job)\" is the tasks of a framework, which alone does them again."
+      "job \"\(selector.job)\" belongs to a framework, so only the framework can retry its tasks"
     )
   }
 
@@ -130,14 +130,15 @@ extension MasterCore {
       throw Refusal(
         .invalid,
         field: "job",
-        "\(selector.description.quoted) is not a whole job, and only that is closed. Name the job alone."
+        "\(selector.description.quoted) isn't a whole job",
+        hint: "name only the job to close it"
       )
     }
     guard cluster.state.jobs.open(head) != nil else {
       throw Refusal(
         .conflict,
         field: "job",
-        "Job \"\(selector.job)\" is not an open one: nothing can be added to it."
+        "job \"\(selector.job)\" wasn't submitted with --open, so it can't be closed"
       )
     }
     return head

@@ -25,7 +25,8 @@ extension MasterCore {
     throw Refusal(
       .denied,
       field: field,
-      "job \(id.text.quoted) belongs to \(owner.quoted), and you are \(user.quoted). Choose another ID."
+      "job \(id.text.quoted) belongs to \(owner.quoted), and you are \(user.quoted)",
+      hint: "choose another ID"
     )
   }
 
@@ -54,7 +55,8 @@ extension MasterCore {
       return Refusal(
         .denied,
         field: "inputs",
-        "the input \(input.quoted) is data of job \(id.text.quoted), which \(problem). Use data of your own jobs."
+        "the input \(input.quoted) is data of job \(id.text.quoted), which \(problem)",
+        hint: "use data of your own jobs"
       )
     }
     return nil

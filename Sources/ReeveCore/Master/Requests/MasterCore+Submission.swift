@@ -32,7 +32,8 @@ extension MasterCore {
       throw Refusal(
         .unknownDependency,
         field: "tasks[\(external.entry)].after",
-        "it waits for job \(spec.id.text.quoted), which there is not."
+        "job \(spec.id.text.quoted) not found",
+        hint: "submit that job first, or list all jobs with `reeve ps --all`"
       )
     }
     return spec
@@ -87,7 +88,8 @@ extension MasterCore {
       throw Refusal(
         .conflict,
         field: "id",
-        "A job \"\(spec.id)\" exists already and is not the same. Choose another ID, or leave it out."
+        "job \"\(spec.id)\" already exists with different settings",
+        hint: "choose another ID, or leave it out"
       )
     }
     return true
@@ -100,7 +102,8 @@ extension MasterCore {
       throw Refusal(
         .conflict,
         field: "job",
-        "Job \"\(spec.id)\" is not an open one. Tasks can be added to a job that was submitted with --open."
+        "job \"\(spec.id)\" isn't open",
+        hint: "submit a job with --open to add tasks later"
       )
     }
     if let part = open.part(named: spec.addition) {
@@ -108,22 +111,24 @@ extension MasterCore {
       throw Refusal(
         .conflict,
         field: "addition",
-        "Other tasks were added to job \"\(spec.id)\" as \(spec.addition.quoted). Choose another name for these."
+        "other tasks were already added to job \"\(spec.id)\" as \(spec.addition.quoted)",
+        hint: "choose another name for these tasks"
       )
     }
     guard open.isOpen else {
       throw Refusal(
         .conflict,
         field: "job",
-        "Job \"\(spec.id)\" is closed: nothing can be added to it any more. Submit the tasks as a job of their own."
+        "job \"\(spec.id)\" is closed",
+        hint: "submit the tasks as a new job"
       )
     }
     if let taken = takenName(among: spec, open) {
       throw Refusal(
         .duplicate,
         field: "tasks[\(taken)].id",
-        "Job \"\(spec.id)\" has a task \(spec.taskNames[taken].quoted) already, or one that would be called so. Choose another "
-          + "id."
+        "task \(spec.taskNames[taken].quoted) already exists in job \"\(spec.id)\"",
+        hint: "choose another ID"
       )
     }
     return false
@@ -147,20 +152,25 @@ extension MasterCore {
     Refusal(
       .conflict,
       field: "job",
-      "Job \"\(id)\" is the tasks of a framework, which alone adds to it. `reeve frameworks` lists them; `reeve frameworks "
-        + "remove \(id)` ends one."
+      "job \"\(id)\" belongs to a framework, so only the framework can add tasks",
+      hint: "choose another ID, or remove the framework with `reeve frameworks remove \(id)`"
     )
   }
 
   func noJob(_ id: String) -> Refusal {
-    Refusal(.notFound, field: "job", "There is no job \(id.quoted). `reeve ps --all` lists what there is.")
+    Refusal(
+      .notFound,
+      field: "job",
+      "job \(id.quoted) not found",
+      hint: "list all jobs with `reeve ps --all`"
+    )
   }
 
   static let diskLow = Refusal(
     .unavailable,
     field: "disk",
-    "The master's disk is nearly full, or its etcd: until there is room it takes nothing new and starts nothing. What runs "
-      + "goes on. Make room on the file system of the master's data directory, or in etcd, then try again."
+    "the master's disk or its etcd is nearly full, so no jobs are accepted or started",
+    hint: "free space in the master's data directory or in etcd, and try again; running tasks continue"
   )
 
   /// Finds a task that fits no node. `nil`: all tasks fit, or no node is known yet.
@@ -170,7 +180,7 @@ extension MasterCore {
     for (t, template) in spec.templates.enumerated() {
       let task = spec.taskTemplates.firstIndex(of: UInt32(t)) ?? 0
       guard var refusal = neverFits(template, field: "tasks[\(task)]", &nodes) else { continue }
-      refusal.message += " If such nodes will come, say --allow-pending."
+      refusal.hint += "; to wait for such a node, use --allow-pending"
       return refusal
     }
     return nil

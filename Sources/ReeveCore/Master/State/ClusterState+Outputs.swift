@@ -63,8 +63,8 @@ struct ReferredValues {
     let bytes = values.reduce(0) { $0 + $1.value.utf8.count }
     guard bytes > Limits.referredBytes, let first = values.first else { return values }
     let problem =
-      "The values to which it refers have \(bytes) bytes, more than the \(Limits.referredBytes) that the system takes as "
-      + "arguments of a program. Pass them in files."
+      "The values that the task refers to have \(bytes) bytes, but the limit for arguments is "
+      + "\(Limits.referredBytes). Pass them in files."
     return [ReferredOutput(name: first.name, problem: problem)]
   }
 }
@@ -98,7 +98,8 @@ extension ClusterState {
         let task = jobs[target.job].name(at: place).quoted
         return ReferredOutput(
           name: reference.name,
-          problem: "It refers to %{\(reference.name)}, and task \(task) has not set \(reference.key.quoted)."
+          problem: "The task refers to %{\(reference.name)}, but task \(task) didn't set "
+            + "\(reference.key.quoted)."
         )
       }
       values.append(value)
@@ -108,8 +109,8 @@ extension ClusterState {
         return ReferredOutput(
           name: reference.name,
           problem:
-            "It refers to %{\(reference.name)}, whose values have more than the \(Limits.argumentBytes) bytes that the "
-            + "system takes as an argument. Pass them in files."
+            "The values of %{\(reference.name)} exceed the limit of \(Limits.argumentBytes) bytes "
+            + "for one argument. Pass them in files."
         )
       }
     }

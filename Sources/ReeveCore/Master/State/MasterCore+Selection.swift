@@ -44,7 +44,12 @@ extension MasterCore {
   /// Adds matching tasks with an attempt on a node. Only active attempts are searched, because they are few.
   func select(_ selector: TaskSelector, on node: String, onto page: inout TaskPage) throws(Refusal) {
     guard let number = cluster.state.registry.node(named: node) else {
-      throw Refusal(.notFound, field: "node", "There is no node \(node.quoted). `reeve nodes` lists them.")
+      throw Refusal(
+        .notFound,
+        field: "node",
+        "node \(node.quoted) not found",
+        hint: "list all nodes with `reeve nodes`"
+      )
     }
     let wanted = try selector.job.isEmpty ? nil : places(of: selector)
     let there = cluster.state.active.lazy.filter { [last = page.last] task, attempt in
@@ -125,8 +130,8 @@ extension MasterCore {
     throw Refusal(
       .notFound,
       field: "task",
-      "Job \"\(cluster.state.jobs[head].spec.id)\" has no task \"\(name)\". "
-        + "`reeve ps \(state.jobs[head].spec.id)` lists them."
+      "task \"\(name)\" not found in job \"\(cluster.state.jobs[head].spec.id)\"",
+      hint: "list its tasks with `reeve ps \(state.jobs[head].spec.id)`"
     )
   }
 
@@ -140,8 +145,9 @@ extension MasterCore {
         .notFound,
         field: "task",
         arrays.isEmpty
-          ? "Job \"\(id)\" has no array. Name a task as \(id)/TASK; `reeve ps \(id)` lists them."
-          : "Job \"\(id)\" has several arrays: say which, as \(id)/ARRAY.INDEX."
+          ? "job \"\(id)\" has no array"
+          : "job \"\(id)\" has several arrays",
+        hint: arrays.isEmpty ? "name a task as \(id)/TASK" : "name a task as \(id)/ARRAY.INDEX"
       )
     }
     return (arrays[0].part, try places(ranges, of: arrays[0].array, in: arrays[0].part))
@@ -161,7 +167,8 @@ extension MasterCore {
         throw Refusal(
           .notFound,
           field: "task",
-          "Job \"\(cluster.state.jobs[number].spec.id)\" has no task of index \(indices)."
+          "index \(indices) not found in job \"\(cluster.state.jobs[number].spec.id)\"",
+          hint: "list its tasks with `reeve ps \(cluster.state.jobs[number].spec.id)`"
         )
       }
       found.append(start + elements.lowerBound..<start + elements.upperBound)
@@ -245,29 +252,36 @@ extension MasterCore {
   func meansNothing(_ what: TaskSelector) -> Refusal {
     var narrowed: [String] = []
     if let state = what.state { narrowed.append("is \(state)") }
-    if let label = what.label { narrowed.append("bears the label \(label.name)=\(label.value)") }
-    if let user = what.user { narrowed.append("is of user \(user)") }
+    if let label = what.label { narrowed.append("has the label \(label.name)=\(label.value)") }
+    if let user = what.user { narrowed.append("belongs to the user \(user)") }
     if narrowed.isEmpty {
-      return Refusal(.notFound, field: "task", "\(what.description.quoted) has no task.")
+      return Refusal(.notFound, field: "task", "\(what.description.quoted) has no tasks")
     }
     let place = what.job.isEmpty ? "" : " of \(what.description.quoted)"
     return Refusal(
       .notFound,
       field: "task",
-      "No task\(place) \(narrowed.joined(separator: " and ")). `reeve ps` shows what there is."
+      "no task\(place) \(narrowed.joined(separator: " and "))",
+      hint: "list the jobs with `reeve ps`"
     )
   }
 
   func severalTasks(_ what: TaskSelector, _ runs: [TaskRange]) -> Refusal {
     guard let first = runs.first, let job = cluster.state.jobs.number(of: first.first) else {
-      return Refusal(.notFound, field: "task", "No task is meant by \(what.description.quoted).")
+      return Refusal(
+        .notFound,
+        field: "task",
+        "no task matches \(what.description.quoted)",
+        hint: "list the jobs with `reeve ps`"
+      )
     }
     let example = cluster.state.jobs[job].name(at: cluster.state.jobs[job].place(first.first))
     return Refusal(
       .invalid,
       field: "task",
-      "\(what.description.quoted) is \(runs.taskCount) tasks: say which, such as \(cluster.state.jobs[job].spec.id)/\(example). "
-        + "`reeve ps \(state.jobs[job].spec.id)` lists them."
+      "\(what.description.quoted) selects \(runs.taskCount) tasks",
+      hint: "name one, such as \(cluster.state.jobs[job].spec.id)/\(example), or list them with `reeve "
+        + "ps \(state.jobs[job].spec.id)`"
     )
   }
 }

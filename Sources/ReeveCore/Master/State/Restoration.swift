@@ -45,12 +45,12 @@ package struct Restoration: Sendable {
 
   /// Returns the state, and the time of its last journal entry. Must be called last.
   package mutating func finish() throws(SnapshotFlaw) -> (state: ClusterState, wall: WallTime) {
-    guard let head else { throw SnapshotFlaw("it has no head") }
+    guard let head else { throw SnapshotFlaw("the header is missing") }
     guard jobs.jobs.count == head.jobCount, jobs.taskCount == head.taskCount, active.count == head.activeCount
     else {
       throw SnapshotFlaw(
-        "it has \(jobs.jobs.count) jobs, \(jobs.taskCount) tasks and \(active.count) active ones, where its head says "
-          + "\(head.jobCount), \(head.taskCount) and \(head.activeCount)"
+        "it has \(jobs.jobs.count) jobs, \(jobs.taskCount) tasks and \(active.count) active tasks, "
+          + "but its header says \(head.jobCount), \(head.taskCount) and \(head.activeCount)"
       )
     }
     for (job, reason, wall) in closed { jobs.close(job, reason, at: wall) }
@@ -72,7 +72,7 @@ package struct Restoration: Sendable {
   }
 
   private mutating func take(_ head: SnapshotHead) throws(SnapshotFlaw) {
-    guard self.head == nil else { throw SnapshotFlaw("it has two heads") }
+    guard self.head == nil else { throw SnapshotFlaw("it has two headers") }
     guard head.term.rawValue < 1 << 24, head.nextAttempt >= 1, head.nextAttempt < 1 << 40 else {
       throw SnapshotFlaw("attempt \(head.term).\(head.nextAttempt) is out of range")
     }
@@ -134,7 +134,7 @@ package struct Restoration: Sendable {
     else { throw SnapshotFlaw("job \(job.number) \"\(job.spec.id)\" does not follow \(jobs.jobs.count)") }
     var new = Job(job, head: head, framework: frameworks.framework(ofJob: head))
     guard new.restore(saved) else {
-      throw SnapshotFlaw("job \(job.number) has not \(new.count) tasks, or ends of others")
+      throw SnapshotFlaw("job \(job.number) doesn't have \(new.count) tasks, or has results of other tasks")
     }
     for (external, target) in zip(job.spec.externalDependencies, job.externalTargets) {
       guard isTarget(target, of: new, external) else {
@@ -146,7 +146,7 @@ package struct Restoration: Sendable {
         "job \(job.number) ended at \(new.ended) with \(new.counts.unfinished) unfinished tasks"
       )
     }
-    guard jobs.append(new) else { throw SnapshotFlaw("two jobs are called \"\(job.spec.id)\"") }
+    guard jobs.append(new) else { throw SnapshotFlaw("duplicate job ID \"\(job.spec.id)\"") }
     if saved.closed != .none { closed.append((job.number, saved.closedFor, saved.closed)) }
     templates.append(contentsOf: job.templates)
   }
@@ -191,7 +191,7 @@ package struct Restoration: Sendable {
   private mutating func take(_ row: NumberedTask<RetryState>) throws(SnapshotFlaw) {
     guard let job = jobs.number(of: row.task), !jobs[job].states[jobs[job].place(row.task)].isTerminal,
       retryStates[row.task] == nil
-    else { throw SnapshotFlaw("task \(row.task) cannot have been through anything") }
+    else { throw SnapshotFlaw("task \(row.task) can't have a retry state") }
     retryStates[row.task] = row.value
   }
 
@@ -205,14 +205,14 @@ package struct Restoration: Sendable {
   private mutating func take(_ row: NumberedTask<UnacknowledgedEnd>) throws(SnapshotFlaw) {
     guard let job = jobs.number(of: row.task), jobs[job].framework != .batch,
       jobs[job].states[jobs[job].place(row.task)].isTerminal, frameworks.unacknowledged[row.task] == nil
-    else { throw SnapshotFlaw("task \(row.task) has no end that a framework waits for") }
+    else { throw SnapshotFlaw("task \(row.task) has no result that a framework waits for") }
     frameworks.noteEnd(row.task, row.value, of: jobs[job].framework)
   }
 
   private mutating func take(_ row: NumberedTask<TaskOutputs>) throws(SnapshotFlaw) {
     guard let job = jobs.number(of: row.task), jobs[job].states[jobs[job].place(row.task)] == .succeeded,
       outputs[row.task] == nil
-    else { throw SnapshotFlaw("task \(row.task) cannot have set anything") }
+    else { throw SnapshotFlaw("task \(row.task) can't have output values") }
     outputs[row.task] = row.value
   }
 
@@ -226,13 +226,13 @@ package struct Restoration: Sendable {
       if state.jobs.jobs[i].counts[.blocked] > 0 { try checkBlocked(state.jobs.jobs[i], state) }
     }
     guard held == active.count else {
-      throw SnapshotFlaw("\(held) tasks have an attempt, and \(active.count) are told of")
+      throw SnapshotFlaw("\(held) tasks have an attempt, but \(active.count) attempts are listed")
     }
   }
 
   private func checkBlocked(_ job: Job, _ state: ClusterState) throws(SnapshotFlaw) {
     for place in 0..<job.count where job.states[place] == .blocked && state.isReady(place, of: job.number) {
-      throw SnapshotFlaw("task \(job.task(place)) is blocked and waits for nothing")
+      throw SnapshotFlaw("task \(job.task(place)) is blocked without a dependency")
     }
   }
 }

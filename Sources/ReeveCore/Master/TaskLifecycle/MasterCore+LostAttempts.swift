@@ -193,7 +193,8 @@ extension MasterCore {
       let refusal = Refusal(
         .notFound,
         field: "node",
-        "There is no node \"\(name)\". `reeve nodes` lists what there is."
+        "node \"\(name)\" not found",
+        hint: "list all nodes with `reeve nodes`"
       )
       return effects.append(.forgotten(request, .failure(refusal)))
     }
@@ -201,7 +202,8 @@ extension MasterCore {
       let refusal = Refusal(
         .conflict,
         field: "node",
-        "Node \"\(name)\" is not lost. Stop its agent, and forget it once `reeve nodes` says so."
+        "node \"\(name)\" isn't lost",
+        hint: "stop its agent, and wait until `reeve nodes` shows it as lost"
       )
       return effects.append(.forgotten(request, .failure(refusal)))
     }

@@ -59,7 +59,7 @@ extension RackCore {
       until: now + rest,
       rest: rest,
       because:
-        "\(FailureTracker.streakMax) tasks in a row failed there and not elsewhere: \(end.reason.code)\(status)"
+        "\(FailureTracker.streakMax) tasks in a row failed only on this node: \(end.reason.code)\(status)"
     )
     dropReservations(on: node)
     takeBackUnstarted(on: node)
