@@ -283,7 +283,7 @@ let package = Package(
     ),
     .testTarget(
       name: "ReeveJobFileTests",
-      dependencies: ["ReeveModel", "ReeveJobFile"],
+      dependencies: ["ReeveModel", "ReeveJobFile", "ReeveTestSupport"],
       swiftSettings: tests
     ),
     .testTarget(

@@ -22,7 +22,7 @@ extension ClusterTests {
           let listed = try await cluster.reeve("nodes").stdout.split(separator: "\n").map(String.init)
           return listed.contains { line in
             line.hasPrefix("node-0") && line.contains("failing")
-              && line.contains("5 tasks in a row failed there and not elsewhere: exit-code 1")
+              && line.contains("5 tasks in a row failed only on this node: exit-code 1")
           }
         }
         let waited = try await cluster.reeve("wait", "many")

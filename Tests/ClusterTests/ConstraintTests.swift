@@ -21,7 +21,9 @@ extension ClusterTests.ParallelTests {
         let none = try await cluster.reeve("submit", "--json", "--constraint", "zone=c", "--", "x")
         let refusal = try none.error()
         #expect(none.status == 3 && refusal.code == "no-matching-node", "\(none)")
-        #expect(refusal.field == "tasks[0].constraints" && refusal.message.contains(#"there are "a", "b""#))
+        #expect(
+          refusal.field == "tasks[0].constraints" && refusal.message.contains(#"known values: "a", "b""#)
+        )
         let later = ["submit", "--id", "later", "--constraint", "zone=c", "--allow-pending", "-q", "--", "x"]
         #expect(try await cluster.reeve(later).status == 0)
         let why = try await cluster.reeve("explain", "later").stdout

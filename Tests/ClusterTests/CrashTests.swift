@@ -139,7 +139,7 @@ extension ClusterTests {
           kill(master, SIGCONT)
         }
         try await check(cluster)
-        #expect(!cluster.log("node-0").contains("a slot is lost"), "\(cluster.log("node-0"))")
+        #expect(!cluster.log("node-0").contains("task slot unusable"), "\(cluster.log("node-0"))")
       }
     }
 

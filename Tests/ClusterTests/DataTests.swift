@@ -57,7 +57,7 @@ extension ClusterTests.ParallelTests {
           "p"
         )
         #expect(linked.status == 125, "\(linked)")
-        #expect(try await cluster.reeve("show", "linked/ln").stdout.contains("links are not followed"))
+        #expect(try await cluster.reeve("show", "linked/ln").stdout.contains("links aren't followed"))
         let missing = try await cluster.reeve("run", "--id", "missing", "--input", "none:such", "--", "true")
         #expect(missing.status == 125 && missing.stderr.contains("none:such"), "\(missing)")
       }

@@ -70,7 +70,7 @@ extension ClusterTests.ParallelTests {
           #expect(ended.stdout == "added to job survey: 1 task\(known)\n", "\(ended)")
         }
         let taken = try await cluster.reeve("submit", "--job", "survey", "--name", "join", "--", "true")
-        #expect(taken.status == 3 && taken.stderr.contains("has a task \"join\" already"), "\(taken)")
+        #expect(taken.status == 3 && taken.stderr.contains(#"task "join" already exists"#), "\(taken)")
         try await waitUntil("what was added has ended") { try await cluster.job("survey").pending == 0 }
         #expect(try await cluster.reeve("close", "survey").stdout == "closed 1 job of 5 tasks\n")
         #expect(try await cluster.reeve("wait", "-q", "survey").status == 0)

@@ -32,7 +32,7 @@ extension ClusterTests.ParallelTests {
           try await cluster.reeve("submit", "--", "true").status == 0
         }
         #expect(try await cluster.reeve("run", "--", "echo", "on").stdout == "on\n")
-        #expect(cluster.log("master").contains("the disk has room again"))
+        #expect(cluster.log("master").contains("disk space recovered"))
       }
     }
 

@@ -57,7 +57,10 @@ extension ClusterTests.ParallelTests {
         let shown = try await cluster.reeve("show", "study/report", "--json")
         #expect(shown.stdout.contains(#""message": "not run: prepare failed (exit code 3)""#), "\(shown)")
         let explained = try await cluster.reeve("explain", "study/report")
-        #expect(explained.stdout.contains("It was not run: prepare failed (exit code 3)."), "\(explained)")
+        #expect(
+          explained.stdout.contains("The task was not run: prepare failed (exit code 3)."),
+          "\(explained)"
+        )
       }
     }
 

@@ -31,7 +31,7 @@ extension ClusterTests.ParallelTests {
         try Data("reeve fence 1\nabc\n7.3\n".utf8).write(to: URL(fileURLWithPath: "\(own)/fence"))
         let agent = try cluster.begin("agent", "--name", "moved", "--data", data)
         defer { agent.endNow() }
-        try await waitUntil("it says so") { agent.stderr.contains("belong to cluster abc") }
+        try await waitUntil("it says so") { agent.stderr.contains("belongs to cluster abc") }
         #expect(try await !cluster.reeve("nodes").stdout.contains("moved"))
       }
     }
@@ -43,7 +43,7 @@ extension ClusterTests.ParallelTests {
         try FileManager.default.createDirectory(atPath: own, withIntermediateDirectories: true)
         try Data("reeve fence 2\n".utf8).write(to: URL(fileURLWithPath: "\(own)/fence"))
         let agent = try await cluster.reeve("agent", "--name", "damaged", "--data", data)
-        #expect(agent.status == 3 && agent.stderr.contains("damaged, or of a newer Reeve"), "\(agent)")
+        #expect(agent.status == 3 && agent.stderr.contains("damaged or from a newer version"), "\(agent)")
       }
     }
   }

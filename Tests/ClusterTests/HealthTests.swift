@@ -42,7 +42,7 @@ extension ClusterTests {
         try await waitUntil("it is explained") {
           let why = try await cluster.reeve("explain", "next")
           return why.stdout.contains("next/true is pending: unhealthy")
-            && why.stdout.contains("the only node that could take it is unhealthy")
+            && why.stdout.contains("the only suitable node is unhealthy")
         }
         // The task that ran there was left alone.
         #expect(try await cluster.job("long").running == 1)
@@ -67,7 +67,7 @@ extension ClusterTests {
           "200ms"
         )
         try await waitUntil("it is unhealthy") {
-          try await row("node-0", cluster) == ["unhealthy", "the health check did not end within 200 ms"]
+          try await row("node-0", cluster) == ["unhealthy", "the health check timed out after 200 ms"]
         }
         try await waitUntil("there were several") { cluster.lines("probes").count >= 5 }
         let probes = Processes.mentioning("987654").filter { Processes.describe($0).contains("(sleep ") }

@@ -221,7 +221,7 @@ extension ClusterTests.ParallelTests {
           }
         }
         let wrong = await answer(toRack: 2)
-        #expect(wrong?.code == .unavailable && wrong?.message.contains("does not serve rack 2") == true)
+        #expect(wrong?.code == .unavailable && wrong?.message.contains("doesn't serve rack 2") == true)
         #expect(await answer(toRack: 1) == nil)
       }
     }

@@ -100,7 +100,7 @@ extension ClusterTests.ParallelTests {
           (request.invitation, request.secret) = (invitation.id, invitation.secret)
           (request.node, request.publicKey) = ("node-0", Data(ProcessKey().publicBytes))
           let taken = await #expect(throws: RPCError.self) { try await access.join(request) }
-          #expect(taken?.message.contains("already has a node") == true)
+          #expect(taken?.message.contains("already exists") == true)
           // The second request is one whose first answer was lost.
           request.node = "d"
           for _ in 0..<2 { _ = try await access.join(request) }

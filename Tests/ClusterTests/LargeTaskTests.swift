@@ -39,7 +39,7 @@ extension ClusterTests.ParallelTests {
         #expect(shown.id == "far/b")
         for verb in ["show", "logs"] {
           let missing = try await cluster.reeve(verb, "@k=w")
-          #expect(missing.status == 4 && missing.stderr.contains(#"No task is meant by "@k=w""#))
+          #expect(missing.status == 4 && missing.stderr.contains(#"no task matches "@k=w""#))
         }
       }
     }

@@ -14,7 +14,7 @@ extension ClusterTests {
         let script = "head -c 200000000 /dev/zero | tail -n 1 | wc -c; exit ${PIPESTATUS[1]}"
         let free = try await cluster.reeve("run", "--", "bash", "-c", script)
         #expect(free.status == 0 && free.stdout == "200000000\n", "\(free)")
-        guard !cluster.log("node-0").contains("may take more than they ask for") else {
+        guard !cluster.log("node-0").contains("task limits not enforced") else {
           print("skipped: no control groups can be made here")
           return
         }
@@ -94,12 +94,12 @@ extension ClusterTests {
       try await TemporaryCluster.prepare { cluster in
         let closed = try await cluster.reeve("up", "--data", cluster.data, "--run-as", "nobody")
         #expect(
-          closed.status == 3 && closed.stderr.contains("may not enter \(cluster.directory)"),
+          closed.status == 3 && closed.stderr.contains("can't enter \(cluster.directory)"),
           "\(closed)"
         )
         chmod(cluster.directory, 0o755)
         let hidden = try await cluster.reeve("up", "--data", cluster.data, "--private-tmp")
-        #expect(hidden.status == 3 && hidden.stderr.contains("outside of /tmp"), "\(hidden)")
+        #expect(hidden.status == 3 && hidden.stderr.contains("outside /tmp"), "\(hidden)")
         try await cluster.start("--run-as", "nobody")
         let script = """
           id -un; echo "$USER"; echo > kept && echo also >> /dev/stderr

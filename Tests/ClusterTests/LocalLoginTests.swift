@@ -67,7 +67,10 @@ extension ClusterTests.ParallelTests {
           "ps",
           environment: ["REEVE_TOKEN_FILE": "", "REEVE_LOGIN_SOCKET": socket]
         )
-        #expect(outside.status == 5 && outside.stderr.contains("no running task"), "\(outside)")
+        #expect(
+          outside.status == 5 && outside.stderr.contains("doesn't belong to a running task"),
+          "\(outside)"
+        )
       }
     }
 

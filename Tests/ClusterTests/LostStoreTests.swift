@@ -54,7 +54,7 @@ extension ClusterTests {
         try remove("snapshots", of: cluster)
 
         let up = try await cluster.reeve("up", "--data", cluster.data)
-        #expect(up.status == 6 && up.stderr.contains("Put the latest files back"), "\(up)")
+        #expect(up.status == 6 && up.stderr.contains("restore the latest files"), "\(up)")
         #expect(up.stderr.contains("reeve store reset --data \(cluster.data)"), "\(up)")
         let reset = try await cluster.reeve("store", "reset", "--yes", "--data", cluster.data)
         #expect(reset.status == 0 && reset.stdout.contains("1 task ended"), "\(reset)")

@@ -119,7 +119,7 @@ extension ClusterTests {
         #expect(try await settled(cluster)[0].address == wanted)
         let nobody = try await cluster.reeve("masters", "promote", "127.0.0.1:1")
         #expect(
-          nobody.status == 4 && nobody.stderr.contains("No master stands by at \"127.0.0.1:1\""),
+          nobody.status == 4 && nobody.stderr.contains(#"no standby master found at "127.0.0.1:1""#),
           "\(nobody)"
         )
         guard store == .files else { return }
@@ -151,7 +151,7 @@ extension ClusterTests {
         _ = try cluster.write("", to: "fails-\(pid)")
         let ended = try await cluster.reeve("run", "--", "echo", "on")
         #expect(ended.status == 0 && ended.stdout == "on\n", "\(ended)")
-        #expect(kill(pid, 0) != 0 && cluster.log("master").contains("the journal cannot be written"))
+        #expect(kill(pid, 0) != 0 && cluster.log("master").contains("journal write failed"))
       }
     }
 

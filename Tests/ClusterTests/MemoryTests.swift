@@ -19,7 +19,7 @@ extension ClusterTests.ParallelTests {
           "run", "--id", "jump", "--memory", "32MiB", "--memory-max", "300MiB", "--", "bash", "-c", jump,
         ])
         #expect(jumped.status == 0 && jumped.stdout.hasSuffix("100000000\n"), "\(jumped)")
-        guard !cluster.log("node-0").contains("may take more than they ask for") else {
+        guard !cluster.log("node-0").contains("task limits not enforced") else {
           return print("skipped: no control groups can be made here")
         }
         #expect(

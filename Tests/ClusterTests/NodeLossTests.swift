@@ -19,14 +19,14 @@ extension ClusterTests.ParallelTests {
           try await waitUntil("it runs") { try await cluster.job(id).state == "running" }
         }
         let early = try await cluster.reeve("nodes", "forget", "far")
-        #expect(early.status == 3 && early.stderr.contains("is not lost"), "\(early)")
+        #expect(early.status == 3 && early.stderr.contains("isn't lost"), "\(early)")
 
         first.endNow()
         try await waitUntil("it waits", within: .seconds(40)) {
           try await cluster.task("patient/sh").phase == "waiting for its node"
         }
         let files = try await cluster.reeve("get", "patient")
-        #expect(files.status == 6 && files.stderr.contains("on node \"far\", which is lost"), "\(files)")
+        #expect(files.status == 6 && files.stderr.contains(#"the lost node "far""#), "\(files)")
         let second = try cluster.begin(own)
         try await waitUntil("it goes on") { try await cluster.task("patient/sh").phase == "running" }
         #expect(try await cluster.task("patient/sh").attempts == 1)

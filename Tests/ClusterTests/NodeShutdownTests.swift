@@ -85,7 +85,7 @@ extension ClusterTests.ParallelTests {
         for pid in try processes(of: "node-0", cluster) { kill(pid, SIGTERM) }
         #expect(try await cluster.reeve("wait", "-q", "once").status != 0)
         let task = try await cluster.task("once/sleep")
-        #expect(task.reason == "node-lost" && task.message == "Its node was shut down.", "\(task)")
+        #expect(task.reason == "node-lost" && task.message == "The node was shut down.", "\(task)")
       }
     }
 
@@ -139,12 +139,12 @@ extension ClusterTests.ParallelTests {
           "-c",
           line
         )
-        guard !cluster.log("node-0").contains("may take more than they ask for") else {
+        guard !cluster.log("node-0").contains("task limits not enforced") else {
           return print("skipped: no control groups can be made here")
         }
         let task = try await cluster.task("pipe/sh")
         #expect(ended.status != 0 && task.state == "failed" && task.reason == "out-of-memory", "\(task)")
-        let named = geteuid() == 0 ? "Its process tail (process " : "was killed"
+        let named = geteuid() == 0 ? "Process tail (process " : "was killed"
         #expect(task.message?.contains(named) == true, "\(task)")
       }
     }

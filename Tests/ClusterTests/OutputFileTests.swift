@@ -41,7 +41,7 @@ extension ClusterTests.ParallelTests {
         try FileManager.default.removeItem(atPath: "\(cluster.directory)/logs/files-1.txt")
         let missing = try await cluster.reeve("logs", "files.1")
         #expect(
-          missing.status == 4 && missing.stderr.contains("files-1.txt isn't there any more"),
+          missing.status == 4 && missing.stderr.contains("files-1.txt no longer exists"),
           "\(missing)"
         )
       }

@@ -17,13 +17,13 @@ extension ClusterTests {
         kill(hung, SIGSTOP)
         defer { kill(hung, SIGCONT) }
         try await waitUntil("its rack has gone to the other", within: .seconds(30)) {
-          cluster.log("rack-1").contains("this process serves one more rack")
+          cluster.log("rack-1").contains("serving another rack")
         }
         let before = cluster.lines("ran").count
         try await waitUntil("tasks run on") { cluster.lines("ran").count > before + 60 }
         kill(hung, SIGCONT)
         try await waitUntil("it has its rack again", within: .seconds(30)) {
-          cluster.log("rack-1").contains("no more streams to the master")
+          cluster.log("rack-1").contains("session revoked")
         }
         #expect(try await cluster.reeve("wait", "-q", "four-hundred").status == 0)
         let ran = cluster.lines("ran")
@@ -98,7 +98,7 @@ extension ClusterTests {
         try await waitUntil("they are the other's", within: .seconds(30)) {
           let run = try await byHand.reeve("run", "--cpus", "1", "--", "echo", "on")
           #expect(run.stdout == "on\n")
-          return racks[1].stderr.split(separator: "\n").count { $0.contains("serves one more rack") } == 3
+          return racks[1].stderr.split(separator: "\n").count { $0.contains("serving another rack") } == 3
         }
       }
     }

@@ -85,7 +85,7 @@ extension ClusterTests.ParallelTests {
           .rack,
           at: WallTime(microseconds: WallTime.machine.microseconds + 7 * 86_400_000_000)
         )
-        #expect(try await failure(method, port, as: early).contains("Set the clocks"))
+        #expect(try await failure(method, port, as: early).contains("check the clocks"))
       }
     }
 

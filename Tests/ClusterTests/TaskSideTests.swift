@@ -33,7 +33,7 @@ extension ClusterTests.ParallelTests {
     @Test func `invalid messages of a task are refused and harm nothing`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         let outside = try await cluster.reeve("task", "progress", "0.5")
-        #expect(outside.status == 3 && outside.stderr.contains("inside a running task"), "\(outside)")
+        #expect(outside.status == 3 && outside.stderr.contains("not inside a task"), "\(outside)")
         let wrong = try await cluster.reeve("task", "progress", "140%")
         #expect(wrong.status == 2 && wrong.stderr.contains("from 0 to 1"), "\(wrong)")
         let script = """
@@ -53,7 +53,7 @@ extension ClusterTests.ParallelTests {
         let ended = try await cluster.reeve("run", "--", "bash", "-c", script)
         #expect(ended.stdout == "answer of 0\nanswer of 0\nanswer of 0\nwell\n", "\(ended)")
         #expect(ended.stderr.contains("--checkpoint"), "\(ended)")
-        #expect(ended.stderr.contains("does not run on this node"), "\(ended)")
+        #expect(ended.stderr.contains("isn't running on this node"), "\(ended)")
       }
     }
 
@@ -87,7 +87,7 @@ extension ClusterTests.ParallelTests {
         #expect(shown.contains(#""n": "30""#), "\(shown)")
         let failed = try await cluster.reeve("show", "sums/none", "-o", "wide").stdout
         #expect(
-          failed.contains("dependency-failed") && failed.contains(#"task "part.1" has not set "missing""#)
+          failed.contains("dependency-failed") && failed.contains(#"task "part.1" didn't set "missing""#)
         )
       }
     }

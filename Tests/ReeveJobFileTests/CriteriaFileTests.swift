@@ -36,27 +36,27 @@ import Testing
   @Test(arguments: [
     (
       "terms: [{term: sise}]", "terms[0].term",
-      "line 1, column 16: \"sise\" is no term. Did you mean \"size\"?", "fairShare"
+      #"line 1, column 16: unknown term "sise"; did you mean "size"?"#, "fairShare"
     ),
     (
       "terms: [{term: age}, {term: size, per: 0}]", "terms[1].per",
-      "line 1, column 40: 0 would be divided by", "16"
+      "line 1, column 40: the value can't be 0", "16"
     ),
-    ("terms: [{term: age, per: 0s}]", "terms[0].per", "0 would be divided by", "1h"),
-    ("terms: [{label: team, per: 0}]", "terms[0].per", "0 would be divided by", "1"),
+    ("terms: [{term: age, per: 0s}]", "terms[0].per", "can't be 0", "1h"),
+    ("terms: [{label: team, per: 0}]", "terms[0].per", "can't be 0", "1"),
     ("terms: [{term: age, per: -1h}]", "terms[0].per", "\"-1h\" is negative", "1h30m"),
-    ("shares: {ada: 0}", "shares.ada", "line 1, column 15: 0 would be divided by", "such as 2"),
+    ("shares: {ada: 0}", "shares.ada", "line 1, column 15: the value can't be 0", "such as 2"),
     ("shares: {ada: -1}", "shares.ada", "-1.0 is out of range", "from 0.000000001"),
     ("terms: []", "terms", "line 1, column 8: there are 0 terms", "1 to 64"),
-    ("terms: [{}]", "terms[0]", "is wrong here", "{label: team}"),
-    ("terms: [{term: age, label: x}]", "terms[0]", "is wrong here", "either"),
-    ("terms: [{term: age, wieght: 1}]", "terms[0].wieght", "Did you mean \"weight\"?", "per"),
-    ("terms: [{term: age, weight: heavy}]", "terms[0].weight", "\"heavy\" is wrong here", "a number"),
+    ("terms: [{}]", "terms[0]", "invalid value", "{label: team}"),
+    ("terms: [{term: age, label: x}]", "terms[0]", "invalid value", "either"),
+    ("terms: [{term: age, wieght: 1}]", "terms[0].wieght", #"did you mean "weight"?"#, "per"),
+    ("terms: [{term: age, weight: heavy}]", "terms[0].weight", #"invalid value "heavy""#, "a number"),
     ("terms: [{term: age, weight: 1e300}]", "terms[0].weight", "out of range", "1000000000"),
-    ("terms: [{term: age, values: {a: 1}}]", "terms[0].values", "only a label", "Leave it out"),
-    ("terms: [{label: team, values: {a: b}}]", "terms[0].values.a", "\"b\" is wrong here", "a number"),
-    ("weights: 1", "weights", "\"weights\" is no key here", "terms, shares"),
-    ("- 1", "", "is wrong here", "\"terms\""),
+    ("terms: [{term: age, values: {a: 1}}]", "terms[0].values", "only a label", "leave it out"),
+    ("terms: [{label: team, values: {a: b}}]", "terms[0].values.a", #"invalid value "b""#, "a number"),
+    ("weights: 1", "weights", #"unknown key "weights""#, "terms, shares"),
+    ("- 1", "", "invalid value", "\"terms\""),
   ])
   func `a mistake is refused with its field and a correction`(
     text: String,
@@ -69,7 +69,7 @@ import Testing
       Issue.record("\(text) is read as \(criteria)")
     } catch {
       #expect(error.field == field, "\(error)")
-      #expect(error.message.contains(problem) && error.message.contains(right), "\(error.message)")
+      #expect(error.text.contains(problem) && error.text.contains(right), "\(error.text)")
     }
   }
 }

@@ -20,12 +20,12 @@ import Testing
 
   @Test(arguments: [
     ("", "no run time"), ("\n\n", "no run time"), ("; MaxProcs: 8\n", "no run time"),
-    ("Elapsed\n00:00:01\n", "line 1: \"Elapsed\" is no length of time"),
-    ("1\n\n-5\n", "line 3: -5 is negative"), ("1\nsoon\n", "line 2: \"soon\" is no length of time"),
-    ("1 2 3\n", "line 1: a job has 18 columns"),
+    ("Elapsed\n00:00:01\n", #"line 1: invalid duration "Elapsed""#),
+    ("1\n\n-5\n", "line 3: -5 is negative"), ("1\nsoon\n", #"line 2: invalid duration "soon""#),
+    ("1 2 3\n", "line 1: found 3 columns"),
   ])
   func `invalid run times are refused with a reason`(text: String, message: String) {
     let refusal = #expect(throws: Refusal.self) { try read(text) }
-    #expect(refusal?.code == .syntax && refusal?.message.contains(message) == true)
+    #expect(refusal?.code == .syntax && refusal?.text.contains(message) == true)
   }
 }

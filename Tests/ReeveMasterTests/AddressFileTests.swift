@@ -30,7 +30,7 @@ import Testing
   @Test func `an unwritable file causes a warning that names the address to use`() throws {
     let warnings = try published(address)
     #expect(warnings.count == 1)
-    #expect(warnings.first?.contains("\"\(data)/address\" cannot be written") == true)
-    #expect(warnings.first?.contains("give them REEVE_ADDRESS=127.0.0.1:7070") == true)
+    #expect(warnings.first?.contains("can't write \"\(data)/address\"") == true)
+    #expect(warnings.first?.contains("set REEVE_ADDRESS=127.0.0.1:7070") == true)
   }
 }

@@ -28,6 +28,6 @@ import Testing
     #expect(warning.contains("last written at \(recorded)"), "\(warning)")
     // Compares only the day, because seconds may have passed.
     let day = machine.formatted(.iso8601.year().month().day())
-    #expect(warning.contains("clock says \(day)"), "\(warning)")
+    #expect(warning.contains("clock shows \(day)"), "\(warning)")
   }
 }

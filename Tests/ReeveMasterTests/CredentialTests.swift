@@ -38,7 +38,7 @@ private func later(hours: Int64) -> WallTime {
     do {
       _ = try authority.fingerprint.verify(certificate, at: later(hours: hours))
       #expect(isValid)
-    } catch { #expect(!isValid && error.message.contains("Set the clocks")) }
+    } catch { #expect(!isValid && error.text.contains("check the clocks")) }
   }
 
   @Test func `a foreign or changed certificate is rejected`() throws {
@@ -86,7 +86,7 @@ private func later(hours: Int64) -> WallTime {
   )
 
   private func problem(_ text: String, at time: WallTime = noon) -> String {
-    do { _ = try TokenVerifier(token, active: active).verify(text, at: time) } catch { return error.message }
+    do { _ = try TokenVerifier(token, active: active).verify(text, at: time) } catch { return error.text }
     return ""
   }
 
@@ -104,7 +104,7 @@ private func later(hours: Int64) -> WallTime {
     active.insert(9)
     #expect(problem(alice.signed(by: foreign)).contains("another cluster"))
     #expect(problem(text.replacing(".user.", with: ".operator.")).contains("was changed"))
-    #expect(problem(foreign.text).contains("isn't a token of this cluster"))
+    #expect(problem(foreign.text).contains("doesn't belong to this cluster"))
     for length in 7..<text.count { #expect(problem(String(text.prefix(length))).contains("incomplete")) }
   }
 

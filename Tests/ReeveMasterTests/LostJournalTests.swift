@@ -39,8 +39,8 @@ import Testing
     // Tries twice, because a refused start must change nothing.
     for _ in 0..<2 {
       let error = #expect(throws: JournalError.self) { try data.open() }
-      for words in words + ["Nothing has been changed", "reeve store reset --data \(data.path)"] {
-        #expect(error?.message.contains(words) == true, "\(words): \(error?.message ?? "")")
+      for words in words + ["nothing was changed", "reeve store reset --data \(data.path)"] {
+        #expect(error?.description.contains(words) == true, "\(words): \(error?.description ?? "")")
       }
       #expect(throws: JournalError.self) { try StoreCheck.run(on: data.path) }
     }

@@ -60,7 +60,7 @@ import Testing
     let newest = try #require(try data.snapshots().last)
     try data.harm(newest, "part-0")
     #expect(try data.state() == history.story.core.state)
-    #expect(data.warnings.contains { $0.contains("is passed over") && $0.contains("part-0") })
+    #expect(data.warnings.contains { $0.contains("is skipped") && $0.contains("part-0") })
     // The damaged snapshot is set aside, so two good ones exist after the next compaction.
     #expect(try data.snapshots().contains(newest + ".damaged"))
     try compact()
@@ -82,7 +82,7 @@ import Testing
     let before = try data.snapshots()
     let whole = try data.makeUnreadable(before[1], name)
     #expect(try data.state() == history.story.core.state)
-    #expect(data.warnings.contains { $0.contains("is passed over for now") && $0.contains(name) })
+    #expect(data.warnings.contains { $0.contains("is skipped and left unchanged") && $0.contains(name) })
     #expect(try data.snapshots() == before)
     try whole.putBack()
     let warned = data.warnings.count
@@ -165,7 +165,7 @@ import Testing
     for snapshot in try data.snapshots() { try data.harm(snapshot, "part-0") }
     let before = try data.snapshots()
     let error = #expect(throws: (any Error).self) { try data.open() }
-    #expect("\(error.map { "\($0)" } ?? "")".contains("no snapshot that can be used has the positions 1 to"))
+    #expect("\(error.map { "\($0)" } ?? "")".contains("no usable snapshot has the positions 1 to"))
     // The refused start changed nothing, so the repaired snapshots work again.
     #expect(try data.snapshots() == before)
     for snapshot in before { try data.harm(snapshot, "part-0") }

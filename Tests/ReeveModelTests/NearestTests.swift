@@ -23,9 +23,9 @@ import Testing
     #expect(nearest(to: "abcdef", among: ["abcxyf", "abcdeg"]) == "abcdeg")
   }
 
-  @Test func `the suggestion is a sentence, or empty if no word is near`() {
-    #expect(suggestion(for: "memroy", among: known) == " Did you mean \"memory\"?")
-    #expect(suggestion(for: "colour", among: known) == "")
+  @Test func `the suggestion is a question, or nil if no word is near`() {
+    #expect(suggestion(for: "memroy", among: known) == #"; did you mean "memory"?"#)
+    #expect(suggestion(for: "colour", among: known) == nil)
   }
 
   @Test func `quoting escapes control characters and shortens long texts`() {

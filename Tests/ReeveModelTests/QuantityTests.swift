@@ -1,4 +1,5 @@
 import ReeveModel
+import ReeveTestSupport
 import Testing
 
 @Suite("Quantities") struct QuantityTests {
@@ -35,23 +36,26 @@ import Testing
     arguments: [
       (
         "512",
-        #""512" has no unit. Write "512MiB" or "512B"; only a number without quotes in a file counts bytes."#
+        #"size "512" has no unit; use "512MiB" or "512B""#
       ),
-      ("lots", #""lots" is no size. Write a size such as "512MiB", "1.5GiB" or "100MB"."#),
-      ("", #""" is no size. Write a size such as "512MiB", "1.5GiB" or "100MB"."#),
-      ("NaN", #""NaN" is no size. Write a size such as "512MiB", "1.5GiB" or "100MB"."#),
-      ("12XB", #""12XB" is no size. Write a size such as "512MiB", "1.5GiB" or "100MB"."#),
-      ("1GiBs", #""1GiBs" is no size. Write a size such as "512MiB", "1.5GiB" or "100MB"."#),
-      ("-1GiB", #""-1GiB" is negative. Write a size such as "512MiB", "1.5GiB" or "100MB"."#),
-      ("1025PiB", #""1025PiB" is more than 1EiB. Write a size such as "512MiB", "1.5GiB" or "100MB"."#),
+      ("lots", #"invalid size "lots"; use a number with a unit, such as 512MiB, 1.5GiB or 100MB"#),
+      ("", #"invalid size ""; use a number with a unit, such as 512MiB, 1.5GiB or 100MB"#),
+      ("NaN", #"invalid size "NaN"; use a number with a unit, such as 512MiB, 1.5GiB or 100MB"#),
+      ("12XB", #"invalid size "12XB"; use a number with a unit, such as 512MiB, 1.5GiB or 100MB"#),
+      ("1GiBs", #"invalid size "1GiBs"; use a number with a unit, such as 512MiB, 1.5GiB or 100MB"#),
+      ("-1GiB", #""-1GiB" is negative; use a number with a unit, such as 512MiB, 1.5GiB or 100MB"#),
+      (
+        "1025PiB",
+        #"size "1025PiB" is more than 1EiB; use a number with a unit, such as 512MiB, 1.5GiB or 100MB"#
+      ),
       (
         "1e99999999999B",
-        #""1e99999999999B" is more than 1EiB. Write a size such as "512MiB", "1.5GiB" or "100MB"."#
+        #"size "1e99999999999B" is more than 1EiB; use a number with a unit, such as 512MiB, 1.5GiB or 100MB"#
       ),
     ] as [(String, String)]
   )
   func `an invalid size is refused with a valid example`(text: String, message: String) {
-    #expect(throws: Refusal(.invalid, field: "memory", message)) {
+    #expect(throws: Refusal(.invalid, field: "memory", text: message)) {
       try Quantity.bytes(text, field: "memory")
     }
   }
@@ -68,14 +72,14 @@ import Testing
 
   @Test(
     arguments: [
-      ("many", #""many" is no number of cores."#), ("2 cores", #""2 cores" is no number of cores."#),
-      ("-1", #""-1" is negative."#), ("1000001", #""1000001" is more than a million cores."#),
-      ("inf", #""inf" is no number of cores."#), ("1e400", #""1e400" is more than a million cores."#),
+      ("many", #"invalid number of CPUs "many""#), ("2 cores", #"invalid number of CPUs "2 cores""#),
+      ("-1", #""-1" is negative"#), ("1000001", #""1000001" is more than a million CPUs"#),
+      ("inf", #"invalid number of CPUs "inf""#), ("1e400", #""1e400" is more than a million CPUs"#),
     ] as [(String, String)]
   )
   func `an invalid number of cores is refused with a valid example`(text: String, message: String) {
-    let right = #" Write a number of cores such as 2 or 0.5, or thousandths such as "500m"."#
-    #expect(throws: Refusal(.invalid, field: "cpus", message + right)) {
+    let right = "; use a number such as 2 or 0.5, or thousandths such as 500m"
+    #expect(throws: Refusal(.invalid, field: "cpus", text: message + right)) {
       try Quantity.cpuMillis(text, field: "cpus")
     }
   }
@@ -102,29 +106,55 @@ import Testing
     arguments: [
       (
         "90",
-        #""90" has no unit. Write "90s" or "90m"; only a number without quotes in a file counts seconds."#
+        #"duration "90" has no unit; use "90s" or "90m""#
       ),
-      ("1:30", #""1:30" could mean hours or minutes. Write "1:30:00" or "0:1:30"."#),
-      ("30m1h", #""30m1h" is no length of time. Write a time such as "90s", "10m", "1h30m" or "1:00:00"."#),
-      ("1m1m", #""1m1m" is no length of time. Write a time such as "90s", "10m", "1h30m" or "1:00:00"."#),
-      ("1h30", #""1h30" is no length of time. Write a time such as "90s", "10m", "1h30m" or "1:00:00"."#),
+      ("1:30", #"duration "1:30" could mean hours or minutes; use "1:30:00" or "0:1:30""#),
+      (
+        "30m1h",
+        #"invalid duration "30m1h"; use a number with a unit, such as 90s, 10m or 1h30m, or a form such as 1:00:00"#
+      ),
+      (
+        "1m1m",
+        #"invalid duration "1m1m"; use a number with a unit, such as 90s, 10m or 1h30m, or a form such as 1:00:00"#
+      ),
+      (
+        "1h30",
+        #"invalid duration "1h30"; use a number with a unit, such as 90s, 10m or 1h30m, or a form such as 1:00:00"#
+      ),
       (
         "1:60:00",
-        #""1:60:00" is no length of time. Write a time such as "90s", "10m", "1h30m" or "1:00:00"."#
+        #"invalid duration "1:60:00"; use a number with a unit, such as 90s, 10m or 1h30m, or a form such as 1:00:00"#
       ),
       (
         "1:00:-1",
-        #""1:00:-1" is no length of time. Write a time such as "90s", "10m", "1h30m" or "1:00:00"."#
+        #"invalid duration "1:00:-1"; use a number with a unit, such as 90s, 10m or 1h30m, or a form such as 1:00:00"#
       ),
-      ("1::00", #""1::00" is no length of time. Write a time such as "90s", "10m", "1h30m" or "1:00:00"."#),
-      ("", #""" is no length of time. Write a time such as "90s", "10m", "1h30m" or "1:00:00"."#),
-      ("-5s", #""-5s" is negative. Write a time such as "90s", "10m", "1h30m" or "1:00:00"."#),
-      ("3651d", #""3651d" is more than ten years. Write a time such as "90s", "10m", "1h30m" or "1:00:00"."#),
-      ("1e30s", #""1e30s" is more than ten years. Write a time such as "90s", "10m", "1h30m" or "1:00:00"."#),
+      (
+        "1::00",
+        #"invalid duration "1::00"; use a number with a unit, such as 90s, 10m or 1h30m, or a form such as 1:00:00"#
+      ),
+      (
+        "",
+        #"invalid duration ""; use a number with a unit, such as 90s, 10m or 1h30m, or a form such as 1:00:00"#
+      ),
+      (
+        "-5s",
+        #""-5s" is negative; use a number with a unit, such as 90s, 10m or 1h30m, or a form such as 1:00:00"#
+      ),
+      (
+        "3651d",
+        #"duration "3651d" is longer than ten years; use a number with a unit, such as 90s, 10m or 1h30m, or a form such as 1:00:00"#
+      ),
+      (
+        "1e30s",
+        #"duration "1e30s" is longer than ten years; use a number with a unit, such as 90s, 10m or 1h30m, or a form such as 1:00:00"#
+      ),
     ] as [(String, String)]
   )
   func `an invalid time is refused with a valid example`(text: String, message: String) {
-    #expect(throws: Refusal(.invalid, field: "time", message)) { try Quantity.duration(text, field: "time") }
+    #expect(throws: Refusal(.invalid, field: "time", text: message)) {
+      try Quantity.duration(text, field: "time")
+    }
   }
 
   @Test(

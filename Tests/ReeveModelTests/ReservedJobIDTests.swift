@@ -7,12 +7,12 @@ import Testing
     let refusal = #expect(throws: Refusal.self) { try JobID("last").validate() }
     #expect(refusal?.code == .invalid)
     #expect(refusal?.field == "id")
-    #expect(refusal?.message.contains("newest") == true)
+    #expect(refusal?.text.contains("newest") == true)
   }
 
   @Test(
     arguments: [
-      ("12", "gives numbers"), ("007", "gives numbers"), ("12.3", "a task of job 12"),
+      ("12", "get numbers"), ("007", "get numbers"), ("12.3", "a task of job 12"),
       ("12.5-7", "a task of job 12"),
     ]
   )
@@ -20,7 +20,7 @@ import Testing
     var job = JobSpec.of(1, id: id)
     let refusal = #expect(throws: Refusal.self) { try job.validate() }
     #expect(refusal?.code == .invalid && refusal?.field == "id")
-    #expect(refusal?.message.contains(reason) == true)
+    #expect(refusal?.text.contains(reason) == true)
     // Tasks can be added to a numbered job.
     (job.name, job.addition) = ("", "more")
     try job.validate()

@@ -38,7 +38,7 @@ import Testing
 
   @Test func `a reversed range is refused with the corrected range`() {
     let refusal = #expect(throws: Refusal.self) { try parse("uniform:5s-1s") }
-    #expect(refusal?.message.contains("\"uniform:1s-5s\"") == true)
+    #expect(refusal?.text.contains("\"uniform:1s-5s\"") == true)
   }
 
   @Test func `exponential run times have the given mean and distribution`() {

@@ -74,7 +74,7 @@ import Testing
       unlink("\(sandbox)/a")
       try put("two", "\(sandbox)/a")
       let error = try #require(throws: DataError.self) { try publish(by: 7) }
-      #expect(error.description.contains("give this another") && store.held == first)
+      #expect(error.description.contains("use a new name") && store.held == first)
       #expect(try read(store, first[0].item) == "one")
       #expect(try read(store, try publish(by: 8)[0].item) == "two")
     }

@@ -18,7 +18,7 @@ import Testing
     ("printf 'scratch is \\033[31mgone\\n\\n  \\n'; exit 3", "scratch is [31mgone"),
     ("echo \"$REEVE_NODE is ill\"; false", "n-17 is ill"),
     ("exit 7", "the health check exited with 7"),
-    ("kill -9 $$", "the health check was ended by signal 9"),
+    ("kill -9 $$", "the health check was killed by signal 9"),
     ("no-such-program-at-all 2>/dev/null", "the health check exited with 127"),
     ("yes x | head -c 100000; echo; echo last; exit 1", "last"),
   ])
@@ -32,7 +32,7 @@ import Testing
     let line = "if [ -e '\(file)' ]; then exit 0; fi; sleep 1000 & echo $! > '\(file)'; trap '' TERM; wait"
     let hanging = probe(line, timeout: .milliseconds(300))
     let began = ContinuousClock.now
-    #expect(hanging.run() == "the health check did not end within 300 ms")
+    #expect(hanging.run() == "the health check timed out after 300 ms")
     #expect(ContinuousClock.now - began < .seconds(5))
     let text = try String(contentsOfFile: file, encoding: .utf8)
     let child = try #require(pid_t(text.trimmingCharacters(in: .whitespacesAndNewlines)))

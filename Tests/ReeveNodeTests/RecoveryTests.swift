@@ -95,7 +95,7 @@ import Testing
       // The second supervisor has written its own entries after the kept ones.
       let kept = zip(whole, cut).prefix { $0 == $1 }.count
       #expect(kept < whole.count - 5 && kept > whole.count / 2)
-      #expect(node.text("spawn.log").contains("torn tail"))
+      #expect(node.text("spawn.log").contains("incomplete record cut"))
       withExtendedLifetime(second) {}
     }
   }

@@ -52,8 +52,8 @@ import Testing
   }
 
   @Test(arguments: [
-    ("1 2 3\n", "", "line 1: a job has 18 columns", "here are 3"),
-    (line() + line([4: "ten"]), "run time", "line 2, column 4: \"ten\" is no number", "-1"),
+    ("1 2 3\n", "", "line 1: found 3 columns", "here are 3"),
+    (line() + line([4: "ten"]), "run time", #"line 2, column 4: invalid number "ten""#, "-1"),
     (line([2: "nan"]), "submit time", "line 1, column 2: \"nan\"", "-1"),
     (line([9: "1e30"]), "requested time", "line 1, column 9: \"1e30\"", "billion"),
   ])

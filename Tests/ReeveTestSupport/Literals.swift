@@ -52,3 +52,11 @@ extension AttributeConstraint: ExpressibleByStringLiteral {
     do throws(Refusal) { try self.init(parsing: text, field: "") } catch { preconditionFailure("\(error)") }
   }
 }
+
+extension Refusal {
+  /// Creates a refusal from its `text`, so that a table of cases needs one column for message and hint.
+  package init(_ code: Code, field: String = "", text: String) {
+    let parts = text.split(separator: "; ", maxSplits: 1).map(String.init)
+    self.init(code, field: field, parts[0], hint: parts.count > 1 ? parts[1] : "")
+  }
+}

@@ -29,11 +29,11 @@ import Testing
   @Test func `an invalid message and a nested batch are refused`() throws {
     var batch = Reeve_V1_Batch()
     batch.messages = [try decline([1]).serializedBytes(), Data([0xFF, 0xFF])]
-    #expect(throws: WireError("batch.messages[1]", "2 bytes are no message of this kind")) {
+    #expect(throws: WireError("batch.messages[1]", "can't decode a message of 2 bytes")) {
       try Reeve_V1_FrameworkUp(carrying: batch).separate()
     }
     batch.messages = [try Reeve_V1_FrameworkUp(carrying: Reeve_V1_Batch()).serializedBytes()]
-    #expect(throws: WireError("batch.messages[0]", "a batch is in a batch")) {
+    #expect(throws: WireError("batch.messages[0]", "nested batch")) {
       try Reeve_V1_FrameworkUp(carrying: batch).separate()
     }
   }

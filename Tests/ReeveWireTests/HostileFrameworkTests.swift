@@ -42,7 +42,7 @@ struct HostileFrameworkTests {
     let refusal = #expect(throws: Refusal.self) {
       try FrameworkRequest(wire: up, of: FrameworkInfo(id: "fw"))
     }
-    #expect(refusal?.field == "tasks" && refusal?.message.contains("Decline offers") == true)
+    #expect(refusal?.field == "tasks" && refusal?.text.contains("decline the offers") == true)
   }
 
   @Test func `a damaged subscription is refused or read`() throws {

@@ -65,11 +65,11 @@ struct JobChunkTests {
 
   @Test func `chunks in the wrong order are refused`() {
     let chunks = sample
-    #expect(refusal([chunks[1]]) == "tasks: came before the head of their job")
-    #expect(refusal([chunks[chunks.count - 1]]) == "commit: came before the head of its job")
-    #expect(refusal([chunks[0], chunks[0]]) == "head: a second head of one job")
-    #expect(refusal(chunks + [chunks[1]]) == "a chunk after the end of the job")
-    #expect(refusal([Reeve_V1_SubmitChunk()]) == "a chunk with nothing known in it")
+    #expect(refusal([chunks[1]]) == "tasks: sent before the head of the job")
+    #expect(refusal([chunks[chunks.count - 1]]) == "commit: sent before the head of the job")
+    #expect(refusal([chunks[0], chunks[0]]) == "head: duplicate head of the job")
+    #expect(refusal(chunks + [chunks[1]]) == "chunk after the end of the job")
+    #expect(refusal([Reeve_V1_SubmitChunk()]) == "the chunk is empty, or unknown to this version")
   }
 
   @Test func `no chunk is accepted after a refusal`() throws {
@@ -97,7 +97,7 @@ struct JobChunkTests {
       $0.tasks.dependencies = [1]
     }
     let commit = Reeve_V1_SubmitChunk.with { $0.commit.tasks = 1 }
-    #expect(refusal([head, tasks, commit]) == "tasks.dependencies: place 1 is out of range: there are 1")
+    #expect(refusal([head, tasks, commit]) == "tasks.dependencies: index 1 is out of range for 1 entries")
   }
 
   @Test(arguments: 1...300 as ClosedRange<UInt64>)

@@ -9,19 +9,23 @@ struct RefusalTests {
   @Test func `columns of different lengths are refused`() {
     var wire = Reeve_V1_EndColumns(ends)
     wire.nodes.removeLast()
-    #expect(refusal { try [TaskEnd](wire: wire) } == "nodes: 2 entries where the first column has 3")
+    #expect(refusal { try [TaskEnd](wire: wire) } == "nodes: found 2 entries, but the first column has 3")
     wire = Reeve_V1_EndColumns(ends)
     wire.readBytes = [1]
-    #expect(refusal { try [TaskEnd](wire: wire) } == "read_bytes: 1 entries where the first column has 3")
+    #expect(
+      refusal { try [TaskEnd](wire: wire) } == "read_bytes: found 1 entries, but the first column has 3"
+    )
   }
 
   @Test func `launches without a name or arguments are refused`() {
     var wire = launchColumns
     wire.names = Reeve_V1_PackedStrings(PackedStrings(["a"]))
-    #expect(refusal { try LaunchBatch(wire: wire) } == "names: 1 entries where the first column has 2")
+    #expect(refusal { try LaunchBatch(wire: wire) } == "names: found 1 entries, but the first column has 2")
     wire = launchColumns
     wire.clearArguments()
-    #expect(refusal { try LaunchBatch(wire: wire) } == "arguments: 0 entries where the first column has 2")
+    #expect(
+      refusal { try LaunchBatch(wire: wire) } == "arguments: found 0 entries, but the first column has 2"
+    )
   }
 
   @Test func `packed lists whose ends decrease or are out of range are refused`() {
@@ -29,10 +33,12 @@ struct RefusalTests {
     wire.names.ends = [2, 1]
     #expect(refusal { try LaunchBatch(wire: wire) } == "names.ends[1]: falls from 2 to 1")
     wire.names.ends = [1, 3]
-    #expect(refusal { try LaunchBatch(wire: wire) } == "names.ends: the last is 3, and there are 2")
+    #expect(refusal { try LaunchBatch(wire: wire) } == "names.ends: the last value is 3, but the count is 2")
     wire = launchColumns
     wire.arguments.ends = [1, 9]
-    #expect(refusal { try LaunchBatch(wire: wire) } == "arguments.ends: the last is 9, and there are 2")
+    #expect(
+      refusal { try LaunchBatch(wire: wire) } == "arguments.ends: the last value is 9, but the count is 2"
+    )
   }
 
   @Test func `indices out of range are refused`() {
@@ -42,11 +48,13 @@ struct RefusalTests {
     wire.tasks.templates[2] = 99
     #expect(
       refusal { try JobSpec(wire: wire) }
-        == "tasks.templates: place 99 is out of range: there are \(spec.templates.count)"
+        == "tasks.templates: index 99 is out of range for \(spec.templates.count) entries"
     )
     wire = Reeve_V1_JobSpec(spec)
     wire.tasks.dependencies[0] = 5
-    #expect(refusal { try JobSpec(wire: wire) } == "tasks.dependencies: place 5 is out of range: there are 5")
+    #expect(
+      refusal { try JobSpec(wire: wire) } == "tasks.dependencies: index 5 is out of range for 5 entries"
+    )
   }
 
   @Test func `details that belong to no end or to the same end are refused`() {
@@ -59,23 +67,25 @@ struct RefusalTests {
 
   @Test func `damaged columns of tasks are refused`() {
     let damages: [(String, (inout Reeve_V1_TaskViewColumns) -> Void)] = [
-      ("states: 2 entries where the first column has 3", { $0.states.removeLast() }),
-      ("states[1]: 8 is none that this version knows", { $0.states[1] = 8 }),
-      ("names: 2 entries where the first column has 3", { $0.names = .init(PackedStrings(["a", "b"])) }),
+      ("states: found 2 entries, but the first column has 3", { $0.states.removeLast() }),
+      ("states[1]: unknown value 8", { $0.states[1] = 8 }),
+      (
+        "names: found 2 entries, but the first column has 3", { $0.names = .init(PackedStrings(["a", "b"])) }
+      ),
       ("names.ends[1]: falls from 2 to 1", { $0.names.ends = [2, 1, 6] }),
-      ("kinds: none, and there are tasks", { $0.kinds = [] }),
+      ("kinds: missing, although the message has tasks", { $0.kinds = [] }),
       (
         "kinds[0].resources.memory: -1 is not between 0 and 1152921504606846976",
         {
           $0.kinds[0].resources.memory = -1
         }
       ),
-      ("kind_places: place 1 is out of range: there are 1", { $0.kindPlaces = [0, 1, 0] }),
-      ("kind_places: 1 entries where the first column has 3", { $0.kindPlaces = [0] }),
+      ("kind_places: index 1 is out of range for 1 entries", { $0.kindPlaces = [0, 1, 0] }),
+      ("kind_places: found 1 entries, but the first column has 3", { $0.kindPlaces = [0] }),
       ("marks[2]: 8 is not between 0 and 2^3", { $0.marks = Data([1, 2, 8]) }),
-      ("nodes: place 2 is out of range: there are 2", { ($0.nodeNames, $0.nodes) = (["n"], [0, 1, 2]) }),
-      ("racks: place 1 is out of range: there are 1", { $0.racks = [0, 1, 0] }),
-      ("reasons[0]: 99 is no known reason", { $0.reasons = [99, 0, 0] }),
+      ("nodes: index 2 is out of range for 2 entries", { ($0.nodeNames, $0.nodes) = (["n"], [0, 1, 2]) }),
+      ("racks: index 1 is out of range for 1 entries", { $0.racks = [0, 1, 0] }),
+      ("reasons[0]: unknown reason 99", { $0.reasons = [99, 0, 0] }),
       ("ended_micros[1]: -1 is not between 0 and 1152921504606846976", { $0.endedMicros = [0, -1, 0] }),
       (
         "details[0].place: 3 is not between 0 and 2",
@@ -91,25 +101,27 @@ struct RefusalTests {
       #expect(refusal { try [TaskView](wire: wire) } == words)
     }
     let wire = Reeve_V1_TaskViewColumns(tasks)
-    #expect(refusal { try TaskView(wire: wire) } == "numbers: 3 tasks where it should be one")
+    #expect(refusal { try TaskView(wire: wire) } == "numbers: expected one task, found 3")
   }
 
   @Test func `unknown reasons, states and kinds are refused`() {
     var wire = Reeve_V1_EndColumns(ends)
     wire.reasons[1] = 257
-    #expect(refusal { try [TaskEnd](wire: wire) } == "reasons[1]: 257 is no known reason")
+    #expect(refusal { try [TaskEnd](wire: wire) } == "reasons[1]: unknown reason 257")
     var node = Reeve_V1_NodeState()
     node.state = "tired"
-    #expect(refusal { try NodeStatus(wire: node) } == "state: \"tired\" is no known state of a node")
+    #expect(refusal { try NodeStatus(wire: node) } == #"state: unknown node state "tired""#)
     var ancestor = Reeve_V1_Explanation(Explanation(task: tasks[0], code: .dependency, sentence: ""))
     ancestor.waitsFor = [.init()]
     ancestor.waitsFor[0].phase = "pending"
     #expect(
       refusal { try Explanation(wire: ancestor) }
-        == "waits_for[0].phase: \"pending\" is no known phase"
+        == #"waits_for[0].phase: unknown phase "pending""#
     )
-    #expect(refusal { try JournalEntry(wire: Reeve_V1_Fact()) } == "fact: none that this version knows")
-    #expect(refusal { try Query(wire: Reeve_V1_Query()) } == "question: none that this version knows")
+    #expect(
+      refusal { try JournalEntry(wire: Reeve_V1_Fact()) } == "fact: missing, or unknown to this version"
+    )
+    #expect(refusal { try Query(wire: Reeve_V1_Query()) } == "question: missing, or unknown to this version")
   }
 
   @Test func `negative sizes and numbers out of range are refused`() {
@@ -144,14 +156,14 @@ struct RefusalTests {
     wire.assigned.firstAttempt = .max
     wire.assigned.tasks = [1]
     #expect(
-      refusal { try JournalEntry(wire: wire) } == "assigned.first_attempt: leaves no room for 1 attempts"
+      refusal { try JournalEntry(wire: wire) } == "assigned.first_attempt: too large for 1 attempts"
     )
   }
 
   @Test func `an answer to another query is refused`() {
     let wire = Reeve_V1_Answer(.racks([RackView(number: RackNumber(1), name: "r", state: .away)]))
     #expect(
-      refusal { try Answer(wire: wire, to: .nodes) } == "racks: in an answer that should have only nodes"
+      refusal { try Answer(wire: wire, to: .nodes) } == "racks: unexpected in an answer with nodes"
     )
   }
 

@@ -57,7 +57,7 @@ import Testing
     guard verb != ["nodes", "drain"] else { return }
     let wrong = try Program.run(verb + Self.words { ["name-\($0)"] } + ["a b"])
     #expect(
-      wrong.status == 2 && wrong.errors.contains("\"a b\" is no job id"),
+      wrong.status == 2 && wrong.errors.contains(#"invalid job ID "a b""#),
       "\(wrong.errors.prefix(1_000))"
     )
   }

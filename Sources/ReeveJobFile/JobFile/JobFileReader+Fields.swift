@@ -255,15 +255,15 @@ extension JobFileReader {
 
   /// Creates a refusal for a wrong value. `right` describes a valid one.
   func wrong(_ value: Int, _ path: String, _ right: String) -> Refusal {
-    document.refusal(.invalid, at: value, field: path, "invalid value \(shown(value))", hint: "use \(right)")
+    document.refusal(.invalid, at: value, field: path, problem(with: value), hint: "use \(right)")
   }
 
-  private func shown(_ value: Int) -> String {
+  private func problem(with value: Int) -> String {
     switch document.kind(value) {
-    case .null, .bool, .number: document.string(value)
-    case .string: document.string(value).quoted
-    case .array: "a list"
-    case .object: "an object"
+    case .null, .bool, .number: "invalid value \(document.string(value))"
+    case .string: "invalid value \(document.string(value).quoted)"
+    case .array: "unexpected list"
+    case .object: "unexpected object"
     }
   }
 

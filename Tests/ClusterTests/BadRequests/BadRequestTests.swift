@@ -69,7 +69,7 @@ struct BadRequest: Sendable, CustomStringConvertible {
   func check(_ api: API) async {
     do {
       for problem in try await send(api) {
-        check(.ok, Refusal.Code(rawValue: problem.code), problem.field, problem.message)
+        check(.ok, Refusal.Code(rawValue: problem.code), problem.field, "\(problem.message) \(problem.hint)")
       }
     } catch let error as RPCError {
       let refusal = Refusal(status: error)

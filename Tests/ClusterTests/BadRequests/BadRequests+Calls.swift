@@ -18,14 +18,14 @@ extension BadRequest {
     stage("no chunk", .invalid, "commit", "ended before") { [] },
     stage("a head and no more", .invalid, "commit", "ended before") { [head] },
     stage("no commit", .invalid, "commit", "ended before") { [head, tasks] },
-    stage("a chunk of nothing", .invalid, "", "nothing known in it") { [head, .init()] },
+    stage("a chunk of nothing", .invalid, "", "empty, or unknown") { [head, .init()] },
     stage("tasks before their head", .invalid, "tasks", "before the head") { [tasks, head, commit(3)] },
     stage("a commit before its head", .invalid, "commit", "before the head") { [commit(0)] },
-    stage("two heads", .invalid, "head", "a second head") { [head, head] },
-    stage("a commit of fewer", .invalid, "commit.tasks", "2 where 3 tasks came") {
+    stage("two heads", .invalid, "head", "duplicate head") { [head, head] },
+    stage("a commit of fewer", .invalid, "commit.tasks", "says 2 tasks, but 3 were sent") {
       [head, tasks, commit(2)]
     },
-    stage("a commit of more", .invalid, "commit.tasks", "where 3 tasks came") {
+    stage("a commit of more", .invalid, "commit.tasks", "but 3 were sent") {
       [head, tasks, commit(.max)]
     },
     stage("a dependency past the end", .invalid, "tasks.dependencies", "place 9") {
@@ -34,14 +34,14 @@ extension BadRequest {
     stage("a template that is not in the head", .invalid, "tasks.templates", "place 5") {
       [head, .with { ($0.tasks, $0.tasks.templates) = (job.tasks, [0, 5, 0]) }]
     },
-    stage("the same tasks twice", .duplicate, "tasks[3].id", "\"a\" is the id of tasks[0]") {
+    stage("the same tasks twice", .duplicate, "tasks[3].id", #""a" is already used by tasks[0]"#) {
       [head, tasks, tasks, commit(6)]
     },
   ]
 
   static let questions: [BadRequest] = [
-    ask("no question", .invalid, "question", "none that this version knows") { _ in },
-    ask("jobs by an id that is none", .invalid, "job", "\"a/b\" is no job id") { $0.jobs.job = "a/b" },
+    ask("no question", .invalid, "question", "missing, or unknown to this version") { _ in },
+    ask("jobs by an id that is none", .invalid, "job", #"invalid job ID "a/b""#) { $0.jobs.job = "a/b" },
     ask("jobs by an id of 5,000 letters", .invalid, "job", "1 to 64") { $0.jobs.job = long },
     ask("a job that there is not", .notFound, "job", "\"nothing\"", "reeve ps") { $0.jobs.job = "nothing" },
     ask("jobs of a user with a control character", .invalid, "user", "\\u{1B}") { $0.jobs.user = "\u{1b}c" },
@@ -54,7 +54,7 @@ extension BadRequest {
     ask("a task that there is not", .notFound, "task", "no task \"z\"") {
       ($0.tasks.what.job, $0.tasks.what.task) = ("good", "z")
     },
-    ask("a task that is none", .invalid, "task", "\"a/b\" is no task name") {
+    ask("a task that is none", .invalid, "task", #"invalid task name "a/b""#) {
       ($0.tasks.what.job, $0.tasks.what.task) = ("good", "a/b")
     },
     ask("an index that there is not", .notFound, "task", "index 9") {
@@ -66,14 +66,14 @@ extension BadRequest {
     ask("tasks with a label without a name", .invalid, "label", "no name") { $0.tasks.what.label = .init() },
     ask("tasks of a user of 5,000 letters", .invalid, "user", "5000 bytes") { $0.tasks.what.user = long },
     ask("a page of tasks that there is not", .invalid, "tasks.after", "too large") { $0.tasks.after = .max },
-    ask("why nothing waits", .invalid, "job", "no job is named") { $0.explain = .init() },
+    ask("why nothing waits", .invalid, "job", "no job given") { $0.explain = .init() },
     ask("why a job that there is not waits", .notFound, "job", "\"nothing\"") { $0.explain.job = "nothing" },
     ask("why several tasks wait", .invalid, "task", "5 tasks", "good/a") { $0.explain.job = "good" },
   ]
 
   static let orders: [BadRequest] = [
     order("no order", .invalid, "order", "no order") { $0.what = [.with { $0.job = "good" }] },
-    order("an order of nothing", .invalid, "what", "nothing is selected") { $0.cancel = .init() },
+    order("an order of nothing", .invalid, "what", "no job or task given") { $0.cancel = .init() },
     order("a priority to set that is out of range", .invalid, "priority", "1000001 is out of range") {
       $0.priority.priority = 1_000_001
     },
@@ -81,23 +81,23 @@ extension BadRequest {
       "a rule of placement that there is not",
       .invalid,
       "placement",
-      "\"tight\" is no rule",
+      #"unknown placement rule "tight""#,
       "pack, spread"
     ) {
       $0.placement.rule = "tight"
     },
-    order("a policy that there is not", .invalid, "policy", "\"lifo\" is no policy", "fcfs, priority") {
+    order("a policy that there is not", .invalid, "policy", #"unknown policy "lifo""#, "fcfs, priority") {
       $0.policy.name = "lifo"
     },
-    order("a term that there is not", .invalid, "terms[1].factor", "\"sise\" is no term", "\"size\"") {
+    order("a term that there is not", .invalid, "terms[1].factor", #"unknown term "sise""#, "\"size\"") {
       $0.policy.name = "priority"
       $0.policy.criteria.terms = [.with { $0.factor = "age" }, .with { $0.factor = "sise" }]
     },
-    order("a term by nothing", .invalid, "terms[0].per", "0 would be divided by", "1h") {
+    order("a term by nothing", .invalid, "terms[0].per", "can't be 0", "1h") {
       $0.policy.name = "priority"
       $0.policy.criteria.terms = [.with { ($0.factor, $0.per) = ("age", 0) }]
     },
-    order("a user who is due nothing", .invalid, "shares.ada", "0 would be divided by") {
+    order("a user who is due nothing", .invalid, "shares.ada", "can't be 0") {
       $0.policy.name = "fair"
       $0.policy.criteria.terms = [.with { ($0.factor, $0.per) = ("priority", 1) }]
       $0.policy.criteria.shares = [.with { $0.user = "ada" }]
@@ -107,11 +107,11 @@ extension BadRequest {
       $0.policy.name = "priority"
       $0.what = [.with { $0.job = "good" }]
     },
-    order("a job to close that is not open", .conflict, "job", "\"good\" is not an open one") {
+    order("a job to close that is not open", .conflict, "job", #""good" wasn't submitted with --open"#) {
       $0.close = .init()
       $0.what = [.with { $0.job = "good" }]
     },
-    order("a part of a job to close", .invalid, "job", "\"good/a\" is not a whole job") {
+    order("a part of a job to close", .invalid, "job", #""good/a" isn't a whole job"#) {
       $0.close = .init()
       $0.what = [.with { ($0.job, $0.task) = ("good", "a") }]
     },
@@ -123,7 +123,7 @@ extension BadRequest {
     cancel("a job that is none to cancel", .invalid, "job", "\"a/b\"") { $0.job = "a/b" },
     cancel("an index that there is not to cancel", .notFound, "task", "index 7") { $0.job = "good.7" },
     cancel("indices backwards to cancel", .notFound, "job", "\"good.3-1\"") { $0.job = "good.3-1" },
-    cancel("all of the cluster to cancel", .invalid, "job", "no job is named") { _ in },
+    cancel("all of the cluster to cancel", .invalid, "job", "no job given") { _ in },
     cancel("a task of no job to cancel", .invalid, "job", "no job") { $0.task = "a" },
     cancel("a state that there is not to cancel", .invalid, "state", "\"ended\"", "failed") {
       $0.state = "ended"
@@ -132,12 +132,12 @@ extension BadRequest {
     cancel("a label that nothing bears to cancel", .notFound, "task", "a=b") { $0.label = .of("a", "b") },
     cancel("a user who has nothing to cancel", .notFound, "task", "nobody") { $0.user = "nobody" },
     cancel("a user of two lines to cancel", .invalid, "user", "one line") { $0.user = "a\nb" },
-    forget("a node to forget without a name", .invalid, "\"\" is no node name", node: ""),
-    forget("a node that is none", .invalid, "\"a/b\" is no node name", node: "a/b"),
+    forget("a node to forget without a name", .invalid, #"invalid node name """#, node: ""),
+    forget("a node that is none", .invalid, #"invalid node name "a/b""#, node: "a/b"),
     forget("a node of 5,000 letters", .invalid, "5000 bytes", node: long),
     forget("a node that there is not", .notFound, "\"nobody\"", "reeve nodes", node: "nobody"),
-    forget("a node that is not lost", .conflict, "\"node-0\" is not lost", node: "node-0"),
-    logs("output of nothing", .invalid, "job", "no job is named"),
+    forget("a node that is not lost", .conflict, #""node-0" isn't lost"#, node: "node-0"),
+    logs("output of nothing", .invalid, "job", "no job given"),
     logs("output of a task of no job", .invalid, "job", "no job", task: "a"),
     logs("output of a job that is none", .invalid, "job", "\"a/b\"", job: "a/b"),
     logs("output of a job that there is not", .notFound, "job", "\"nothing\"", job: "nothing"),
@@ -151,14 +151,22 @@ extension BadRequest {
     call("a watch of a job that is none", .invalidArgument, .invalid, "jobs[1]", "\"a/b\"") {
       try await $0.watch("good", "a/b")
     },
-    call("garbage for a job", .invalidArgument, .syntax, "", "Submit", "cannot be read", "proto/reeve/internal/v1") {
+    call(
+      "garbage for a job",
+      .invalidArgument,
+      .syntax,
+      "",
+      "Submit",
+      "cannot be read",
+      "proto/reeve/internal/v1"
+    ) {
       try await $0.send([[0xff, 0xff, 0xff]], to: "Submit")
     },
-    call("a job cut in the middle", .invalidArgument, .syntax, "", "end in the middle") {
+    call("a job cut in the middle", .invalidArgument, .syntax, "", "ends in the middle") {
       let whole: [UInt8] = try Reeve_V1_SubmitRequest.with { $0.job = job }.serializedBytes()
       try await $0.send([whole.dropLast(3)], to: "Submit")
     },
-    call("an id that is not UTF-8", .invalidArgument, .syntax, "", "not UTF-8") {
+    call("an id that is not UTF-8", .invalidArgument, .syntax, "", "isn't UTF-8") {
       try await $0.send([[0x0a, 4, 0x0a, 2, 0xff, 0xfe]], to: "Submit")
     },
     call("a field of the wrong type", .invalidArgument, .syntax, "", "Submit", "cannot be read") {
@@ -192,17 +200,17 @@ extension BadRequest {
     },
     locate("a location for a node that is none", .invalid, "node", "\"a/b\"") { $0.node = "a/b" },
     locate("a location in a rack that is none", .invalid, "rack", "\"a b\"") { $0.rack = "a b" },
-    locate("a location in another cluster", .conflict, "", "\"x\"", "belong to cluster") {
+    locate("a location in another cluster", .conflict, "", "\"x\"", "belongs to cluster") {
       $0.cluster = Data(repeating: 7, count: 16)
     },
     locate("a location in no cluster", .conflict, "", "\"x\"") { $0.cluster = Data([7]) },
   ]
 
   static let sessions: [BadRequest] = [
-    rack("a rack that begins with a beat", .invalid, "", "begins with its hello") {
+    rack("a rack that begins with a beat", .invalid, "", "must start with a hello") {
       [.with { $0.heartbeat = .init() }]
     },
-    rack("a rack that says nothing", .invalid, "", "begins with its hello") { [.init()] },
+    rack("a rack that says nothing", .invalid, "", "must start with a hello") { [.init()] },
     rack("a rack of another protocol", .conflict, "", "protocol 9") { [hello { $0.protocol = 9 }] },
     rack("a rack of another cluster", .conflict, "", "another cluster") {
       [hello { $0.cluster = Data([7]) }]
@@ -215,7 +223,7 @@ extension BadRequest {
     rack("a rack at no address", .invalid, "address", "\\u{1B}", "HOST:PORT") {
       [hello { $0.address = "\u{1b}[31m" }]
     },
-    rack("a rack that says hello twice", .invalid, "", "said once") { [hello(), hello()] },
+    rack("a rack that says hello twice", .invalid, "", "only allowed at the start") { [hello(), hello()] },
     rack("a rack's columns that disagree", .invalid, "statement.running.tasks", "1 entries") {
       [hello(), .with { $0.statement.running.tasks = [1] }]
     },

@@ -11,7 +11,7 @@ extension BadRequest {
     submit("a job id with a control character", .invalid, "id", "\\u{1B}") { $0.id = "a\u{1b}[31m" },
     submit("a job id of 5,000 letters", .invalid, "id", "aaa…", "1 to 64") { $0.id = long },
     submit("a job id that stands for another", .invalid, "id", "newest job") { $0.id = "last" },
-    submit("the id of another job", .conflict, "id", "\"good\" exists already") {
+    submit("the id of another job", .conflict, "id", #""good" already exists"#) {
       $0.id = "good"
       $0.name = "another"
     },
@@ -43,7 +43,7 @@ extension BadRequest {
     submit("a grace below nothing", .invalid, "templates[0].grace_micros", "-1") {
       $0.templates[0].graceMicros = -1
     },
-    submit("a choice that there is not", .invalid, "templates[0].on_node_loss", "7 is no choice") {
+    submit("a choice that there is not", .invalid, "templates[0].on_node_loss", "unknown value 7") {
       $0.templates[0].onNodeLoss = 7
     },
     submit("more retries than can be counted", .invalid, "templates[0].retry.limit", "4294967295", "65535") {
@@ -67,7 +67,7 @@ extension BadRequest {
     submit("a warning before the start", .invalid, "tasks[0].warning", "It is 1m") {
       $0.templates[0].warning = .with { ($0.signal, $0.beforeMicros) = (10, 99_000_000) }
     },
-    submit("data without a name", .invalid, "tasks[0].inputs", "\"\" is no name of data") {
+    submit("data without a name", .invalid, "tasks[0].inputs", #"data name "" has 0 bytes"#) {
       $0.templates[0].inputs = [""]
     },
   ]
@@ -75,29 +75,29 @@ extension BadRequest {
   static let entries: [BadRequest] = [
     submit("no tasks", .invalid, "tasks", "at least one") { $0.clearTasks() },
     submit("no templates", .invalid, "tasks.templates", "place 0 is out of range") { $0.templates = [] },
-    submit("a template that there is not", .invalid, "tasks.templates", "place 7", "there are 1") {
+    submit("a template that there is not", .invalid, "tasks.templates", "place 7", "for 1 entries") {
       $0.tasks.templates = [0, 7, 0]
     },
     submit("fewer names than tasks", .invalid, "tasks.names", "2 entries", "3") {
       $0.tasks.names.data = Data("ab".utf8)
       $0.tasks.names.ends = [1, 2]
     },
-    submit("names that end backwards", .invalid, "tasks.names.ends[1]", "falls from 2 to 1") {
+    submit("names that end backwards", .invalid, "tasks.names.ends[1]", "decreases from 2 to 1") {
       $0.tasks.names.ends = [2, 1, 3]
     },
-    submit("names that end past their bytes", .invalid, "tasks.names.ends", "the last is 9", "3") {
+    submit("names that end past their bytes", .invalid, "tasks.names.ends", "the last value is 9", "3") {
       $0.tasks.names.ends = [1, 2, 9]
     },
-    submit("names with bytes to spare", .invalid, "tasks.names.ends", "the last is 3", "6") {
+    submit("names with bytes to spare", .invalid, "tasks.names.ends", "the last value is 3", "6") {
       $0.tasks.names.data = Data("abcdef".utf8)
     },
-    submit("a name that is not UTF-8", .invalid, "tasks[1].id", "is no task name") {
+    submit("a name that is not UTF-8", .invalid, "tasks[1].id", "invalid task name") {
       $0.tasks.names.data = Data([0x61, 0xff, 0x63])
     },
-    submit("a letter that two names share", .invalid, "tasks[0].id", "is no task name") {
+    submit("a letter that two names share", .invalid, "tasks[0].id", "invalid task name") {
       $0.tasks.names.data = Data("éc".utf8)
     },
-    submit("a name twice", .duplicate, "tasks[1].id", "\"a\" is the id of tasks[0]") {
+    submit("a name twice", .duplicate, "tasks[1].id", #""a" is already used by tasks[0]"#) {
       $0.tasks.names.data = Data("aac".utf8)
     },
     submit("the name of an array's task", .duplicate, "tasks[0].id", "\"c.1\"", "array \"c\"") {
@@ -107,10 +107,10 @@ extension BadRequest {
     submit("more arguments than tasks", .invalid, "tasks.arguments", "4 entries") {
       $0.tasks.arguments.ends = [0, 1, 1, 1]
     },
-    submit("arguments that end backwards", .invalid, "tasks.arguments.ends[2]", "falls from 1 to 0") {
+    submit("arguments that end backwards", .invalid, "tasks.arguments.ends[2]", "decreases from 1 to 0") {
       $0.tasks.arguments.ends = [0, 1, 0]
     },
-    submit("arguments that end past the strings", .invalid, "tasks.arguments.ends", "the last is 5") {
+    submit("arguments that end past the strings", .invalid, "tasks.arguments.ends", "the last value is 5") {
       $0.tasks.arguments.ends = [0, 1, 5]
     },
     submit("an argument that is not UTF-8", .invalid, "tasks[1].command", "UTF-8") {
@@ -126,13 +126,14 @@ extension BadRequest {
     submit("dependencies that end backwards", .invalid, "tasks.dependency_ends[2]", "falls") {
       $0.tasks.dependencyEnds = [0, 1, 0]
     },
-    submit("dependencies that end past the column", .invalid, "tasks.dependency_ends", "the last is 4") {
+    submit("dependencies that end past the column", .invalid, "tasks.dependency_ends", "the last value is 4")
+    {
       $0.tasks.dependencyEnds = [0, 1, 4]
     },
-    submit("a dependency out of range", .invalid, "tasks.dependencies", "place 3", "there are 3") {
+    submit("a dependency out of range", .invalid, "tasks.dependencies", "place 3", "for 3 entries") {
       $0.tasks.dependencies = [3]
     },
-    submit("a task that waits for itself", .cycle, "tasks[1].after", "\"b\" waits for itself") {
+    submit("a task that waits for itself", .cycle, "tasks[1].after", #""b" depends on itself"#) {
       $0.tasks.dependencies = [1]
     },
     submit("tasks in a circle", .cycle, "tasks[0].after", "a → b → a") {
@@ -142,26 +143,31 @@ extension BadRequest {
     submit("all of its own job to wait for", .cycle, "tasks[1].after", "its own job") {
       $0.outerDependencies = [.of(1, "")]
     },
-    submit("a task of its own that there is not", .unknownDependency, "tasks[1].after", "\"z.7\" is no task")
-    {
+    submit(
+      "a task of its own that there is not",
+      .unknownDependency,
+      "tasks[1].after",
+      #"task "z.7" not found"#
+    ) {
       $0.outerDependencies = [.of(1, "", task: "z.7")]
     },
-    submit("task by task what is no array", .invalid, "tasks[1].after", "arrays of as many") {
+    submit("task by task what is no array", .invalid, "tasks[1].after", "arrays of the same size") {
       $0.outerDependencies = [.of(1, "good", task: "a", kind: 4)]
     },
     submit("an addition to a job that there is not", .notFound, "job", "\"bad\"") {
       ($0.addition, $0.name, $0.labels) = ("more", "", [])
     },
-    submit("an addition to a job that is not open", .conflict, "job", "\"good\" is not an open one") {
+    submit("an addition to a job that is not open", .conflict, "job", #""good" isn't open"#) {
       ($0.id, $0.addition, $0.name, $0.labels) = ("good", "more", "", [])
     },
-    submit("an addition with a name for the job", .invalid, "name", "settled when that was opened") {
+    submit("an addition with a name for the job", .invalid, "name", "fixed when the job was opened") {
       ($0.addition, $0.name, $0.labels) = ("more", "other", [])
     },
     submit("an addition that is none", .invalid, "addition", "\"a/b\"") {
       ($0.addition, $0.name, $0.labels) = ("a/b", "", [])
     },
-    submit("a kind of dependency that there is not", .invalid, "tasks[1].after", "3 is no kind") {
+    submit("a kind of dependency that there is not", .invalid, "tasks[1].after", "unknown dependency kind 3")
+    {
       $0.tasks.dependencyKinds = Data([3])
     },
     submit("a kind that takes a whole byte", .invalid, "tasks.dependency_kinds[0]", "255") {
@@ -180,13 +186,13 @@ extension BadRequest {
     {
       $0.outerDependencies = [.of(1, "good", task: "z")]
     },
-    submit("a job to wait for that is none", .invalid, "tasks[1].after", "\"a/b\" is no job id") {
+    submit("a job to wait for that is none", .invalid, "tasks[1].after", #"invalid job ID "a/b""#) {
       $0.outerDependencies = [.of(1, "a/b")]
     },
     submit("a job that waits for itself", .cycle, "tasks[1].after", "its own job") {
       $0.outerDependencies = [.of(1, "bad")]
     },
-    submit("a wait of no task", .invalid, "tasks[4294967295].after", "of no task") {
+    submit("a wait of no task", .invalid, "tasks[4294967295].after", "belong to no task") {
       $0.outerDependencies = [.of(.max, "good")]
     },
     submit("a kind of outer dependency that there is not", .invalid, "outer_dependencies[0].kind", "9") {
@@ -198,7 +204,12 @@ extension BadRequest {
     submit("an array backwards", .duplicate, "tasks[2].array", "ascending") {
       $0.array(2, [9, 0], [1, 1], [1, 1])
     },
-    submit("an array that overlaps itself", .duplicate, "tasks[2].array", "3 comes within or before 0-5") {
+    submit(
+      "an array that overlaps itself",
+      .duplicate,
+      "tasks[2].array",
+      "3 is within or before the range 0-5"
+    ) {
       $0.array(2, [0, 3], [1, 1], [6, 6])
     },
     submit("an index too large", .invalid, "tasks[2].array", "2000000001", "2000000000") {
@@ -223,7 +234,8 @@ extension BadRequest {
     submit("fewer values than tasks", .invalid, "tasks[2].values", "1 values for 3 tasks") {
       $0.tasks.arrays[0].values = .with { ($0.data, $0.ends) = (Data("v".utf8), [1]) }
     },
-    submit("values that end past their bytes", .invalid, "tasks.arrays[0].values.ends", "the last is 9") {
+    submit("values that end past their bytes", .invalid, "tasks.arrays[0].values.ends", "the last value is 9")
+    {
       $0.tasks.arrays[0].values.ends = [1, 2, 9]
     },
     submit("a value that is not UTF-8", .invalid, "tasks[2].values", "UTF-8") {

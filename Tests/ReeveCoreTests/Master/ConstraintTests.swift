@@ -57,15 +57,15 @@ import Testing
   @Test mutating func `a job that matches no node is refused with the known values`() {
     let none = refusal(spec("zone=c"))
     #expect(none?.code == .noMatchingNode && none?.field == "tasks[0].constraints")
-    #expect(none?.message.hasPrefix("No node meets \"zone=c\"; there are \"a\", \"b\".") == true)
+    #expect(none?.message.hasPrefix(#"no node matches "zone=c" (known values: "a", "b")"#) == true)
     #expect(none?.message.contains("--allow-pending") == true)
     #expect(refusal(spec("zone!=a,b"))?.code == .noMatchingNode)
     #expect(
-      refusal(spec("gpu=a100"))?.message.contains("there are the attributes \"node\", \"rack\", \"zone\"")
+      refusal(spec("gpu=a100"))?.message.contains(#"known attributes: "node", "rack", "zone""#)
         == true
     )
     #expect(
-      refusal(spec("zone=a", "node=n2"))?.message.contains("all of them at once: \"node=n2\" and \"zone=a\"")
+      refusal(spec("zone=a", "node=n2"))?.message.contains(#"all of these together: "node=n2" and "zone=a""#)
         == true
     )
     #expect(refusal(spec("zone=a", "node=n1", "rack=r", "gpu!=a100")) == nil)
@@ -99,7 +99,7 @@ import Testing
     #expect(refusal(waiting) == nil)
     var why = explain("j")
     #expect(why?.code == .constraints)
-    #expect(why?.sentence.contains("\"zone=c\", and none of 2 nodes") == true)
+    #expect(why?.sentence.contains(#""zone=c" (2 nodes up)"#) == true)
     #expect(why?.racks.map(\.matching) == [0] && why?.racks.map(\.largeEnough) == [0])
     var large = spec("zone=a", id: "large", cores: 5)
     large.mayWaitForNodes = true

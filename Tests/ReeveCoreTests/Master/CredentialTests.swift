@@ -88,8 +88,8 @@ import Testing
     invite(5)
     _ = master.place("local", rack: "r")
     ask(join("a"))
-    #expect(problem(join("local", id: 11)).contains("already has a node"))
-    #expect(problem(join("a", id: 11, key: "other")).contains("already has a node"))
+    #expect(problem(join("local", id: 11)).contains("already exists"))
+    #expect(problem(join("a", id: 11, key: "other")).contains("already exists"))
     let (isOwn, isOther) = (isLocated("a", credential: 10), isLocated("local", credential: 10))
     #expect(isOwn && !isOther)
   }

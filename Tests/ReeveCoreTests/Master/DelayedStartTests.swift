@@ -26,7 +26,7 @@ import Testing
     #expect(master.launches.isEmpty)
     let why = explanation()
     #expect(why?.code == .beginTime)
-    #expect(why?.sentence == "It starts in 9s at the earliest, because of its begin time.")
+    #expect(why?.sentence == "Waiting for the begin time: the task starts in 9s at the earliest.")
     #expect(master.core.nextDeadline.map { $0 <= Instant(microseconds: 10_000_000) } == true)
     master.time = 9_999
     master.offer(.cores(8, memory: 64))

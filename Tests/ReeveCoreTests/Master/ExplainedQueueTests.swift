@@ -19,7 +19,7 @@ import Testing
     #expect((1...4).map { cluster.explain(TaskNumber($0))?.code } == [.running, .running, .limit, .limit])
     #expect(
       cluster.explain(3)?.sentence
-        == "Role \"batch\" may have 2 cpus, and has 2 cpus. `reeve roles set batch --limit` changes that."
+        == #"Role "batch" is limited to 2 CPUs and uses 2 CPUs. Change the limit with `reeve roles set batch --limit`."#
     )
     cluster.start([array("larger", 1, cores: 3)], for: [.seconds(60)])
     #expect(cluster.explain(5)?.sentence.contains("may have 2 cpus in all") == true)

@@ -28,7 +28,7 @@ import Testing
       return
     }
     #expect(refusal.code == .unavailable && refusal.field == "disk")
-    #expect(refusal.message.contains("Make room"))
+    #expect(refusal.hint.contains("free space"))
     #expect(story.newEntries.isEmpty)
   }
 

@@ -96,7 +96,7 @@ import Testing
     master.turn(.asked(master.request(), .explain(TaskSelector(job: "j", task: "t0"))))
     guard case .answered(_, .explained(let why))? = master.sent.first else { return #expect(Bool(false)) }
     #expect(why.task.resources.memory == 2 << 30 && why.task.memoryMax == 5 << 30)
-    #expect(why.sentence.contains("run out of memory"), "\(why.sentence)")
+    #expect(why.sentence.contains("ran out of memory"), "\(why.sentence)")
   }
 
   @Test(.timeLimit(.minutes(1)))

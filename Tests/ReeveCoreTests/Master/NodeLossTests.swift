@@ -192,7 +192,7 @@ import Testing
   @Test mutating func `tasks of a forgotten node are queued, and its name gets a new number`() {
     run(.wait)
     master.turn(.forgetRequested(master.request(), node: "n1"))
-    #expect(master.sent.last.map { "\($0)" }?.contains("is not lost") == true)
+    #expect(master.sent.last.map { "\($0)" }?.contains("isn't lost") == true)
     #expect(master.newEntries == [])
     loseNode()
     master.turn(.forgetRequested(master.request(), node: "n1"))

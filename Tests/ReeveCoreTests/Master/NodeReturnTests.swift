@@ -251,7 +251,7 @@ import Testing
     guard case .answered(_, .explained(let explanation)) = master.sent.first else {
       return #expect(Bool(false))
     }
-    #expect(explanation.sentence == "Its rack scheduler hasn't heard node \"n1\" yet.")
+    #expect(explanation.sentence == #"Waiting for node "n1" to connect to its rack scheduler."#)
   }
 
   @Test(.timeLimit(.minutes(1))) mutating func `10,000 attempts wait for 1,000 nodes without delay`() {

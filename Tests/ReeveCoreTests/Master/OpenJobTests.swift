@@ -186,7 +186,7 @@ import Testing
     #expect(master.state(3) == .blocked)
     master.turn(.asked(master.request(), .explain(TaskSelector(job: "next"))))
     guard case .answered(_, .explained(let why)) = master.sent.first else { return }
-    #expect(why.code == .dependency && why.sentence == "It waits for j (open).")
+    #expect(why.code == .dependency && why.sentence == "Waiting for j (open).")
     master.submit(Self.addition(1, named: "b", after: "a-0"))
     end(4)
     #expect(master.state(3) == .blocked)

@@ -86,7 +86,7 @@ import Testing
     begin(job(array: 2, ("part", [], []), ("all", ["%{part.n}"], [0])))
     end(1, .none, ("n", "1"))
     end(2)
-    let problem = #"It refers to %{part.n}, and task "part.2" has not set "n"."#
+    let problem = #"The task refers to %{part.n}, but task "part.2" didn't set "n"."#
     #expect(master.referred[3] == [ReferredOutput(name: "part.n", problem: problem)])
   }
 

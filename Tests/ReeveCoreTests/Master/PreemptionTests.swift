@@ -75,7 +75,7 @@ import Testing
     #expect((3...5).map { master.state($0) } == [.assigned, .queued, .assigned])
     let retryState = master.core.state.retryStates[4]
     #expect(retryState?.retries == 0 && retryState?.preemptions == 1 && retryState?.preemptor == 5)
-    #expect(explained("low/t3")?.sentence.contains("make room for high/t0 (priority 5)") == true)
+    #expect(explained("low/t3")?.sentence.contains("preempted for high/t0 (priority 5)") == true)
     #expect(master.core.violations() == [])
     #expect(master.replayed == master.core.state)
   }

@@ -115,8 +115,8 @@ import Testing
 
   @Test(
     arguments: [
-      ("nowhere", "a", "There is no rack \"nowhere\""), ("x", "a", "belongs to own by name"),
-      ("r", "elsewhere", "There are: a."),
+      ("nowhere", "a", #"rack "nowhere" not found"#), ("x", "a", "by name to the rack scheduler at own"),
+      ("r", "elsewhere", "use one of: a"),
     ]
   ) mutating func `an impossible move is refused and changes nothing`(
     rack: String,
@@ -134,7 +134,7 @@ import Testing
     let refusals = master.sent.compactMap { effect -> Refusal? in
       if case .obeyed(_, .failure(let refusal)) = effect { refusal } else { nil }
     }
-    #expect(refusals.count == 1 && refusals[0].message.contains(says), "\(refusals)")
+    #expect(refusals.count == 1 && refusals[0].text.contains(says), "\(refusals)")
     #expect(master.newEntries == [])
   }
 

@@ -132,9 +132,11 @@ import Testing
     master.turn(.rackDisconnected(SessionNumber(3)))
     master.connect("r", on: SessionNumber(4))
     master.turn(.rackConnected(SessionNumber(5), standby(9, of: "r")))
-    #expect(master.sent == [.refuseRack(SessionNumber(5), "rack r has another rack scheduler by now")])
+    #expect(master.sent == [.refuseRack(SessionNumber(5), "rack r was assigned to another rack scheduler")])
     master.turn(.rackConnected(SessionNumber(6), standby(9, of: "nowhere")))
-    #expect(master.sent == [.refuseRack(SessionNumber(6), "rack nowhere has another rack scheduler by now")])
+    #expect(
+      master.sent == [.refuseRack(SessionNumber(6), "rack nowhere was assigned to another rack scheduler")]
+    )
   }
 
   /// Racks may take longer to reconnect if they tried before the new master was ready.
@@ -179,7 +181,9 @@ import Testing
     let other = RackHello(rack: "r", address: "other", incarnation: 8)
     master.turn(.rackConnected(Self.standby, other))
     #expect(
-      master.sent == [.refuseRack(Self.standby, "rack r is served by r, which has it by name, too")]
+      master.sent == [
+        .refuseRack(Self.standby, "rack r is already served by r, which was started with the same name")
+      ]
     )
     // A successor at the same address is accepted at once. Another process is accepted when the rack is free.
     master.turn(
@@ -226,7 +230,8 @@ import Testing
             Refusal(
               .unavailable,
               field: "rack",
-              "No rack-scheduler process is free for the new rack \"east\": start one with `reeve rack`."
+              #"no rack scheduler is available for the new rack "east""#,
+              hint: "start one with `reeve rack`"
             )
           )
         )
@@ -248,7 +253,7 @@ import Testing
       Issue.record("\(master.sent)")
       return
     }
-    #expect(refusal.message.contains("no rack scheduler at the moment"))
+    #expect(refusal.message.contains("no rack scheduler"))
     master.turn(.nodeLocated(RequestNumber(78), node: "n", rack: "r"))
     #expect(master.sent == [])
     master.turn(.rackConnected(Self.standby, standby(9)))
@@ -281,11 +286,11 @@ import Testing
       return
     }
     #expect(
-      refusal.message == "Rack \"b\" is not known, and there are 1 racks already, the most there may be."
+      refusal.message == #"rack "b" not found, and the cluster has reached its limit of 1 racks"#
     )
     master.turn(.rackConnected(SessionNumber(4), RackHello(rack: "c", address: "c", incarnation: 4)))
     #expect(
-      master.sent == [.refuseRack(SessionNumber(4), "there are 1 racks already, the most there may be")]
+      master.sent == [.refuseRack(SessionNumber(4), "the cluster has reached its limit of 1 racks")]
     )
   }
 }

@@ -147,7 +147,7 @@ import Testing
       .nodeDisconnected(1, 1),
       .nodeConnected(1, .node(1, .cores(2)))
     )
-    #expect(story.effects == [.refuse(1, 1, "the node has said more since")])
+    #expect(story.effects == [.refuse(1, 1, "the registration is outdated")])
     story.at(5, .nodeReported(3, 1, NodeReport(ends: [AttemptID(1).end(on: 1)])))
     #expect(story.report.ends == [AttemptID(1).end(on: 1)])
   }

@@ -47,7 +47,7 @@ import Testing
 
   @Test mutating func `after five failures in a row, a node gets no tasks, and its status says why`() {
     #expect(swallow(5, on: 1, from: 10).count == 5)
-    #expect(state(1)?.doubt == "5 tasks in a row failed there and not elsewhere: exit-code 1")
+    #expect(state(1)?.doubt == "5 tasks in a row failed only on this node: exit-code 1")
     #expect(story.core.distrustedNodes == 1)
     #expect(Set(launch(4, at: 100).values) == [2])
   }

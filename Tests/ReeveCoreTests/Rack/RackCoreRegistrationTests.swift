@@ -25,7 +25,7 @@ import Testing
     #expect(story.registration == nil)
     #expect(story.core.nextDeadline == Now.ms(10_500).boot)
     story.at(10_500)
-    let reason = "it hasn't connected for 10s since its rack scheduler started"
+    let reason = "not connected within 10s after its rack scheduler started"
     #expect(story.registration?.nodes == [NodeStatus(number: 1, name: "n-1", state: .lost, doubt: reason)])
   }
 
@@ -145,7 +145,9 @@ import Testing
     story.at(12_000, .masterConnected(2, .rack(2, nodes: [1, 2])))
     #expect(story.registration == nil)
     #expect(
-      story.effects == [.refuse(2, 2, "another had the rack meanwhile: the node must state itself anew")]
+      story.effects == [
+        .refuse(2, 2, "another rack scheduler served the rack meanwhile, so the node must register again")
+      ]
     )
     story.at(12_001, .nodeConnected(3, .node(1, .cores(8))))
     #expect(story.registration == nil)

@@ -26,7 +26,7 @@ import Testing
     depart(node, at: 300)
     #expect(
       story.effects.contains(
-        .refuse(SessionNumber(UInt64(node.rawValue)), node, "the node is of another rack by now")
+        .refuse(SessionNumber(UInt64(node.rawValue)), node, "the node was moved to another rack")
       )
     )
     #expect(story.report.lost == [LostAttempt(AttemptID(2).named, on: node)])

@@ -1,5 +1,6 @@
 import ReeveJobFile
 import ReeveModel
+import ReeveTestSupport
 import Testing
 
 @Suite("JSON parser") struct JSONParserTests {
@@ -50,90 +51,93 @@ import Testing
 
   @Test(
     arguments: [
-      ("", "line 1, column 1: expected a value, found the end of the file."),
-      ("  \n ", "line 2, column 2: expected a value, found the end of the file."),
-      ("[1,]", "line 1, column 3: a comma has nothing after it. Remove it."),
-      (#"{"a":1,}"#, "line 1, column 7: a comma has nothing after it. Remove it."),
-      ("[,1]", "line 1, column 2: expected a value, found ','."),
-      ("[1 2]", "line 1, column 4: expected ',' or the ']' to what begins at line 1, column 1, found '2'."),
-      ("{\n\"a\" 1}", "line 2, column 5: expected ':' after the key, found '1'."),
-      ("{a:1}", "line 1, column 2: expected a key in double quotes, found 'a'."),
-      ("{'a':1}", "line 1, column 2: expected a key in double quotes, found '''."),
-      ("{1:1}", "line 1, column 2: expected a key in double quotes, found '1'."),
+      ("", "line 1, column 1: expected a value, found the end of the file"),
+      ("  \n ", "line 2, column 2: expected a value, found the end of the file"),
+      ("[1,]", "line 1, column 3: trailing comma; remove the comma"),
+      (#"{"a":1,}"#, "line 1, column 7: trailing comma; remove the comma"),
+      ("[,1]", "line 1, column 2: expected a value, found ','"),
+      (
+        "[1 2]",
+        "line 1, column 4: expected ',' or the ']' that closes the value at line 1, column 1, found '2'"
+      ),
+      ("{\n\"a\" 1}", "line 2, column 5: expected ':' after the key, found '1'"),
+      ("{a:1}", "line 1, column 2: expected a key in double quotes, found 'a'"),
+      ("{'a':1}", "line 1, column 2: expected a key in double quotes, found '''"),
+      ("{1:1}", "line 1, column 2: expected a key in double quotes, found '1'"),
       (
         "{\"a\":1",
-        "line 1, column 7: expected ',' or the '}' to what begins at line 1, column 1, found the end of the file."
+        "line 1, column 7: expected ',' or the '}' that closes the value at line 1, column 1, found the end of the file"
       ),
-      ("[1]x", "line 1, column 4: expected the end of the file, for the value has ended, found 'x'."),
-      ("[1][2]", "line 1, column 4: expected the end of the file, for the value has ended, found '['."),
-      ("nul", "line 1, column 4: expected null, found the end of the file."),
-      ("True", "line 1, column 1: expected a value, found 'T'."),
-      ("NaN", "line 1, column 1: expected a value, found 'N'."),
-      ("Infinity", "line 1, column 1: expected a value, found 'I'."),
-      ("-Infinity", "line 1, column 2: expected a digit, found 'I'."),
-      ("+1", "line 1, column 1: expected a value, found '+'."),
-      ("-", "line 1, column 2: expected a digit, found the end of the file."),
-      ("01", "line 1, column 1: a number begins with 0. Remove it, or put the value in quotes."),
-      ("-012", "line 1, column 1: a number begins with 0. Remove it, or put the value in quotes."),
-      (".5", "line 1, column 1: expected a value, found '.'."),
-      ("1.", "line 1, column 3: expected a digit after the point, found the end of the file."),
-      ("1e", "line 1, column 3: expected a digit of the exponent, found the end of the file."),
-      ("1e+]", "line 1, column 4: expected a digit of the exponent, found ']'."),
-      ("0x1F", "line 1, column 2: expected the end of the file, for the value has ended, found 'x'."),
-      ("[1] // no", "line 1, column 5: expected the end of the file, for the value has ended, found '/'."),
-      ("\u{a0}1", "line 1, column 1: expected a value, found the byte 0xc2."),
-      ("\0", "line 1, column 1: expected a value, found the byte 0x0."),
-      ("[\u{feff}1]", "line 1, column 2: expected a value, found the byte 0xef."),
+      ("[1]x", "line 1, column 4: expected the end of the file, found 'x'"),
+      ("[1][2]", "line 1, column 4: expected the end of the file, found '['"),
+      ("nul", "line 1, column 4: expected null, found the end of the file"),
+      ("True", "line 1, column 1: expected a value, found 'T'"),
+      ("NaN", "line 1, column 1: expected a value, found 'N'"),
+      ("Infinity", "line 1, column 1: expected a value, found 'I'"),
+      ("-Infinity", "line 1, column 2: expected a digit, found 'I'"),
+      ("+1", "line 1, column 1: expected a value, found '+'"),
+      ("-", "line 1, column 2: expected a digit, found the end of the file"),
+      ("01", "line 1, column 1: a number can't start with 0; remove the 0, or put the value in quotes"),
+      ("-012", "line 1, column 1: a number can't start with 0; remove the 0, or put the value in quotes"),
+      (".5", "line 1, column 1: expected a value, found '.'"),
+      ("1.", "line 1, column 3: expected a digit after the point, found the end of the file"),
+      ("1e", "line 1, column 3: expected a digit of the exponent, found the end of the file"),
+      ("1e+]", "line 1, column 4: expected a digit of the exponent, found ']'"),
+      ("0x1F", "line 1, column 2: expected the end of the file, found 'x'"),
+      ("[1] // no", "line 1, column 5: expected the end of the file, found '/'"),
+      ("\u{a0}1", "line 1, column 1: expected a value, found the byte 0xc2"),
+      ("\0", "line 1, column 1: expected a value, found the byte 0x0"),
+      ("[\u{feff}1]", "line 1, column 2: expected a value, found the byte 0xef"),
     ] as [(String, String)]
   )
   func `invalid JSON is refused with its position`(text: String, message: String) {
-    #expect(throws: Refusal(.syntax, message)) { try JSONParser.parse(Array(text.utf8)) }
+    #expect(throws: Refusal(.syntax, text: message)) { try JSONParser.parse(Array(text.utf8)) }
   }
 
   @Test(
     arguments: [
-      ("\"abc", "line 1, column 1: this string does not end: its closing '\"' is missing."),
+      ("\"abc", #"line 1, column 1: unterminated string; add the closing '"'"#),
       (
         "[\"a\n\"]",
-        "line 1, column 4: a string has the control character 0xa in it. Write \\n, \\t or \\u00xx."
+        "line 1, column 4: control character 0xa in a string; use \\n, \\t or \\u00xx"
       ),
       (
-        "\"\t\"", "line 1, column 2: a string has the control character 0x9 in it. Write \\n, \\t or \\u00xx."
+        "\"\t\"", "line 1, column 2: control character 0x9 in a string; use \\n, \\t or \\u00xx"
       ),
       (
-        "\"\0\"", "line 1, column 2: a string has the control character 0x0 in it. Write \\n, \\t or \\u00xx."
+        "\"\0\"", "line 1, column 2: control character 0x0 in a string; use \\n, \\t or \\u00xx"
       ),
-      (#""\x""#, "line 1, column 3: expected one of \" \\ / b f n r t u after a backslash, found 'x'."),
+      (#""\x""#, "line 1, column 3: expected one of \" \\ / b f n r t u after a backslash, found 'x'"),
       (
         #""\"#,
-        "line 1, column 3: expected one of \" \\ / b f n r t u after a backslash, found the end of the file."
+        "line 1, column 3: expected one of \" \\ / b f n r t u after a backslash, found the end of the file"
       ),
-      (#""\u12g4""#, "line 1, column 6: expected four hexadecimal digits after \\u, found 'g'."),
-      (#""\u+123""#, "line 1, column 4: expected four hexadecimal digits after \\u, found '+'."),
+      (#""\u12g4""#, "line 1, column 6: expected four hexadecimal digits after \\u, found 'g'"),
+      (#""\u+123""#, "line 1, column 4: expected four hexadecimal digits after \\u, found '+'"),
       (
         #""é\ud800""#,
-        "line 1, column 3: half of a surrogate pair stands alone. Write both halves, or the character itself."
+        "line 1, column 3: incomplete surrogate pair; write both halves, or the character itself"
       ),
       (
         #""\udc00""#,
-        "line 1, column 2: half of a surrogate pair stands alone. Write both halves, or the character itself."
+        "line 1, column 2: incomplete surrogate pair; write both halves, or the character itself"
       ),
       (
         #""\ud800\u0041""#,
-        "line 1, column 2: half of a surrogate pair stands alone. Write both halves, or the character itself."
+        "line 1, column 2: incomplete surrogate pair; write both halves, or the character itself"
       ),
       (
         #""\ud800\ud800""#,
-        "line 1, column 2: half of a surrogate pair stands alone. Write both halves, or the character itself."
+        "line 1, column 2: incomplete surrogate pair; write both halves, or the character itself"
       ),
       (
         #""\ud800x""#,
-        "line 1, column 2: half of a surrogate pair stands alone. Write both halves, or the character itself."
+        "line 1, column 2: incomplete surrogate pair; write both halves, or the character itself"
       ),
     ] as [(String, String)]
   )
   func `an invalid string is refused with its position`(text: String, message: String) {
-    #expect(throws: Refusal(.syntax, message)) { try JSONParser.parse(Array(text.utf8)) }
+    #expect(throws: Refusal(.syntax, text: message)) { try JSONParser.parse(Array(text.utf8)) }
   }
 
   @Test(
@@ -148,12 +152,13 @@ import Testing
   func `invalid UTF-8 is refused`(bytes: [UInt8]) throws {
     for quoted in [[0x22] + bytes + [0x22], [0x22] + bytes] {
       let refusal = try #require(throws: Refusal.self) { try JSONParser.parse(quoted) }
-      #expect(refusal.code == .syntax && refusal.message.contains("is no UTF-8"), "\(refusal)")
+      #expect(refusal.code == .syntax && refusal.text.contains("invalid UTF-8"), "\(refusal)")
     }
   }
 
   @Test func `a repeated key is refused, even if it is escaped or one of thousands`() throws {
-    #expect(throws: Refusal(.duplicate, "line 2, column 1: the key \"ab\" comes twice. Keep one.")) {
+    #expect(throws: Refusal(.duplicate, "line 2, column 1: duplicate key \"ab\"", hint: "remove one of them"))
+    {
       try JSONParser.parse(Array("{\"ab\":1,\n\"\\u0061b\":2}".utf8))
     }
     let many = (0..<50_000).map { "\"k\($0)\":0" }.joined(separator: ",")
@@ -161,7 +166,7 @@ import Testing
     let refusal = try #require(throws: Refusal.self) {
       try JSONParser.parse(Array("{\(many),\"x\":{\"k7\":1},\"k7\":1}".utf8))
     }
-    #expect(refusal.code == .duplicate && refusal.message.contains("\"k7\""))
+    #expect(refusal.code == .duplicate && refusal.text.contains("\"k7\""))
     #expect(try shown(#"{"a":{"b":1},"b":{"b":2}}"#) == "{a:{b:1} b:{b:2}}")
   }
 
@@ -171,12 +176,12 @@ import Testing
     for opening in ["[", "{\"a\":"] {
       let deep = String(repeating: opening, count: 100_000)
       let refusal = try #require(throws: Refusal.self) { try JSONParser.parse(Array(deep.utf8)) }
-      #expect(refusal.message.hasSuffix("values are nested more than 100 deep."))
+      #expect(refusal.text.hasSuffix("values are nested more than 100 levels deep"))
     }
   }
 
   @Test func `columns count characters, not bytes`() throws {
-    #expect(throws: Refusal(.syntax, "line 2, column 8: expected a value, found '!'.")) {
+    #expect(throws: Refusal(.syntax, "line 2, column 8: expected a value, found '!'")) {
       try JSONParser.parse(Array("[\"é\",\n\"é😀é\", !]".utf8))
     }
   }

@@ -45,12 +45,12 @@ import Testing
   ])
   func `another text is refused with examples`(text: String) throws {
     let refusal = try #require(throws: Refusal.self) { try delay(text) }
-    #expect(refusal.message.hasPrefix("invalid begin time \(text.quoted). Use a time such as 18:30, "))
+    #expect(refusal.text.hasPrefix("invalid begin time \(text.quoted); use a time such as 18:30, "))
   }
 
   @Test(arguments: ["now+999999999weeks", "2099-01-01"])
   func `a time in the far future is refused`(text: String) throws {
     let refusal = try #require(throws: Refusal.self) { try delay(text) }
-    #expect(refusal.message == "the begin time \(text.quoted) is more than ten years away.")
+    #expect(refusal.text == "begin time \(text.quoted) is more than ten years away; use an earlier time")
   }
 }

@@ -57,15 +57,15 @@ import Testing
   @Test func `without a submitter, tasks start in their sandbox or name an absolute directory`() throws {
     #expect(try directories("tasks: [{command: x}, {command: x, directory: /data}]", nil) == [nil, "/data"])
     let relative = try refusal("tasks: [{command: x, directory: data}]")
-    #expect(relative.field == "tasks[0].directory" && relative.message.contains("no absolute path"))
+    #expect(relative.field == "tasks[0].directory" && relative.text.contains("isn't an absolute path"))
     let none = try refusal("tasks: [{command: x, sandbox: false}]")
-    #expect(none.field == "tasks[0].sandbox" && none.message.contains("there is no current directory"))
+    #expect(none.field == "tasks[0].sandbox" && none.text.contains("has no current directory"))
   }
 
   @Test func `a directory and a sandbox exclude each other`() throws {
     for fields in ["directory: /data, sandbox: true", "sandbox: true, directory: /data"] {
       let refusal = try refusal("tasks: [{command: x, \(fields)}]", here)
-      #expect(refusal.field == "tasks[0].sandbox" && refusal.message.contains("not both"))
+      #expect(refusal.field == "tasks[0].sandbox" && refusal.text.contains("not both"))
     }
   }
 }

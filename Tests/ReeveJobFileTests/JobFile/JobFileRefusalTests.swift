@@ -1,5 +1,6 @@
 import ReeveJobFile
 import ReeveModel
+import ReeveTestSupport
 import Testing
 
 @Suite("Job files: errors") struct JobFileRefusalTests {
@@ -10,17 +11,17 @@ import Testing
   /// Returns the refusal of a task with these fields. The position is cut off its message.
   private func ofTask(_ fields: String) throws -> Refusal {
     var refusal = try refusal("{\"tasks\": [{\"command\": [\"x\"],\n\(fields)}]}")
-    #expect(refusal.message.hasPrefix("line 2, column ") || refusal.message.hasPrefix("line 1, column "))
+    #expect(refusal.text.hasPrefix("line 2, column ") || refusal.text.hasPrefix("line 1, column "))
     refusal.message = refusal.message.split(separator: ": ", maxSplits: 1).last.map(String.init) ?? ""
     return refusal
   }
 
   @Test(
     arguments: [
-      (#""memory": {"max": "8GiB"}"#, "memory", "how much does it start with?"),
-      (#""memory": {"request": "1GiB", "most": 1}"#, "memory.most", "no key of memory"),
+      (#""memory": {"max": "8GiB"}"#, "memory", #"an object with a "request""#),
+      (#""memory": {"request": "1GiB", "most": 1}"#, "memory.most", #"unknown key "most" in memory"#),
       (#""memory": {"request": "8GiB", "max": "1GiB"}"#, "memory.max", "1GiB are out of range"),
-      (#""memory": {"request": 0, "max": "1GiB"}"#, "memory.max", "Say how much memory it starts with"),
+      (#""memory": {"request": 0, "max": "1GiB"}"#, "memory.max", "set the memory that it starts with"),
     ] as [(String, String, String)]
   )
   func `a maximum of memory needs a request that is not larger`(
@@ -29,7 +30,7 @@ import Testing
     message: String
   ) throws {
     let refusal = try refusal("{\"tasks\": [{\"command\": [\"x\"], \(fields)}]}")
-    #expect(refusal.field == "tasks[0].\(field)" && refusal.message.contains(message), "\(refusal)")
+    #expect(refusal.field == "tasks[0].\(field)" && refusal.text.contains(message), "\(refusal)")
   }
 
   @Test func `a syntax error is refused with its position`() throws {
@@ -37,93 +38,102 @@ import Testing
       try refusal("{\"tasks\": [\n  {\"command\": [\"x\"},\n]}")
         == Refusal(
           .syntax,
-          "line 2, column 19: expected ',' or the ']' to what begins at line 2, column 15, found '}'."
+          "line 2, column 19: expected ',' or the ']' that closes the value at line 2, column 15, found '}'"
         )
     )
   }
 
   @Test(
     arguments: [
-      ("[]", "line 1, column 1: a job file is one object, such as {\"tasks\": [{\"command\": […]}]}."),
-      ("{}", "line 1, column 1: the job has no \"tasks\". Give it a list of at least one."),
-      (#"{"tasks": {}}"#, "line 1, column 11: \"tasks\" is a list, such as [{\"command\": […]}]."),
-      (#"{"tasks": []}"#, "line 1, column 11: the job has no tasks. Give it at least one."),
-      (#"{"name": null}"#, "line 1, column 10: null is wrong here. Write a string in quotes."),
+      (
+        "[]",
+        #"line 1, column 1: a job file must be one object; use a form such as {"tasks": [{"command": […]}]}"#
+      ),
+      ("{}", #"line 1, column 1: the job has no "tasks"; add a list with at least one task"#),
+      (
+        #"{"tasks": {}}"#,
+        #"line 1, column 11: "tasks" must be a list; use a form such as [{"command": […]}]"#
+      ),
+      (#"{"tasks": []}"#, "line 1, column 11: the job has no tasks; add at least one task"),
+      (#"{"name": null}"#, "line 1, column 10: invalid value null; use a string in quotes"),
       (
         #"{"labels": ["a"]}"#,
-        "line 1, column 12: a list is wrong here. Write an object of strings, such as {\"MODE\": \"fast\"}."
+        #"line 1, column 12: unexpected list; use an object of strings, such as {"MODE": "fast"}"#
       ),
       (
-        #"{"labels": {"a": true}}"#, "line 1, column 18: true is wrong here. Write a string in quotes."
+        #"{"labels": {"a": true}}"#, "line 1, column 18: invalid value true; use a string in quotes"
       ),
       (
         #"{"id": "a b", "tasks": [{"command": ["x"]}]}"#,
-        "line 1, column 8: \"a b\" is no job id. Use 1 to 64 letters (a–z), digits, '-', '_' or '.', such as \"nightly-2\"."
+        #"line 1, column 8: invalid job ID "a b"; use 1 to 64 letters (a–z), digits, '-', '_' or '.', such as "nightly-2""#
       ),
       (
         #"{"id": "", "tasks": [{"command": ["x"]}]}"#,
-        "line 1, column 8: \"\" is wrong here. Write an ID such as \"nightly\", or leave it out."
+        #"line 1, column 8: invalid value ""; use an ID such as "nightly", or leave it out"#
       ),
       (
         #"{"id": 12, "tasks": [{"command": ["x"]}]}"#,
-        "line 1, column 8: \"12\" can't be chosen: Reeve gives numbers to jobs without an ID. Add a letter, such as \"job-12\"."
+        #"line 1, column 8: the job ID "12" is reserved, because jobs without an ID get numbers; add a letter, such as "job-12""#
       ),
       (
         #"{"name": "a\u0007", "tasks": [{"command": ["x"]}]}"#,
-        "line 1, column 10: \"a\\u{07}\" has characters that cannot be shown. Use one line of plain text."
+        "line 1, column 10: \"a\\u{07}\" contains unprintable characters; use one line of plain text"
       ),
     ] as [(String, String)]
   )
   func `an invalid job is refused with its position`(text: String, message: String) throws {
-    #expect(try refusal(text).message == message)
+    #expect(try refusal(text).text == message)
   }
 
   @Test(
     arguments: [
-      (#"{"taks": []}"#, "taks", #"line 1, column 2: "taks" is no key of a job. Did you mean "tasks"?"#),
-      (#"{"colour": 1}"#, "colour", #"line 1, column 2: "colour" is no key of a job."#),
+      (#"{"taks": []}"#, "taks", #"line 1, column 2: unknown job key "taks"; did you mean "tasks"?"#),
+      (
+        #"{"colour": 1}"#, "colour",
+        #"line 1, column 2: unknown job key "colour"; list all keys with `reeve schema`"#
+      ),
       (
         #"{"env": {}}"#, "env",
-        #"line 1, column 2: "env" is no key of a job. It belongs into a task, or under "defaults"."#
+        #"line 1, column 2: unknown job key "env"; move it into a task, or under "defaults""#
       ),
       (
         "{\"tasks\": [{\"command\": [\"x\"]},\n  {\"memroy\": 1}]}", "tasks[1].memroy",
-        #"line 2, column 4: "memroy" is no key of a task. Did you mean "memory"?"#
+        #"line 2, column 4: unknown task key "memroy"; did you mean "memory"?"#
       ),
       (
         #"{"defaults": {"cpu": 1}}"#, "defaults.cpu",
-        #"line 1, column 15: "cpu" is no key of a task. Did you mean "cpus"?"#
+        #"line 1, column 15: unknown task key "cpu"; did you mean "cpus"?"#
       ),
       (
         #"{"tasks": [{"command": ["x"], "after": [{"taks": "a"}]}]}"#, "tasks[0].after",
-        #"line 1, column 42: "taks" is no key of a dependency. Did you mean "task"?"#
+        #"line 1, column 42: unknown dependency key "taks"; did you mean "task"?"#
       ),
     ] as [(String, String, String)]
   )
   func `an unknown key is refused with the nearest known one`(text: String, field: String, message: String)
     throws
   {
-    #expect(try refusal(text) == Refusal(.unknownKey, field: field, message))
+    #expect(try refusal(text) == Refusal(.unknownKey, field: field, text: message))
   }
 
   @Test(
     arguments: [
-      (#""array": "9-0""#, "array", "runs backwards"), (#""array": []"#, "array", "indices"),
+      (#""array": "9-0""#, "array", "is descending"), (#""array": []"#, "array", "indices"),
       (#""array": "0-99999999""#, "tasks", "too many"),
       (#""array": "0-3", "values": [1]"#, "values", "1 values for 4"),
-      (#""values": []"#, "values", "one or more"), (#""retries": -1"#, "retries", "from 0 to 1000"),
+      (#""values": []"#, "values", "at least one value"), (#""retries": -1"#, "retries", "from 0 to 1000"),
       (#""retries": 1001"#, "retries", "from 0 to 1000"),
       (#""retries": "x""#, "retries", "a number, such as 3"),
-      (#""retries": {"delay": "1s"}"#, "retries", "how many times"),
+      (#""retries": {"delay": "1s"}"#, "retries", #"an object with a "limit""#),
       (#""retries": {"limit": 1, "exitCodes": [256]}"#, "retries.exitCodes", "from 0 to 255"),
       (#""retries": {"limit": 1, "reasons": ["cancelled"]}"#, "retries.reasons", "out-of-memory"),
-      (#""retries": {"limit": 1, "dealy": 1}"#, "retries.dealy", "Did you mean"),
+      (#""retries": {"limit": 1, "dealy": 1}"#, "retries.dealy", "did you mean"),
       (#""warning": "KILL@5s""#, "warning", "USR1@60s"), (#""warning": "USR1@5s""#, "warning", "time limit"),
       (#""warning": "USR1@5s", "time": "5s""#, "warning", "longer"),
       (#""inputs": "x""#, "inputs", "a list of names"),
-      (#""outputs": [""]"#, "outputs", "no name of data"), (#""labels": ["x"]"#, "labels", ""),
+      (#""outputs": [""]"#, "outputs", #"data name """#), (#""labels": ["x"]"#, "labels", ""),
       (#""after": [{"task": "0", "when": "done"}]"#, "after", "\"ended\""),
-      (#""after": [{"job": "a/b"}]"#, "after", "no job id"),
+      (#""after": [{"job": "a/b"}]"#, "after", "invalid job ID"),
       (#""after": [{"task": "0", "each": 1}]"#, "after", "true or false"),
     ] as [(String, String, String)]
   )
@@ -134,7 +144,7 @@ import Testing
   ) throws {
     let refusal = try ofTask(fields)
     #expect(refusal.field == "tasks[0].\(key)" || refusal.field == key, "\(refusal)")
-    #expect(refusal.message.contains(says), "\(refusal)")
+    #expect(refusal.text.contains(says), "\(refusal)")
   }
 
   @Test(arguments: ["id", "command", "after", "array", "values"])
@@ -144,7 +154,8 @@ import Testing
         == Refusal(
           .invalid,
           field: "defaults.\(key)",
-          "line 1, column 15: \(key.quoted) belongs to each task. Move it from the defaults to the tasks."
+          "line 1, column 15: \(key.quoted) can't have a default",
+          hint: "move it from \"defaults\" into the tasks"
         )
     )
   }
@@ -153,27 +164,27 @@ import Testing
     arguments: [
       (
         "1",
-        "1 is wrong here. Write a list of strings, such as [\"echo\", \"hello\"], or one string for the shell."
+        #"invalid value 1; use a list of strings, such as ["echo", "hello"], or one string for the shell"#
       ),
       (
         "[]",
-        "the command is empty. Write a list of strings, such as [\"echo\", \"hello\"], or one string for the shell."
+        #"the command is empty; use a list of strings, such as ["echo", "hello"], or one string for the shell"#
       ),
       (
         "\"\"",
-        "the command is empty. Write a list of strings, such as [\"echo\", \"hello\"], or one string for the shell."
+        #"the command is empty; use a list of strings, such as ["echo", "hello"], or one string for the shell"#
       ),
-      ("[[\"x\"]]", "a list is wrong here. Write each word of a command as a string in quotes."),
-      ("[\"x\", true]", "true is wrong here. Write each word of a command as a string in quotes."),
-      ("[\"\"]", "the command is empty. Give a program and its arguments, such as [\"echo\", \"hello\"]."),
-      ("[\"x\", \"a\\u0000\"]", "the argument \"a\\0\" has a NUL byte in it. Leave it out."),
+      ("[[\"x\"]]", "unexpected list; use a string in quotes for each word of the command"),
+      ("[\"x\", true]", "invalid value true; use a string in quotes for each word of the command"),
+      ("[\"\"]", #"the command is empty; give a program and its arguments, such as ["echo", "hello"]"#),
+      ("[\"x\", \"a\\u0000\"]", "the argument \"a\\0\" contains a NUL byte; remove the NUL byte"),
     ] as [(String, String)]
   )
   func `an invalid command is refused with a correction`(command: String, message: String) throws {
     let refusal = try refusal("{\"tasks\": [{\"command\": \(command)}]}")
     #expect(refusal.field == "tasks[0].command")
     #expect(
-      refusal.message.hasPrefix("line 1, column ") && refusal.message.hasSuffix(": " + message),
+      refusal.text.hasPrefix("line 1, column ") && refusal.text.hasSuffix(": " + message),
       "\(refusal)"
     )
   }
@@ -184,7 +195,8 @@ import Testing
         == Refusal(
           .invalid,
           field: "tasks[0].command",
-          "line 2, column 2: the task has no \"command\". Give it one, such as [\"echo\", \"hello\"]."
+          "line 2, column 2: the task has no \"command\"",
+          hint: "add one, such as [\"echo\", \"hello\"]"
         )
     )
   }
@@ -193,66 +205,72 @@ import Testing
     arguments: [
       (
         "memory", "\"512\"",
-        #""512" has no unit. Write "512MiB" or "512B"; only a number without quotes in a file counts bytes."#
+        #"size "512" has no unit; use "512MiB" or "512B""#
       ),
-      ("memory", "true", "true is wrong here. Write a size, such as \"512MiB\", or a number of bytes."),
-      ("memory", "-1", #"-1 is negative. Write a size such as "512MiB", "1.5GiB" or "100MB"."#),
-      ("memory", "512", "512B is out of range. Use 1MiB to 1EiB, or 0 to ask for none."),
-      ("disk", "1e40", #"1e40 is more than 1EiB. Write a size such as "512MiB", "1.5GiB" or "100MB"."#),
-      ("cpus", "0", "0 is out of range. Use more than 0 and at most 1000000 cores."),
+      ("memory", "true", #"invalid value true; use a size, such as "512MiB", or a number of bytes"#),
+      ("memory", "-1", "-1 is negative; use a number with a unit, such as 512MiB, 1.5GiB or 100MB"),
+      ("memory", "512", "memory 512B is out of range; use 1MiB to 1EiB, or 0 to request none"),
+      (
+        "disk", "1e40",
+        "size 1e40 is more than 1EiB; use a number with a unit, such as 512MiB, 1.5GiB or 100MB"
+      ),
+      ("cpus", "0", "number of CPUs 0 is out of range; use more than 0 and at most 1000000"),
       (
         "cpus", "\"two\"",
-        #""two" is no number of cores. Write a number of cores such as 2 or 0.5, or thousandths such as "500m"."#
+        #"invalid number of CPUs "two"; use a number such as 2 or 0.5, or thousandths such as 500m"#
       ),
-      ("cpus", "[]", "a list is wrong here. Write a number of cores, such as 2, 0.5 or \"500m\"."),
-      ("time", "0", "0s is no time to run in. Use more than 0, or leave it out for no limit."),
+      ("cpus", "[]", #"unexpected list; use a number of CPUs, such as 2, 0.5 or "500m""#),
+      ("time", "0", "invalid time limit 0s; use more than 0, or leave it out for no limit"),
       (
         "time", "\"90\"",
-        #""90" has no unit. Write "90s" or "90m"; only a number without quotes in a file counts seconds."#
+        #"duration "90" has no unit; use "90s" or "90m""#
       ),
       (
         "time", "null",
-        "null is wrong here. Write a time, such as \"10m\" or \"1h30m\", or a number of seconds."
+        #"invalid value null; use a duration, such as "10m" or "1h30m", or a number of seconds"#
       ),
       (
         "onNodeLoss", "\"retry\"",
-        "\"retry\" is wrong here. Write one of \"requeue\", \"wait\" and \"fail\"."
+        #"invalid value "retry"; use "requeue", "wait" or "fail""#
       ),
-      ("grace", "\"2h\"", "2h is out of range. Use 0s to 1h."),
-      ("priority", "1.5", "1.5 is wrong here. Write a whole number from -1000000 to 1000000."),
-      ("priority", "\"high\"", "\"high\" is wrong here. Write a whole number from -1000000 to 1000000."),
-      ("priority", "2000000", "2000000 is out of range. Use -1000000 to 1000000; larger is more urgent."),
+      ("grace", "\"2h\"", "grace period 2h is out of range; use 0s to 1h"),
+      ("priority", "1.5", "invalid value 1.5; use a whole number from -1000000 to 1000000"),
+      ("priority", "\"high\"", #"invalid value "high"; use a whole number from -1000000 to 1000000"#),
+      (
+        "priority", "2000000",
+        "priority 2000000 is out of range; use -1000000 to 1000000; higher is more urgent"
+      ),
       (
         "directory", "\"out\"",
-        "\"out\" is no absolute path. Begin it with '/', or leave it out for the task's own sandbox."
+        #"directory "out" isn't an absolute path; start it with '/', or leave it out to use the task's sandbox"#
       ),
-      ("directory", "{}", "an object is wrong here. Write a string in quotes."),
+      ("directory", "{}", "unexpected object; use a string in quotes"),
       (
         "env", "{\"A=\": \"\"}",
-        "\"A=\" is no name of a variable. Use 1 to 256 printable ASCII characters without '=', such as \"MODE\"."
+        #"invalid variable name "A="; use 1 to 256 printable ASCII characters without '=', such as "MODE""#
       ),
-      ("env", "[]", "a list is wrong here. Write an object of strings, such as {\"MODE\": \"fast\"}."),
+      ("env", "[]", #"unexpected list; use an object of strings, such as {"MODE": "fast"}"#),
       (
         "id", "\"a b\"",
-        "\"a b\" is no task name. Use 1 to 256 bytes of printable characters without blanks and '/', such as \"tile-3\"."
+        #"invalid task name "a b"; use 1 to 256 bytes of printable characters without spaces and '/', such as "tile-3""#
       ),
-      ("id", "null", "null is wrong here. Write a string, such as \"fetch\"."),
-      ("after", "\"a\"", "\"a\" is wrong here. Write a list of task ids, such as [\"fetch\"]."),
-      ("after", "[null]", "null is wrong here. Write the id of a task, such as \"fetch\"."),
+      ("id", "null", #"invalid value null; use a string, such as "fetch""#),
+      ("after", "\"a\"", #"invalid value "a"; use a list of task IDs, such as ["fetch"]"#),
+      ("after", "[null]", #"invalid value null; use a task ID, such as "fetch""#),
       (
         "after", "[{\"when\": \"succeeded\"}]",
-        "an object is wrong here. Write {\"task\": \"fetch\", \"when\": \"succeeded\"}, or just the id."
+        #"unexpected object; use {"task": "fetch", "when": "succeeded"}, or only the task ID"#
       ),
       (
         "after", "[{\"task\": \"0\", \"when\": \"soon\"}]",
-        "\"soon\" is wrong here. Write one of \"succeeded\", \"failed\", \"ended\"."
+        #"invalid value "soon"; use one of "succeeded", "failed", "ended""#
       ),
-      ("after", "[\"0\"]", "\"0\" waits for itself. Remove it from its own dependencies."),
+      ("after", "[\"0\"]", #"task "0" depends on itself; remove it from its own dependencies"#),
     ] as [(String, String, String)]
   )
   func `an invalid value is refused with a correction`(key: String, value: String, message: String) throws {
     let refusal = try ofTask("\"\(key)\": \(value)")
-    #expect(refusal.field == "tasks[0].\(key)" && refusal.message == message)
+    #expect(refusal.field == "tasks[0].\(key)" && refusal.text == message)
   }
 
   @Test func `a value out of range is refused at its position, even in the defaults`() throws {
@@ -267,7 +285,8 @@ import Testing
         == Refusal(
           .invalid,
           field: "tasks[1].memory",
-          "line 2, column 25: 512B is out of range. Use 1MiB to 1EiB, or 0 to ask for none."
+          "line 2, column 25: memory 512B is out of range",
+          hint: "use 1MiB to 1EiB, or 0 to request none"
         )
     )
   }
@@ -280,7 +299,8 @@ import Testing
         == Refusal(
           .unknownDependency,
           field: "tasks[1].after",
-          "line 2, column 30: \"fetsch\" is no task of this job. Did you mean \"fetch\"?"
+          "line 2, column 30: task \"fetsch\" not found in this job",
+          hint: "did you mean \"fetch\"?"
         )
     )
   }
@@ -292,7 +312,8 @@ import Testing
         == Refusal(
           .duplicate,
           field: "tasks[1].id",
-          "line 2, column 1: \"1\" is the id of tasks[0] already. Ids are unique within a job."
+          "line 2, column 1: task ID \"1\" is already used by tasks[0]",
+          hint: "give each task of a job its own ID"
         )
     )
   }
@@ -307,7 +328,8 @@ import Testing
         == Refusal(
           .cycle,
           field: "tasks[0].after",
-          "line 1, column 51: the tasks wait for each other in a circle, each for the next: a → b → c → a. Remove one of these dependencies."
+          "line 1, column 51: dependency cycle: a → b → c → a",
+          hint: "remove one of these dependencies"
         )
     )
   }

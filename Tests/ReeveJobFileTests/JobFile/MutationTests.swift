@@ -39,7 +39,7 @@ import Testing
         #expect(throws: Never.self) { try job.validateContents() }
       } catch {
         refused += 1
-        #expect(error.message.hasPrefix("line "), "\(error)")
+        #expect(error.text.hasPrefix("line "), "\(error)")
       }
     }
     #expect(refused > 5_000 && refused < 10_000)
@@ -50,7 +50,7 @@ import Testing
       let refusal = try #require(throws: Refusal.self) {
         try readJobFile(Array(Self.file[..<end]), id: nil, user: "ann")
       }
-      #expect(refusal.code == .syntax && refusal.message.hasPrefix("line "))
+      #expect(refusal.code == .syntax && refusal.text.hasPrefix("line "))
     }
   }
 

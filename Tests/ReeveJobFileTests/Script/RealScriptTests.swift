@@ -24,7 +24,7 @@ struct RealScriptTests {
       do throws(Refusal) {
         let script = try Script.read(Array("#!/bin/bash\n\(lines.joined())srun ./program\n".utf8))
         try Self.validate(script.directives.allocation)
-      } catch { reasons.append(error.message) }
+      } catch { reasons.append(error.text) }
     }
     #expect(rows.count == 861)
     let shown = Set(reasons.map { $0.drop { $0 != "#" } }).sorted().joined(separator: "\n")

@@ -10,7 +10,7 @@ import Testing
   private func slurm(_ options: String) throws -> ScriptDirectives { try read("#SBATCH \(options)") }
 
   private func refusal(_ options: String) throws -> String {
-    try #require(throws: Refusal.self) { try slurm(options) }.message
+    try #require(throws: Refusal.self) { try slurm(options) }.text
   }
 
   @Test func `#REEVE lines are split by shell rules`() throws {
@@ -39,15 +39,15 @@ import Testing
     #expect(read.allocation.cpuMillis == 2_000 && read.own.isEmpty)
     #expect(
       read.notices.map { "\($0.line): \($0.value)" } == [
-        "8: the #SBATCH line comes after the first command and is not read",
-        "9: the #REEVE line comes after the first command and is not read",
+        "8: the #SBATCH line is ignored, because it comes after the first command",
+        "9: the #REEVE line is ignored, because it comes after the first command",
       ]
     )
   }
 
   @Test func `an unclosed quote is refused`() throws {
     let refusal = try #require(throws: Refusal.self) { try read("#REEVE --name \"x") }
-    #expect(refusal == Refusal(.syntax, "line 2: a \" is opened and not closed."))
+    #expect(refusal == Refusal(.syntax, "line 2: unterminated quote \"", hint: "add the closing quote"))
   }
 
   @Test func `the common options of Slurm are read, long and short`() throws {
@@ -154,7 +154,7 @@ import Testing
 
   @Test(
     arguments: [
-      ("-p gpu", "--partition", "-p is ignored: Reeve has nothing like it"),
+      ("-p gpu", "--partition", "-p is ignored: Reeve has no such feature"),
       ("--mail-type=END", "", "--mail-type is ignored: Reeve sends no mail"),
     ] as [(String, String, String)]
   )
@@ -167,40 +167,37 @@ import Testing
     arguments: [
       (
         "--container=x",
-        "line 2: #SBATCH --container is not among the options of Slurm that Reeve reads. Remove it if the script can do without."
+        "line 2: #SBATCH --container isn't supported; remove it if the script works without it"
       ),
       (
         "--job-nmae=x",
-        "line 2: #SBATCH --job-nmae is not among the options of Slurm that Reeve reads. Did you mean \"job-name\"?"
+        #"line 2: #SBATCH --job-nmae isn't supported; did you mean "job-name"?"#
       ),
       (
         "-S 1",
-        "line 2: #SBATCH -S is not among the options of Slurm that Reeve reads. Remove it if the script can do without."
+        "line 2: #SBATCH -S isn't supported; remove it if the script works without it"
       ),
-      ("x", "line 2: #SBATCH \"x\" is no option."), ("-", "line 2: #SBATCH \"-\" is no option."),
-      ("--requeue=1", "line 2: #SBATCH --requeue takes no value."),
-      ("-c", "line 2: #SBATCH -c wants a value."),
-      ("-c 0", "line 2: #SBATCH -c: \"0\" is out of range. Use a whole number from 1 to 1000000."),
-      ("-c 2.5", "line 2: #SBATCH -c: \"2.5\" is out of range. Use a whole number from 1 to 1000000."),
+      ("x", #"line 2: #SBATCH "x" isn't an option"#), ("-", #"line 2: #SBATCH "-" isn't an option"#),
+      ("--requeue=1", "line 2: #SBATCH --requeue takes no value; remove the value"),
+      ("-c", "line 2: #SBATCH -c needs a value; add a value"),
+      ("-c 0", #"line 2: #SBATCH -c: "0" is out of range; use a whole number from 1 to 1000000"#),
+      ("-c 2.5", #"line 2: #SBATCH -c: "2.5" is out of range; use a whole number from 1 to 1000000"#),
       (
-        "--mem=4X", "line 2: #SBATCH --mem: \"4X\" is no size. Write it as Slurm does, such as 512M or 4G."
+        "--mem=4X", #"line 2: #SBATCH --mem: invalid size "4X"; use a form such as 512M or 4G"#
       ),
-      ("--mem=99999999T", "line 2: #SBATCH --mem: \"99999999T\" is more than 1EiB."),
+      ("--mem=99999999T", #"line 2: #SBATCH --mem: size "99999999T" is more than 1EiB"#),
       (
         "--signal=KILL@60",
-        """
-        line 2: #SBATCH --signal: invalid signal "KILL@60". Write it as Slurm does, such as USR1@60. Signals: HUP, INT, \
-        QUIT, USR1, USR2, ALRM, TERM, CONT, URG, WINCH.
-        """
+        #"line 2: #SBATCH --signal: invalid signal "KILL@60"; use a form such as USR1@60; signals: HUP, INT, QUIT, USR1, USR2, ALRM, TERM, CONT, URG, WINCH"#
       ),
       (
         "-o %4a",
-        "line 2: #SBATCH -o: Reeve doesn't pad numbers. Write %a instead of %4a in \"%4a\", for example."
+        #"line 2: #SBATCH -o: padded numbers in "%4a" aren't supported; use %a instead of %4a, for example"#
       ),
-      ("-o %q", "line 2: #SBATCH -o: unknown pattern %q in \"%q\". Use %j, %A, %a, %x, %u or %N."),
-      ("--open-mode=w", "line 2: #SBATCH --open-mode: invalid mode \"w\". Use append or truncate."),
-      ("--nice=9999999", "line 2: #SBATCH --nice: \"9999999\" is out of range. Use -1000000 to 1000000."),
-      ("--export==x", "line 2: #SBATCH --export: \"=x\" has no name. Write NAME=VALUE."),
+      ("-o %q", #"line 2: #SBATCH -o: unknown pattern %q in "%q"; use %j, %A, %a, %x, %u or %N"#),
+      ("--open-mode=w", #"line 2: #SBATCH --open-mode: invalid mode "w"; use append or truncate"#),
+      ("--nice=9999999", #"line 2: #SBATCH --nice: "9999999" is out of range; use -1000000 to 1000000"#),
+      ("--export==x", #"line 2: #SBATCH --export: "=x" has no name; use NAME=VALUE"#),
     ] as [(String, String)]
   )
   func `options that would change the script's meaning are refused`(options: String, message: String) throws {
@@ -218,7 +215,9 @@ import Testing
     "", "a", "5-1", "1-2-3", "1:2", "1-9:0", "0-9%0", "0-9%", "1,,2", "-1", "1-9:",
   ])
   func `an invalid array is refused`(text: String) throws {
-    #expect(try refusal("--array=\(text)").hasPrefix("line 2: #SBATCH --array: \(text.quoted) is no array:"))
+    #expect(
+      try refusal("--array=\(text)").hasPrefix("line 2: #SBATCH --array: invalid array \(text.quoted):")
+    )
   }
 
   @Test(arguments: [

@@ -23,18 +23,18 @@ import Testing
 
   @Test func `a script that can't be run is refused`() throws {
     #expect(
-      try refusal(Array("#!\necho".utf8)).message
-        == "line 1: \"#!\" names no interpreter. Write it as #!/bin/sh is."
+      try refusal(Array("#!\necho".utf8)).text
+        == #"line 1: "#!" names no interpreter; use a line such as #!/bin/sh"#
     )
-    #expect(try refusal(Array("#!sh\n".utf8)).message.hasPrefix("line 1: \"#!sh\" names no interpreter."))
+    #expect(try refusal(Array("#!sh\n".utf8)).text.hasPrefix(#"line 1: "#!sh" names no interpreter;"#))
     #expect(
-      try refusal(Array("#!/bin/sh\r\necho\r\n".utf8)).message.hasPrefix(
-        "line 1: its line ends are those of Windows"
+      try refusal(Array("#!/bin/sh\r\necho\r\n".utf8)).text.hasPrefix(
+        "line 1: the script has Windows line endings"
       )
     )
     #expect(
-      try refusal(Array("#!/bin/sh\n".utf8) + [0xff]).message.hasPrefix(
-        "line 2, column 1: the byte 0xff here is no text in UTF-8."
+      try refusal(Array("#!/bin/sh\n".utf8) + [0xff]).text.hasPrefix(
+        "line 2, column 1: invalid UTF-8 byte 0xff;"
       )
     )
     #expect(try refusal(Array("#!/bin/sh\n".utf8) + [0]).code == .syntax)

@@ -8,7 +8,7 @@ import Testing
   }
 
   private func refusal(_ options: String) throws -> String {
-    try #require(throws: Refusal.self) { try allocation(options) }.message
+    try #require(throws: Refusal.self) { try allocation(options) }.text
   }
 
   @Test(
@@ -63,29 +63,31 @@ import Testing
 
   @Test(
     arguments: [
-      ("-N 2", "-N: the script needs 2 nodes."), ("--nodes=4-8", "--nodes: the script needs 4 nodes."),
-      ("-n 32 --ntasks-per-node=8", "-n: 32 processes with 8 on each node need 4 nodes."),
-      ("-w 'n[1-3]'", "-w: the script needs 3 nodes."),
+      ("-N 2", "-N: the script needs 2 nodes"), ("--nodes=4-8", "--nodes: the script needs 4 nodes"),
+      ("-n 32 --ntasks-per-node=8", "-n: 32 processes with 8 on each node need 4 nodes"),
+      ("-w 'n[1-3]'", "-w: the script needs 3 nodes"),
     ] as [(String, String)]
   )
   func `a script that needs several nodes is refused with the reason`(options: String, reason: String) throws
   {
-    let advice = "If one is large enough, use --nodes=1. For independent parts, use --array."
-    #expect(try refusal(options) == "line 2: #SBATCH \(reason) Reeve runs a script on one node. \(advice)")
+    let advice = "use --nodes=1 if one node is large enough, or --array for independent parts"
+    #expect(
+      try refusal(options) == "line 2: #SBATCH \(reason), but Reeve runs a script on one node; \(advice)"
+    )
   }
 
   @Test(
     arguments: [
-      ("-N x", "-N: \"x\" is no number of nodes. Use 1."),
-      ("-N 0", "-N: \"0\" is no number of nodes. Use 1."),
-      ("--gres=gpu:1:2", "--gres: \"gpu:1:2\" is no number of resources."),
-      ("--gres=:2", "--gres: \"2\" is no name of a resource."),
-      ("--gpus=", "--gpus: how many? Write a number, such as 2."),
-      ("--licenses=a|b", "--licenses: Reeve can't choose between licences in \"a|b\"."),
-      ("-C 'a|b'", "-C: Reeve can't choose between the features in \"a|b\"."),
-      ("-x 'n[3-1]'", "-x: \"n[3-1]\" is no list of nodes."), ("-x n[1", "-x: \"n[1\" is no list of nodes."),
-      ("--wait", "--wait: this is for the command line. Use `reeve submit --wait` instead."),
-      ("hetjob", "hetjob: Reeve can't start several jobs together."),
+      ("-N x", #"-N: invalid number of nodes "x"; use 1"#),
+      ("-N 0", #"-N: invalid number of nodes "0"; use 1"#),
+      ("--gres=gpu:1:2", #"--gres: invalid resource "gpu:1:2";"#),
+      ("--gres=:2", #"--gres: invalid resource name "2";"#),
+      ("--gpus=", "--gpus: the number is missing; add a number, such as 2"),
+      ("--licenses=a|b", #"--licenses: alternative licences in "a|b" aren't supported;"#),
+      ("-C 'a|b'", #"-C: alternative features in "a|b" aren't supported;"#),
+      ("-x 'n[3-1]'", #"-x: invalid node list "n[3-1]";"#), ("-x n[1", #"-x: invalid node list "n[1";"#),
+      ("--wait", "--wait: not supported in a script; use `reeve submit --wait` instead"),
+      ("hetjob", "hetjob: heterogeneous jobs aren't supported;"),
     ] as [(String, String)]
   )
   func `a wrong value is refused with the option`(options: String, reason: String) throws {

@@ -85,41 +85,42 @@ import Testing
 
   @Test(
     arguments: [
-      ("{}", "line 1, column 1: a WfFormat file has an object \"workflow\"; this has none."),
+      ("{}", #"line 1, column 1: the object "workflow" is missing; use a file in WfFormat"#),
       (
-        #"{"workflow": {}}"#, "line 1, column 14: the workflow has neither a \"specification\" nor \"tasks\"."
+        #"{"workflow": {}}"#,
+        #"line 1, column 14: the workflow has neither a "specification" nor "tasks"; use a file in WfFormat"#
       ),
-      (#"{"workflow": {"tasks": [{}]}}"#, "line 1, column 25: an object with a \"name\" is wanted here."),
-      (#"{"workflow": {"tasks": 1}}"#, "line 1, column 24: a list is wanted here."),
+      (#"{"workflow": {"tasks": [{}]}}"#, #"line 1, column 25: expected an object with the key "name""#),
+      (#"{"workflow": {"tasks": 1}}"#, "line 1, column 24: expected a list"),
       (
         #"{"workflow": {"tasks": [{"name": 1}]}}"#,
-        "line 1, column 34: \"name\" wants a string in quotes here."
+        #"line 1, column 34: expected a string in quotes for "name""#
       ),
       (
         #"{"workflow": {"tasks": [{"name": "a"}, {"name": "a"}]}}"#,
-        "line 1, column 40: the task \"a\" comes twice. Ids are unique."
+        #"line 1, column 40: duplicate task "a"; give each task its own ID"#
       ),
       (
         #"{"workflow": {"tasks": [{"name": "first"}, {"name": "b", "parents": ["frist"]}]}}"#,
-        "line 1, column 70: \"frist\" is no task of this workflow. Did you mean \"first\"?"
+        #"line 1, column 70: task "frist" not found in this workflow; did you mean "first"?"#
       ),
       (
         #"{"workflow": {"tasks": [{"name": "a", "runtime": "1"}]}}"#,
-        "line 1, column 50: \"runtime\" is no number."
+        #"line 1, column 50: "runtime" must be a number"#
       ),
       (
         #"{"workflow": {"tasks": [{"name": "a", "runtime": 1e99}]}}"#,
-        "line 1, column 50: a run time of 1e99 s is more than ten years."
+        "line 1, column 50: run time 1e99 s is longer than ten years"
       ),
       (
         #"{"workflow": {"tasks": [{"name": "a", "cores": 1e9}]}}"#,
-        "line 1, column 48: 1e9 cores are more than a million."
+        "line 1, column 48: 1e9 is more than a million CPUs"
       ),
     ] as [(String, String)]
   )
   func `an invalid workflow is refused with its position`(text: String, message: String) throws {
     let refusal = try #require(throws: Refusal.self) { try read(text) }
-    #expect(refusal.message == message)
+    #expect(refusal.text == message)
   }
 
   @Test func `a dependency on an ambiguous name is refused`() throws {
@@ -221,7 +222,7 @@ import Testing
   func `a negative or infinite scale is refused`(scale: Double) throws {
     for (time, data, field) in [(scale, 1, "time-scale"), (1, scale, "data-scale")] {
       let refusal = try #require(throws: Refusal.self) { try job([task("a")], time: time, data: data) }
-      #expect(refusal.field == field && refusal.message.hasPrefix("\(scale) is no scale."))
+      #expect(refusal.field == field && refusal.text.hasPrefix("invalid scale \(scale);"))
     }
   }
 

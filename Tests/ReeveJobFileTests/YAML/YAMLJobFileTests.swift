@@ -71,26 +71,29 @@ import Testing
 
   @Test(
     arguments: [
-      ("memory: 512", "tasks[0].memory", "line 2, column 11: 512B is out of range."),
-      ("memory: .inf", "tasks[0].memory", "line 2, column 11: \".inf\" is no size."),
-      ("cpus: .nan", "tasks[0].cpus", "line 2, column 9: \".nan\" is no number of cores."),
-      ("cpus: 0x10", "tasks[0].cpus", "line 2, column 9: \"0x10\" is no number of cores."),
-      ("cpus: yes", "tasks[0].cpus", "line 2, column 9: \"yes\" is no number of cores."),
-      ("cpus: true", "tasks[0].cpus", "line 2, column 9: true is wrong here."),
-      ("cpus:", "tasks[0].cpus", "line 2, column 3: null is wrong here."),
-      ("priority: 010", "tasks[0].priority", "line 2, column 13: \"010\" is wrong here."),
-      ("time: 1:30", "tasks[0].time", "line 2, column 9: \"1:30\" could mean hours or minutes."),
-      ("time: -5", "tasks[0].time", "line 2, column 9: -5 is negative."),
-      ("env: {A: true}", "tasks[0].env.A", "line 2, column 12: true is wrong here."),
-      ("env: [A]", "tasks[0].env", "line 2, column 8: a list is wrong here."),
-      ("memroy: 1", "tasks[0].memroy", "line 2, column 3: \"memroy\" is no key of a task."),
-      ("after: [fetch]", "tasks[0].after", "line 2, column 11: \"fetch\" is no task of this job."),
-      ("directory: x", "tasks[0].directory", "line 2, column 14: \"x\" is no absolute path."),
+      ("memory: 512", "tasks[0].memory", "line 2, column 11: memory 512B is out of range;"),
+      ("memory: .inf", "tasks[0].memory", #"line 2, column 11: invalid size ".inf""#),
+      ("cpus: .nan", "tasks[0].cpus", #"line 2, column 9: invalid number of CPUs ".nan""#),
+      ("cpus: 0x10", "tasks[0].cpus", #"line 2, column 9: invalid number of CPUs "0x10""#),
+      ("cpus: yes", "tasks[0].cpus", #"line 2, column 9: invalid number of CPUs "yes""#),
+      ("cpus: true", "tasks[0].cpus", "line 2, column 9: invalid value true"),
+      ("cpus:", "tasks[0].cpus", "line 2, column 3: invalid value null"),
+      ("priority: 010", "tasks[0].priority", #"line 2, column 13: invalid value "010""#),
+      ("time: 1:30", "tasks[0].time", #"line 2, column 9: duration "1:30" could mean hours or minutes;"#),
+      ("time: -5", "tasks[0].time", "line 2, column 9: -5 is negative"),
+      ("env: {A: true}", "tasks[0].env.A", "line 2, column 12: invalid value true"),
+      ("env: [A]", "tasks[0].env", "line 2, column 8: unexpected list"),
+      ("memroy: 1", "tasks[0].memroy", #"line 2, column 3: unknown task key "memroy";"#),
+      (
+        "after: [fetch]", "tasks[0].after",
+        #"line 2, column 11: task "fetch" not found in this job; use the ID of one of its tasks"#
+      ),
+      ("directory: x", "tasks[0].directory", #"line 2, column 14: directory "x" isn't an absolute path"#),
     ] as [(String, String, String)]
   )
   func `an invalid field is refused with its position`(field: String, path: String, message: String) throws {
     let refusal = try #require(throws: Refusal.self) { try read("tasks: [{command: x,\n  \(field)\n}]") }
-    #expect(refusal.field == path && refusal.message.hasPrefix(message), "\(refusal)")
+    #expect(refusal.field == path && refusal.text.hasPrefix(message), "\(refusal)")
   }
 
   @Test func `ten thousand damaged files are read or refused with a position, and none crashes`() throws {
@@ -106,7 +109,7 @@ import Testing
         #expect(throws: Never.self) { try job.validateContents() }
       } catch {
         refused += 1
-        #expect(error.message.hasPrefix("line "), "\(error)")
+        #expect(error.text.hasPrefix("line "), "\(error)")
       }
     }
     #expect(refused > 2_000 && refused < 10_000)
@@ -117,7 +120,7 @@ import Testing
     for end in 0..<bytes.count {
       do throws(Refusal) {
         _ = try readJobFile(Array(bytes[..<end]), id: nil, user: "ann")
-      } catch { #expect(error.message.hasPrefix("line "), "\(error)") }
+      } catch { #expect(error.text.hasPrefix("line "), "\(error)") }
     }
   }
 

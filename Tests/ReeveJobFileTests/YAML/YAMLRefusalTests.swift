@@ -1,5 +1,6 @@
 import ReeveJobFile
 import ReeveModel
+import ReeveTestSupport
 import Testing
 
 @Suite("YAML errors") struct YAMLRefusalTests {
@@ -9,111 +10,100 @@ import Testing
 
   @Test(
     arguments: [
-      ("", "line 1, column 1: the file is empty. Write a job such as {tasks: [{command: [echo, hello]}]}."),
+      ("", "line 1, column 1: the file is empty; write a job such as {tasks: [{command: [echo, hello]}]}"),
       (
         "# only this\n",
-        "line 1, column 1: the file is empty. Write a job such as {tasks: [{command: [echo, hello]}]}."
+        "line 1, column 1: the file is empty; write a job such as {tasks: [{command: [echo, hello]}]}"
       ),
-      ("a: 1\n\tb: 2\n", "line 2, column 1: a tab cannot indent a line of YAML. Use blanks."),
-      ("a: @b\n", "line 1, column 4: '@' cannot begin a value. Put the value in quotes."),
-      ("a: `b`\n", "line 1, column 4: '`' cannot begin a value. Put the value in quotes."),
+      ("a: 1\n\tb: 2\n", "line 2, column 1: tabs can't indent YAML; use spaces"),
+      ("a: @b\n", "line 1, column 4: a value can't start with '@'; put the value in quotes"),
+      ("a: `b`\n", "line 1, column 4: a value can't start with '`'; put the value in quotes"),
       (
         "a: *.png\n",
-        "line 1, column 5: '*' has a meaning of its own at the beginning of a value. Put the value in quotes."
+        "line 1, column 5: '*' has a special meaning at the start of a value; put the value in quotes"
       ),
       (
         "a: &&\n",
-        "line 1, column 5: '&' has a meaning of its own at the beginning of a value. Put the value in quotes."
+        "line 1, column 5: '&' has a special meaning at the start of a value; put the value in quotes"
       ),
       (
         "a: b: c\n",
-        """
-        line 1, column 5: a ':' is not expected here. Put the value in quotes if the ':' is part of it; else look at \
-        the indentation.
-        """
+        "line 1, column 5: unexpected ':'; put the value in quotes if it contains the ':', or check the indentation"
       ),
       (
         "a: 1\n  b: 2\n",
-        """
-        line 2, column 4: a ':' is not expected here. Put the value in quotes if the ':' is part of it; else look at \
-        the indentation.
-        """
+        "line 2, column 4: unexpected ':'; put the value in quotes if it contains the ':', or check the indentation"
       ),
       (
         "  a: 1\n b: 2\n",
-        """
-        line 2, column 2: this does not go on with what stands before it. Is the line indented as far, and is a text \
-        with quotes in it in quotes as a whole?
-        """
+        "line 2, column 2: unexpected text; check the indentation; if a value contains quotes, put the whole value in quotes"
       ),
-      ("%TAG ! tag:x:\n---\na: !b c\n", "line 1, column 1: the directive %TAG is not read. Remove it."),
+      ("%TAG ! tag:x:\n---\na: !b c\n", "line 1, column 1: unsupported directive %TAG; remove the directive"),
       (
         "a: \"b\n",
-        "line 2, column 1: the file ends within a text in quotes: its closing quote is missing."
+        "line 2, column 1: unterminated string; add the closing quote"
       ),
       (
         "a: [b\nc: d",
-        """
-        line 2, column 2: did not find expected ',' or ']' (while parsing a flow sequence that begins at line 1, \
-        column 4).
-        """
+        "line 2, column 2: did not find expected ',' or ']' (while parsing a flow sequence that starts at line 1, column 4)"
       ),
       (
         "a: 1\n---\nb: 2\n",
-        """
-        line 2, column 1: a second document begins. Put all tasks into one, or submit each document from a file of its \
-        own.
-        """
+        "line 2, column 1: the file has a second YAML document; put all tasks into one document, or use one file for each job"
       ),
       (
         "a: 1\n<<: {b: 2}\n",
-        "line 2, column 1: merge keys (\"<<\") are not read. Put what tasks share under \"defaults\"."
+        #"line 2, column 1: merge keys ("<<") aren't supported; put shared settings under "defaults""#
       ),
       (
-        "? [a]\n: b\n", "line 1, column 3: a key is a word or a text in quotes, neither a list nor an object."
+        "? [a]\n: b\n", "line 1, column 3: a key must be a string, not a list or an object"
       ),
-      ("a: !mine b\n", "line 1, column 4: the tag \"!mine\" is not read. Remove it."),
+      ("a: !mine b\n", #"line 1, column 4: unsupported tag "!mine"; remove the tag"#),
       (
-        "a: !!binary aGk=\n", "line 1, column 4: the tag \"tag:yaml.org,2002:binary\" is not read. Remove it."
+        "a: !!binary aGk=\n", #"line 1, column 4: unsupported tag "tag:yaml.org,2002:binary"; remove the tag"#
       ),
-      ("a: !!set {b}\n", "line 1, column 4: the tag \"tag:yaml.org,2002:set\" is not read. Remove it."),
+      ("a: !!set {b}\n", #"line 1, column 4: unsupported tag "tag:yaml.org,2002:set"; remove the tag"#),
       (
         "a: !!int x\n",
-        "line 1, column 4: \"x\" is not what its tag \"tag:yaml.org,2002:int\" says. Remove the tag."
+        #"line 1, column 4: "x" doesn't match its tag "tag:yaml.org,2002:int"; remove the tag"#
       ),
     ] as [(String, String)]
   )
   func `an error names its position and a correction`(text: String, message: String) throws {
-    #expect(try refusal(Array(text.utf8)) == Refusal(.syntax, message))
+    #expect(try refusal(Array(text.utf8)) == Refusal(.syntax, text: message))
   }
 
   @Test func `a repeated key is refused at its second occurrence`() throws {
-    let twice = Refusal(.duplicate, "line 3, column 1: the key \"a\" comes twice. Keep one.")
+    let twice = Refusal(.duplicate, "line 3, column 1: duplicate key \"a\"", hint: "remove one of them")
     #expect(try refusal(Array("a: 1\nb: 2\n'a': 3\n".utf8)) == twice)
     let many = (0..<100_000).map { "key\($0): 1\n" }.joined() + "key7: 2\n"
-    let late = Refusal(.duplicate, "line 100001, column 1: the key \"key7\" comes twice. Keep one.")
+    let late = Refusal(
+      .duplicate,
+      "line 100001, column 1: duplicate key \"key7\"",
+      hint: "remove one of them"
+    )
     #expect(try refusal(Array(many.utf8)) == late)
   }
 
   @Test func `invalid UTF-8 and control characters are refused at their position`() throws {
     #expect(
       try refusal(Array("é: 1\nb: ".utf8) + [0xff])
-        == Refusal(.syntax, "line 2, column 4: the byte 0xff here is no UTF-8. Save the file as UTF-8.")
+        == Refusal(.syntax, "line 2, column 4: invalid UTF-8 byte 0xff", hint: "save the file as UTF-8")
     )
     #expect(
       try refusal(Array("é: caf".utf8) + [0xe9] + Array(".txt".utf8))
-        == Refusal(.syntax, "line 1, column 7: the byte 0xe9 here is no UTF-8. Save the file as UTF-8.")
+        == Refusal(.syntax, "line 1, column 7: invalid UTF-8 byte 0xe9", hint: "save the file as UTF-8")
     )
     #expect(
-      try refusal([0xff, 0xfe, 0x61, 0]).message.hasPrefix(
-        "line 1, column 1: the byte 0xff here is no UTF-8."
+      try refusal([0xff, 0xfe, 0x61, 0]).text.hasPrefix(
+        "line 1, column 1: invalid UTF-8 byte 0xff;"
       )
     )
-    #expect(try refusal([0x61, 0x3a, 0x20, 0xed, 0xa0, 0x80]).message.contains("UTF-8"))
+    #expect(try refusal([0x61, 0x3a, 0x20, 0xed, 0xa0, 0x80]).text.contains("UTF-8"))
     for control: UInt8 in [0, 7, 0x1b, 0x7f] {
-      let message = try refusal(Array("a: b".utf8) + [control]).message
+      let message = try refusal(Array("a: b".utf8) + [control]).text
       #expect(
-        message.hasPrefix("line 1, column 5: the control character 0x\(String(control, radix: 16)) cannot")
+        message.hasPrefix("line 1, column 5: control character 0x\(String(control, radix: 16)) isn't allowed")
       )
     }
   }
@@ -129,10 +119,8 @@ import Testing
 
   @Test func `the refusal of an alias suggests an alternative`() throws {
     #expect(
-      try refusal(Array("a: &a b\nc: *a\n".utf8)).message == """
-        line 2, column 4: the alias "*a" is not read: a few lines of aliases can stand for gigabytes. Write out what it \
-        stands for, or put what tasks share under "defaults"; if it is text, put it in quotes.
-        """
+      try refusal(Array("a: &a b\nc: *a\n".utf8)).text
+        == #"line 2, column 4: unsupported alias "*a"; write the value out, or put shared settings under "defaults"; if it is text, put it in quotes"#
     )
   }
 
@@ -144,13 +132,13 @@ import Testing
     if open != "? " { _ = try YAMLParser.parse(text(100)) }
     for levels in [101, 5_000, 200_000] {
       #expect(
-        try refusal(text(levels)).message.hasSuffix(open == "? " ? "object." : "nested more than 100 deep.")
+        try refusal(text(levels)).text.hasSuffix(open == "? " ? "object" : "nested more than 100 levels deep")
       )
     }
   }
 
   @Test func `a file that is too large for YAML is refused with the advice to use JSON`() throws {
     let refusal = try refusal([UInt8](repeating: 0x20, count: YAMLParser.largestFile + 1))
-    #expect(refusal.code == .tooLarge && refusal.message.contains("Write it as JSON"))
+    #expect(refusal.code == .tooLarge && refusal.text.contains("use JSON"))
   }
 }

@@ -44,7 +44,8 @@ import Testing
       throws: Refusal(
         .cycle,
         field: "tasks[0].after",
-        "the tasks wait for each other in a circle, each for the next: a → b → c → a. Remove one of these dependencies."
+        "dependency cycle: a → b → c → a",
+        hint: "remove one of these dependencies"
       )
     ) { try DependencyGraph(of: spec).validate() }
   }
@@ -53,8 +54,8 @@ import Testing
     let count = 100_000
     let spec = job((0..<count).map { [UInt32(($0 + 1) % count)] })
     let refusal = try #require(throws: Refusal.self) { try DependencyGraph(of: spec).validate() }
-    #expect(refusal.message.contains("t0 → t1 → t2 →"))
-    #expect(refusal.message.contains("t9 → (99989 more) → t99999 → t0."))
+    #expect(refusal.text.contains("t0 → t1 → t2 →"))
+    #expect(refusal.text.contains("t9 → (99989 more) → t99999 → t0."))
   }
 
   @Test func `for every graph of four tasks, a cycle is found if its transitive closure has one`() {

@@ -27,7 +27,8 @@ import Testing
         == Refusal(
           .invalid,
           field: "id",
-          "\(id.quoted) is no job id. Use 1 to 64 letters (a–z), digits, '-', '_' or '.', such as \"nightly-2\"."
+          "invalid job ID \(id.quoted)",
+          hint: "use 1 to 64 letters (a–z), digits, '-', '_' or '.', such as \"nightly-2\""
         )
     )
     var unnamed = job
@@ -36,7 +37,8 @@ import Testing
   }
 
   @Test func `a job has at least one task`() throws {
-    #expect(throws: Refusal(.invalid, field: "tasks", "the job has no tasks. Give it at least one.")) {
+    #expect(throws: Refusal(.invalid, field: "tasks", "the job has no tasks", hint: "add at least one task"))
+    {
       try JobSpec(id: JobID("j")).validate()
     }
   }
@@ -48,7 +50,8 @@ import Testing
         == Refusal(
           .tooLarge,
           field: "tasks",
-          "10000001 tasks are too many for one job. Split it; the most is 10000000."
+          "the job has 10000001 tasks, but the limit is 10000000",
+          hint: "split it into several jobs"
         )
     )
   }
@@ -61,14 +64,14 @@ import Testing
     for change in changes {
       let refusal = try refusal(change)
       #expect(refusal.code == .invalid && refusal.field == "tasks")
-      #expect(refusal.message.hasPrefix("the columns of the job do not agree: "))
+      #expect(refusal.text.hasPrefix("the job's columns don't match: "))
     }
   }
 
   @Test func `a template that does not exist is refused`() throws {
     #expect(
       try refusal { $0.taskTemplates[1] = 2 }
-        == Refusal(.invalid, field: "tasks[1]", "its template 2 does not exist; the job has 2.")
+        == Refusal(.invalid, field: "tasks[1]", "template 2 not found (the job has 2 templates)")
     )
   }
 
@@ -76,25 +79,36 @@ import Testing
     let long = String(repeating: "x", count: 257)
     #expect(
       try refusal { $0.name = long }
-        == Refusal(.invalid, field: "name", "\(long.quoted) has 257 bytes. Use at most 256.")
+        == Refusal(
+          .invalid,
+          field: "name",
+          "\(long.quoted) is too long (257 bytes)",
+          hint: "use at most 256 bytes"
+        )
     )
     #expect(
       try refusal { $0.user = "a\nb" }
         == Refusal(
           .invalid,
           field: "user",
-          #""a\nb" has characters that cannot be shown. Use one line of plain text."#
+          "\"a\\nb\" contains unprintable characters",
+          hint: "use one line of plain text"
         )
     )
     #expect(try refusal { $0.labels = [.init(name: "", value: "x")] }.field == "labels")
     #expect(try refusal { $0.labels = [.init(name: "a", value: "\0")] }.field == "labels")
     #expect(
       try refusal { $0.labels = [.init(name: "b", value: ""), .init(name: "a", value: "")] }
-        == Refusal(.invalid, field: "labels", #"the labels are not sorted by name: "a" comes after "b"."#)
+        == Refusal(
+          .invalid,
+          field: "labels",
+          "the labels aren't sorted by name: \"a\" comes after \"b\"",
+          hint: "sort them by name"
+        )
     )
     #expect(
       try refusal { $0.labels = [.init(name: "a", value: ""), .init(name: "a", value: "")] }
-        == Refusal(.duplicate, field: "labels", #"the label "a" is given twice. Keep one."#)
+        == Refusal(.duplicate, field: "labels", "duplicate label \"a\"", hint: "remove one of them")
     )
   }
 
@@ -106,8 +120,8 @@ import Testing
     let refusal = try refusal { $0.taskNames = PackedStrings(["fetch", name]) }
     #expect(refusal.code == .invalid && refusal.field == "tasks[1].id")
     #expect(
-      refusal.message.hasSuffix(
-        "Use 1 to 256 bytes of printable characters without blanks and '/', such as \"tile-3\"."
+      refusal.text.hasSuffix(
+        #"; use 1 to 256 bytes of printable characters without spaces and '/', such as "tile-3""#
       )
     )
     #expect(!TaskName.isValid(name))
@@ -134,21 +148,22 @@ import Testing
         == Refusal(
           .duplicate,
           field: "tasks[1].id",
-          #""fetch" is the id of tasks[0] already. Ids are unique within a job."#
+          "task ID \"fetch\" is already used by tasks[0]",
+          hint: "give each task of a job its own ID"
         )
     )
   }
 
   @Test func `an empty command is refused`() throws {
-    let message = #"the command is empty. Give a program and its arguments, such as ["echo", "hello"]."#
-    let empty = Refusal(.invalid, field: "tasks[1].command", message)
+    let message = #"the command is empty; give a program and its arguments, such as ["echo", "hello"]"#
+    let empty = Refusal(.invalid, field: "tasks[1].command", text: message)
     let withoutProgram = try #require(PackedLists(strings: PackedStrings(["-s"]), ends: [1, 1]))
     #expect(try refusal { $0.arguments = withoutProgram } == empty)
     let emptyProgram = try #require(PackedLists(strings: PackedStrings(["-s", ""]), ends: [1, 2]))
     #expect(try refusal { $0.arguments = emptyProgram } == empty)
     #expect(
       try refusal { $0.templates[0].command = [""] }
-        == Refusal(.invalid, field: "tasks[0].command", message)
+        == Refusal(.invalid, field: "tasks[0].command", text: message)
     )
   }
 
@@ -159,7 +174,8 @@ import Testing
         == Refusal(
           .invalid,
           field: "tasks[1].command",
-          #"the argument "a\0b" has a NUL byte in it. Leave it out."#
+          "the argument \"a\\0b\" contains a NUL byte",
+          hint: "remove the NUL byte"
         )
     )
   }
@@ -172,7 +188,8 @@ import Testing
         == Refusal(
           .tooLarge,
           field: "tasks[1].command",
-          "the argument has 131072 bytes; the system takes at most 131071. Put it into a file."
+          "the argument has 131072 bytes, but the limit is 131071",
+          hint: "put it into a file"
         )
     )
   }
@@ -199,7 +216,8 @@ import Testing
         == Refusal(
           .unknownDependency,
           field: "tasks[1].after",
-          "it waits for task 2, but the job has only 2, counted from 0."
+          "the task depends on task 2, but the job has only 2 tasks",
+          hint: "count tasks from 0"
         )
     )
     #expect(
@@ -207,7 +225,8 @@ import Testing
         == Refusal(
           .cycle,
           field: "tasks[1].after",
-          #""join" waits for itself. Remove it from its own dependencies."#
+          "task \"join\" depends on itself",
+          hint: "remove it from its own dependencies"
         )
     )
   }
@@ -217,7 +236,7 @@ import Testing
       $0.dependencyEnds = [1, 2]
       $0.dependencies = [1, 0]
     }
-    #expect(refusal.code == .cycle && refusal.message.contains("fetch → join → fetch"))
+    #expect(refusal.code == .cycle && refusal.text.contains("fetch → join → fetch"))
   }
 
   /// Measured alone: 9 ms. The limit is higher because other tests run at the same time.

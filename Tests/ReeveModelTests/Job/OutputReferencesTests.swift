@@ -69,7 +69,7 @@ import Testing
       try job("%{fetch.rows}", after: [(1, usual)]).validate()
     }
     #expect(refusal.field == "tasks[2].after")
-    #expect(refusal.message.contains(#"for which "use" does not wait. Add "fetch" to what it comes after."#))
+    #expect(refusal.text.contains(#"but "use" doesn't depend on that task; add "fetch" to its dependencies"#))
     let own = try #require(throws: Refusal.self) { try job("%{use.rows}").validate() }
     #expect(own.message.contains("itself"))
   }
@@ -78,7 +78,7 @@ import Testing
     let refusal = try #require(throws: Refusal.self) {
       try job("%{fetch.rows}", after: [(0, DependencyKind(.failed))]).validate()
     }
-    #expect(refusal.message.contains("what fails sets nothing"))
+    #expect(refusal.text.contains("failed tasks set no values"))
     #expect(try sources(job("%{fetch.rows}", after: [(0, DependencyKind(.ended))])).count == 1)
   }
 
@@ -114,7 +114,7 @@ import Testing
     spec.addition = "more"
     spec.externalDependencies = [ExternalDependency(entry: 2, job: "", task: "north")]
     let refusal = try #require(throws: Refusal.self) { try OutputReferences(of: spec) }
-    #expect(refusal.message.contains(#"Add "north.3" to what it comes after."#))
+    #expect(refusal.text.contains(#"add "north.3" to its dependencies"#))
     spec.externalDependencies.append(ExternalDependency(entry: 2, job: "", task: "north.3"))
     #expect(try sources(spec) == ["north.3.rows": .external(1)])
   }

@@ -38,7 +38,7 @@ import Testing
   func `invalid ranges are refused with a valid example`(_ text: String) {
     #expect { try array(text) } throws: { error in
       guard let refusal = error as? Refusal else { return false }
-      return refusal.field == "array" && refusal.message.contains("0-999") && refusal.code == .invalid
+      return refusal.field == "array" && refusal.text.contains("0-999") && refusal.code == .invalid
     }
   }
 

@@ -29,14 +29,14 @@ import Testing
 
   @Test(
     arguments: [
-      ("gpu", "\"gpu\" is no constraint"), ("=a", "\"\" is no name"), ("a!b=c", "\"a!b\" is no name"),
-      ("gpu=", "\"\" is no value"), ("gpu=a,,b", "\"\" is no value of attribute \"gpu\""),
-      ("!=a", "\"\" is no name"), ("gpu=a\u{7}", "cannot be shown"),
+      ("gpu", #"invalid constraint "gpu""#), ("=a", "\"\" is no name"), ("a!b=c", "\"a!b\" is no name"),
+      ("gpu=", #"invalid value """#), ("gpu=a,,b", #"invalid value "" for the attribute "gpu""#),
+      ("!=a", "\"\" is no name"), ("gpu=a\u{7}", "unprintable characters"),
     ]
   )
   func `an invalid constraint is refused with the reason`(text: String, words: String) {
     let refusal = #expect(throws: Refusal.self) { try AttributeConstraint(parsing: text, field: "f") }
-    #expect(refusal?.field == "f" && refusal?.message.contains(words) == true, "\(refusal?.message ?? "")")
+    #expect(refusal?.field == "f" && refusal?.text.contains(words) == true, "\(refusal?.text ?? "")")
   }
 
   @Test func `too many constraints or values are refused`() {
@@ -49,7 +49,7 @@ import Testing
 
   @Test(
     arguments: [
-      (["node": "n"], "every node has the attribute \"node\" already"), (["rack": "r"], "name of its rack"),
+      (["node": "n"], #"the attribute "node" is reserved"#), (["rack": "r"], "name of the rack"),
       (["": "x"], "no name"), (["a": ""], "no value"), (["a": "x,y"], "no value"), (["a=b": "x"], "no name"),
       ([String(repeating: "a", count: 300): "x"], "300 bytes"),
     ]
@@ -58,6 +58,6 @@ import Testing
     let refusal = #expect(throws: Refusal.self) {
       try [TaskTemplate.Variable].named(attributes).validateAttributes(field: "f")
     }
-    #expect(refusal?.message.contains(words) == true, "\(refusal?.message ?? "")")
+    #expect(refusal?.text.contains(words) == true, "\(refusal?.text ?? "")")
   }
 }

@@ -28,17 +28,17 @@ import Testing
 
   @Test(
     arguments: [
-      ("gpu", "is no resource"), ("gpu=", "is no number"), ("gpu=two", "is no number"),
+      ("gpu", "invalid resource"), ("gpu=", "invalid amount"), ("gpu=two", "invalid amount"),
       ("gpu=0", "out of range"),
       ("gpu=-1", "out of range"), ("gpu=1000001", "out of range"), ("=1", "is no name"),
       ("1x=1", "is no name"),
       ("g pu=1", "is no name"), ("gpu=[0,0]", "each once"), ("gpu=[]", "is no id"), ("gpu=[a b]", "is no id"),
-      ("port=[1-4294967295]", "Use up to 1024"), ("port=[9 -]", "is no id"),
+      ("port=[1-4294967295]", "use up to 1024"), ("port=[9 -]", "is no id"),
       ("cpus=2", "is taken"), ("node=1", "is taken"), ("Job-ID=1", "is taken"),
     ]
   )
   func `an invalid custom resource is refused with the reason`(text: String, why: String) {
-    #expect(refusal(text)?.message.contains(why) == true, "\(String(describing: refusal(text)))")
+    #expect(refusal(text)?.text.contains(why) == true, "\(String(describing: refusal(text)))")
     #expect(refusal(text)?.field == "resource")
   }
 

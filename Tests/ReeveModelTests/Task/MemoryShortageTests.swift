@@ -12,17 +12,16 @@ import Testing
     )
     #expect(
       shortage.message
-        == "Its process python3 (process 7) was killed, as the task used 64MiB of the 64MiB that it may use. "
-        + "Allow more with --memory."
+        == "Process python3 (process 7) was killed because the task reached its memory limit (64MiB used of 64MiB). Raise the limit with --memory."
     )
     shortage.mayGrow = true
-    #expect(shortage.message.hasSuffix("Allow more with --memory-max."))
+    #expect(shortage.message.hasSuffix("Raise the limit with --memory-max."))
     shortage.isNodeFull = true
     #expect(shortage.message.hasSuffix("The task used 60MiB and had requested 64MiB."))
     shortage.used = 1_234_567_890
     #expect(
       shortage.message.hasSuffix(
-        "The task used 1177MiB and had requested 64MiB. Request what it needs with --memory."
+        "The task used 1177MiB and had requested 64MiB. Request more with --memory."
       )
     )
   }
@@ -38,8 +37,7 @@ import Testing
     )
     #expect(
       shortage.message
-        == "One of its processes was killed, as its node or container had no memory left. "
-        + "The task used 600MiB, and 64MiB were reserved for it. Tasks without --memory are killed first: request what it needs."
+        == "A process was killed because the node or its container ran out of memory. The task used 600MiB, and 64MiB was reserved for it. Tasks without --memory are killed first, so request enough memory."
     )
   }
 }

@@ -11,12 +11,13 @@ import Testing
   }
 
   @Test(arguments: [
-    ("", "names no file"), ("logs/", "names no file"), ("%{jobid}.txt", "unknown placeholder %{jobid}"),
+    ("", "isn't the path of a file"), ("logs/", "isn't the path of a file"),
+    ("%{jobid}.txt", "unknown placeholder %{jobid}"),
     ("%{value}", "%{job}, %{task}, %{index}"),
   ])
   func `an invalid name is refused`(name: String, message: String) throws {
     let refusal = try #require(throws: Refusal.self) { try job(OutputFiles(stderr: name)).validate() }
-    #expect(refusal.field == "tasks[0].stderr" && refusal.message.contains(message), "\(refusal)")
+    #expect(refusal.field == "tasks[0].stderr" && refusal.text.contains(message), "\(refusal)")
   }
 
   @Test func `appending needs a file`() throws {
@@ -28,7 +29,7 @@ import Testing
     let shared = OutputFiles(stdout: "%{job}.txt")
     for job in [job(shared, indices: 2), job(shared, tasks: 2)] {
       let refusal = try #require(throws: Refusal.self) { try job.validate() }
-      #expect(refusal.field.hasSuffix(".stdout") && refusal.message.contains("%{index}"), "\(refusal)")
+      #expect(refusal.field.hasSuffix(".stdout") && refusal.text.contains("%{index}"), "\(refusal)")
     }
     try job(shared).validate()
     try job(shared, indices: 1).validate()

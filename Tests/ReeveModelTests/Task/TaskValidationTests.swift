@@ -23,7 +23,8 @@ import Testing
         == Refusal(
           .invalid,
           field: "tasks[4].cpus",
-          "\(shown) is out of range. Use more than 0 and at most 1000000 cores."
+          "number of CPUs \(shown) is out of range",
+          hint: "use more than 0 and at most 1000000"
         )
     )
     try passes { $0.resources.cpuMillis = 1 }
@@ -41,7 +42,8 @@ import Testing
         == Refusal(
           .invalid,
           field: "tasks[4].memory",
-          "\(shown) is out of range. Use 1MiB to 1EiB, or 0 to ask for none."
+          "memory \(shown) is out of range",
+          hint: "use 1MiB to 1EiB, or 0 to request none"
         )
     )
     for good in [0, 1 << 20, 1 << 60] as [Int64] { try passes { $0.resources.memory = good } }
@@ -51,7 +53,12 @@ import Testing
   func `disk is up to 1 EiB`(bytes: Int64, shown: String) throws {
     #expect(
       try refusal { $0.resources.disk = bytes }
-        == Refusal(.invalid, field: "tasks[4].disk", "\(shown) is out of range. Use 0 to 1EiB.")
+        == Refusal(
+          .invalid,
+          field: "tasks[4].disk",
+          "disk space \(shown) is out of range",
+          hint: "use 0 to 1EiB"
+        )
     )
     for good in [0, 1, 1 << 60] as [Int64] { try passes { $0.resources.disk = good } }
   }
@@ -62,16 +69,18 @@ import Testing
         == Refusal(
           .invalid,
           field: "tasks[4].time",
-          "0s is no time to run in. Use more than 0, or leave it out for no limit."
+          "invalid time limit 0s",
+          hint: "use more than 0, or leave it out for no limit"
         )
     )
-    #expect(try refusal { $0.timeLimit = .seconds(-1) }.message.hasPrefix("-1s is no time to run in."))
+    #expect(try refusal { $0.timeLimit = .seconds(-1) }.text.hasPrefix("invalid time limit -1s;"))
     #expect(
       try refusal { $0.timeLimit = .seconds(3_651 * 86_400) }
         == Refusal(
           .invalid,
           field: "tasks[4].time",
-          "3651d is more than ten years. Leave it out for no limit."
+          "time limit 3651d is longer than ten years",
+          hint: "leave it out for no limit"
         )
     )
     try passes { $0.timeLimit = .microseconds(1) }
@@ -86,7 +95,12 @@ import Testing
   func `grace is up to an hour`(microseconds: Int64, shown: String) throws {
     #expect(
       try refusal { $0.grace = .microseconds(microseconds) }
-        == Refusal(.invalid, field: "tasks[4].grace", "\(shown) is out of range. Use 0s to 1h.")
+        == Refusal(
+          .invalid,
+          field: "tasks[4].grace",
+          "grace period \(shown) is out of range",
+          hint: "use 0s to 1h"
+        )
     )
     try passes { $0.grace = .zero }
     try passes { $0.grace = .seconds(3_600) }
@@ -99,7 +113,8 @@ import Testing
         == Refusal(
           .invalid,
           field: "tasks[4].priority",
-          "\(priority) is out of range. Use -1000000 to 1000000; larger is more urgent."
+          "priority \(priority) is out of range",
+          hint: "use -1000000 to 1000000; higher is more urgent"
         )
     )
     try passes { $0.priority = -1_000_000 }
@@ -113,7 +128,8 @@ import Testing
           == Refusal(
             .invalid,
             field: "tasks[4].directory",
-            "\(path.quoted) is no absolute path. Begin it with '/', or leave it out for the task's own sandbox."
+            "directory \(path.quoted) isn't an absolute path",
+            hint: "start it with '/', or leave it out to use the task's sandbox"
           )
       )
     }
@@ -122,7 +138,8 @@ import Testing
         == Refusal(
           .invalid,
           field: "tasks[4].directory",
-          #"the path "/a\0b" has a NUL byte in it. Leave it out."#
+          "the path \"/a\\0b\" contains a NUL byte",
+          hint: "remove the NUL byte"
         )
     )
     #expect(
@@ -130,7 +147,8 @@ import Testing
         == Refusal(
           .invalid,
           field: "tasks[4].directory",
-          "the path has 4096 bytes; the system takes at most 4095."
+          "the path has 4096 bytes, but the limit is 4095",
+          hint: "use a shorter path"
         )
     )
     try passes { $0.directory = "/data/out" }
@@ -143,7 +161,8 @@ import Testing
         == Refusal(
           .invalid,
           field: "tasks[4].env",
-          "\(name.quoted) is no name of a variable. Use 1 to 256 printable ASCII characters without '=', such as \"MODE\"."
+          "invalid variable name \(name.quoted)",
+          hint: "use 1 to 256 printable ASCII characters without '=', such as \"MODE\""
         )
     )
   }
@@ -154,19 +173,21 @@ import Testing
         == Refusal(
           .invalid,
           field: "tasks[4].env",
-          #"the variables are not sorted by name: "A" comes after "B"."#
+          "the variables aren't sorted by name: \"A\" comes after \"B\"",
+          hint: "sort them by name"
         )
     )
     #expect(
       try refusal { $0.environment = [.init(name: "A", value: "1"), .init(name: "A", value: "2")] }
-        == Refusal(.duplicate, field: "tasks[4].env", #"the variable "A" is given twice. Keep one."#)
+        == Refusal(.duplicate, field: "tasks[4].env", "duplicate variable \"A\"", hint: "remove one of them")
     )
     #expect(
       try refusal { $0.environment = [.init(name: "A", value: "x\0")] }
         == Refusal(
           .invalid,
           field: "tasks[4].env",
-          #"the value of A "x\0" has a NUL byte in it. Leave it out."#
+          "the value of A \"x\\0\" contains a NUL byte",
+          hint: "remove the NUL byte"
         )
     )
     #expect(
@@ -184,10 +205,11 @@ import Testing
         == Refusal(
           .invalid,
           field: "tasks[4].command",
-          #"the argument "a\0" has a NUL byte in it. Leave it out."#
+          "the argument \"a\\0\" contains a NUL byte",
+          hint: "remove the NUL byte"
         )
     )
-    #expect(try refusal { $0.command = ["", "x"] }.message.hasPrefix("the command is empty."))
+    #expect(try refusal { $0.command = ["", "x"] }.text.hasPrefix("the command is empty;"))
     #expect(try refusal { $0.command = ["x", String(repeating: "x", count: 131_072)] }.code == .tooLarge)
     try passes { $0.command = ["x", ""] }
     try passes { $0.command = [] }

@@ -31,9 +31,9 @@ import Testing
     #expect(lease.isHeld)
 
     let wrong = try etcd.store(user: "reeve:other@", options: etcd.security)
-    await expect(.unwritable, "refuses this user", of: wrong)
+    await expect(.unwritable, "rejected the user", of: wrong)
     let elsewhere = try etcd.store(prefix: "other", user: "reeve:s3:cret@", options: etcd.security)
-    await expect(.unwritable, "refuses this user", of: elsewhere)
+    await expect(.unwritable, "rejected the user", of: elsewhere)
     await expect(.unreachable, "answers", of: try etcd.store())
   }
 
@@ -41,6 +41,6 @@ import Testing
     let error = await #expect(throws: JournalError.self) {
       _ = try await store.cluster(orElse: 8, token: "t")
     }
-    #expect(error?.code == code && error?.message.contains(words) == true, "\(String(describing: error))")
+    #expect(error?.code == code && error?.description.contains(words) == true, "\(String(describing: error))")
   }
 }

@@ -19,13 +19,13 @@ import Testing
   }
 
   @Test(arguments: [
-    ("http://a:1", "does not begin with etcd://"), ("etcd://", "names no HOST:PORT"),
-    ("etcd://user@a:1", "there is no USER:PASSWORD"), ("etcd://a", "is not HOST:PORT"),
-    ("etcd://a:1?cert=x&key=y", "want a ca beside them"), ("etcd://a:1?ca=x&key=y", "go together"),
-    ("etcd://a:1?tls=on", "none of ca=FILE"), ("etcd://a:1?quota=much", "is no size"),
+    ("http://a:1", "doesn't start with etcd://"), ("etcd://", "HOST:PORT is missing"),
+    ("etcd://user@a:1", "expected USER:PASSWORD"), ("etcd://a", "is not HOST:PORT"),
+    ("etcd://a:1?cert=x&key=y", "need ca"), ("etcd://a:1?ca=x&key=y", "must be set together"),
+    ("etcd://a:1?tls=on", #"unknown option "tls=on""#), ("etcd://a:1?quota=much", "is no size"),
   ])
   func `an invalid URL is refused with a reason`(text: String, reason: String) {
     let refusal = #expect(throws: Refusal.self) { try EtcdURL(parsing: text) }
-    #expect(refusal?.message.contains(reason) == true, "\(refusal?.message ?? "")")
+    #expect(refusal?.description.contains(reason) == true, "\(refusal?.description ?? "")")
   }
 }

@@ -36,7 +36,7 @@ import Testing
   private func expectRefusal(after position: UInt64, _ words: String) throws {
     let before = try bytes()
     let error = #expect(throws: JournalError.self) { try files.open(after: position) }
-    #expect(error?.message.contains(words) == true, "\(error?.message ?? "")")
+    #expect(error?.description.contains(words) == true, "\(error?.description ?? "")")
     #expect(try bytes() == before)
   }
 
@@ -47,7 +47,7 @@ import Testing
       let warned = files.warnings.count
       try expectReplay(after: 100)
       #expect(files.warnings.count == warned + 1)
-      #expect(files.warnings.last?.contains("where the positions 80 to 80 were") == true)
+      #expect(files.warnings.last?.contains("(positions 80 to 80)") == true)
       #expect(try bytes() == before)
       try harm([80], at: index)
     }
@@ -78,10 +78,10 @@ import Testing
 
   @Test func `damage beyond the snapshot is refused`() throws {
     try harm([80, 101])
-    try expectRefusal(after: 100, "where position 101 should be")
+    try expectRefusal(after: 100, "(position 101)")
     try harm([101])
     try harm(100...101)
-    try expectRefusal(after: 100, "where position 100 should be")
+    try expectRefusal(after: 100, "(position 100)")
   }
 
   @Test func `a torn tail after skipped damage is cut off, and the journal continues`() throws {
@@ -91,7 +91,7 @@ import Testing
       let journal = try files.open(after: 280)
       #expect(files.warnings.count == 2)
       #expect(files.warnings.first?.contains("positions 260 to 261 were") == true)
-      #expect(files.warnings.last?.contains("interrupted: position 300,") == true)
+      #expect(files.warnings.last?.contains("(position 300,") == true)
       #expect(try journal.append(payload(299)) == 300)
     }
     try expectReplay(after: 280)
@@ -100,8 +100,8 @@ import Testing
 
   @Test func `damage at the end is refused, even if the snapshot covers it`() throws {
     try harm([300])
-    try expectRefusal(after: 300, "ends at position 299, but there is a snapshot of position 300")
+    try expectRefusal(after: 300, "ends at position 299, but a snapshot at position 300 exists")
     try harm([299])
-    try expectRefusal(after: 299, "ends at position 298, but there is a snapshot of position 299")
+    try expectRefusal(after: 299, "ends at position 298, but a snapshot at position 299 exists")
   }
 }

@@ -13,7 +13,7 @@ import Testing
     let refusal = files.refusal()
     #expect(refusal?.code == code)
     for word in words {
-      #expect(refusal?.message.contains(word) == true, "\(word) in: \(refusal?.message ?? "-")")
+      #expect(refusal?.description.contains(word) == true, "\(word) in: \(refusal?.description ?? "-")")
     }
     #expect(try files.segments().map(files.read) == before)
     #expect(files.warnings.isEmpty)
@@ -28,7 +28,7 @@ import Testing
       try expectRefusal(
         .damaged,
         [
-          path, "at byte \(offsets[1])", "position 2 ", "position 3 stands whole",
+          path, "at byte \(offsets[1])", "position 2 ", "position 3 follows intact",
           "truncate --size=\(offsets[1])",
         ]
       )
@@ -55,7 +55,7 @@ import Testing
     try files.change(path) { $0[last[62] + 30] ^= 1 }
     try expectRefusal(
       .damaged,
-      [path, "at byte \(last[62])", "position 63 ", "with all later segments moved away"]
+      [path, "at byte \(last[62])", "position 63 ", "move all later segments away"]
     )
   }
 
@@ -88,7 +88,7 @@ import Testing
     try files.append((0..<200).map { payload($0) })
     let segments = try files.segments()
     try files.remove(segments[2])
-    try expectRefusal(.segmentMissing, ["moving all later segments away"])
+    try expectRefusal(.segmentMissing, ["move all later segments away"])
     try files.remove(segments[3])
     let mark = TemporaryJournal.offsets(of: [Int](repeating: 40, count: 63))[63]
     try expectRefusal(.segmentMissing, ["truncate --size=\(mark) \(segments[1])"])
@@ -101,7 +101,7 @@ import Testing
     let other = try TemporaryJournal(segmentBytes: 8 << 10)
     try other.append((0..<200).map { payload($0) })
     try files.write(other.read(other.segments()[1]), to: files.segments()[0])
-    try expectRefusal(.damaged, ["its name was 00000000000000000064.segment"])
+    try expectRefusal(.damaged, ["restore its name 00000000000000000064.segment"])
   }
 
   @Test func `a frame copied from another segment is ignored`() throws {
@@ -120,8 +120,8 @@ import Testing
     try files.append([payload(1)])
     let refusal = files.refusal(cluster: 0xAB)
     #expect(refusal?.code == .otherCluster)
-    #expect(refusal?.message.contains("the cluster 00000000000000000000000000000007, not to ") == true)
-    #expect(refusal?.message.contains("000000000000000000000000000000ab") == true)
+    #expect(refusal?.description.contains("the cluster 00000000000000000000000000000007, not to ") == true)
+    #expect(refusal?.description.contains("000000000000000000000000000000ab") == true)
   }
 
   @Test func `a newer format is refused with the known version`() throws {
@@ -132,7 +132,7 @@ import Testing
       let checksum = castagnoli(bytes[..<60])
       for index in 0..<4 { bytes[60 + index] = UInt8(truncatingIfNeeded: checksum >> UInt32(8 * index)) }
     }
-    try expectRefusal(.newerFormat, [path, "format 4", "it knows format 3"])
+    try expectRefusal(.newerFormat, [path, "format 4", "reads format 3"])
   }
 
   @Test func `an outdated format is refused with advice`() throws {

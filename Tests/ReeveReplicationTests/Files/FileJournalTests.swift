@@ -113,8 +113,8 @@ import Testing
     let first = try files.open()
     let refusal = files.refusal()
     #expect(refusal?.code == .locked)
-    #expect(refusal?.message.hasPrefix("process \(getpid()) has the journal open") == true)
-    #expect(refusal?.message.contains(files.directory + "/lock") == true)
+    #expect(refusal?.description.hasPrefix("the journal is in use by process \(getpid())") == true)
+    #expect(refusal?.description.contains(files.directory + "/lock") == true)
     withExtendedLifetime(first) {}
     try first.replay { _, _ in }
   }

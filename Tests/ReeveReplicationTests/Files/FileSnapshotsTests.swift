@@ -79,7 +79,7 @@ final class TemporarySnapshots {
     try snapshots.write(3)
     try snapshots.write(8)
     try snapshots.makeUnreadable(8, "manifest")
-    let list = try snapshots.open().list { #expect($0.contains("position 8 is passed over for now")) }
+    let list = try snapshots.open().list { #expect($0.contains("position 8 is skipped")) }
     #expect(list.found.map(\.position) == [3] && list.unreadable == 8)
     try snapshots.open().removeUnfinished()
     #expect(try snapshots.names().count == 2)
@@ -147,13 +147,13 @@ final class TemporarySnapshots {
       #expect(throws: JournalError.self) { try snapshots.parts(of: 8) }
       try snapshots.files.write(Array(bytes[..<index]), to: path)
       let error = #expect(throws: JournalError.self) { try snapshots.parts(of: 8) }
-      #expect(error?.message.contains(path) == true)
+      #expect(error?.description.contains(path) == true)
       try snapshots.files.write(bytes, to: path)
     }
     #expect(try snapshots.parts(of: 8).count == 2)
     try snapshots.files.remove(path)
     let error = #expect(throws: JournalError.self) { try snapshots.parts(of: 8) }
-    #expect(error?.code == .damaged && error?.message.contains("it is missing") == true)
+    #expect(error?.code == .damaged && error?.description.contains("it is missing") == true)
     try snapshots.makeUnreadable(3, "part-1")
     #expect(throws: JournalError(.inputOutput, "cannot read \(snapshots.path(3, "part-1")): Is a directory."))
     {
@@ -182,8 +182,8 @@ final class TemporarySnapshots {
     try snapshots.write(3)
     let error = #expect(throws: JournalError.self) { try snapshots.open(cluster: 0xAB).list { _ in } }
     #expect(error?.code == .otherCluster)
-    #expect(error?.message.contains("the cluster 00000000000000000000000000000007, not to ") == true)
-    #expect(error?.message.contains("000000000000000000000000000000ab") == true)
+    #expect(error?.description.contains("the cluster 00000000000000000000000000000007, not to ") == true)
+    #expect(error?.description.contains("000000000000000000000000000000ab") == true)
   }
 
   @Test func `a newer format or content is refused, even if an older snapshot exists`() throws {
@@ -191,7 +191,7 @@ final class TemporarySnapshots {
     _ = try snapshots.open(content: 2).write(position: 5) { try $0(payload(1)) }
     let content = #expect(throws: JournalError.self) { try snapshots.list() }
     #expect(content?.code == .newerFormat)
-    #expect(content?.message.contains("is of format 1.2, which this version of Reeve does not know") == true)
+    #expect(content?.description.contains("has format 1.2, but this version of Reeve reads") == true)
     let path = snapshots.path(5, "manifest")
     // The other fields of a later format are unknown.
     let line = Array(#"{"content":1,"format":2,"shards":[]}"#.utf8)
@@ -199,6 +199,6 @@ final class TemporarySnapshots {
     let padded = String(repeating: "0", count: 8 - digits.count) + digits
     try snapshots.files.write(line + Array("\n\(padded)\n".utf8), to: path)
     let format = #expect(throws: JournalError.self) { try snapshots.list() }
-    #expect(format?.code == .newerFormat && format?.message.contains(path + " is of format 2.1") == true)
+    #expect(format?.code == .newerFormat && format?.description.contains(path + " has format 2.1") == true)
   }
 }

@@ -64,7 +64,7 @@ private final class SmallDisk {
       try append(told..<3 * Self.full, to: journal)
       let error = #expect(throws: JournalError.self) { try journal.append(payload(0, count: 200)) }
       #expect(error?.code == .diskFull)
-      #expect(error?.message.contains(disk.path + "/journal/next: its file system is full") == true)
+      #expect(error?.description.contains(disk.path + "/journal/next: the file system is full") == true)
       let next = #expect(throws: JournalError.self) { try journal.append([1]) }
       #expect(next?.code == .unusable)
     }
@@ -165,6 +165,6 @@ private final class SmallDisk {
     let disk = try SmallDisk("size=1m", flags: UInt(MS_RDONLY))
     let error = #expect(throws: JournalError.self) { try open(disk) }
     #expect(error?.code == .unwritable)
-    #expect(error?.message.contains(disk.path + "/lock") == true)
+    #expect(error?.description.contains(disk.path + "/lock") == true)
   }
 }

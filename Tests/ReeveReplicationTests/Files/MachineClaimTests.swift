@@ -98,7 +98,7 @@ private final class Beat: Sendable {
     #expect(lease?.isHeld == true)
     let error = #expect(throws: JournalError.self) { try take() }
     for words in ["network file system (nfs)", "--store etcd://"] {
-      #expect(error?.message.contains(words) == true, "\(words)")
+      #expect(error?.description.contains(words) == true, "\(words)")
     }
     lease = nil
     // The lock of a master on another machine has no effect here.
@@ -125,6 +125,6 @@ private final class Beat: Sendable {
     let error = #expect(throws: JournalError.self) {
       try FileLease(taking: files.directory, on: "nfs", timing: Self.timing)
     }
-    #expect(error?.message.contains("on other") == true)
+    #expect(error?.description.contains("on other") == true)
   }
 }

@@ -46,8 +46,8 @@ import Testing
     #expect(throws: JournalError.self) { try open(longer) }
     for segment in try files.segments() { try files.remove(segment) }
     let error = #expect(throws: JournalError.self) { try open(whole) }
-    for words in ["position 3", "Put the latest files back", "reeve store reset"] {
-      #expect(error?.message.contains(words) == true, "\(words)")
+    for words in ["position 3", "restore the latest files", "reeve store reset"] {
+      #expect(error?.description.contains(words) == true, "\(words)")
     }
     // A snapshot doesn't replace the journal, because it lacks the later entries.
     #expect(throws: JournalError.self) { try open(whole, after: 3) }

@@ -71,9 +71,9 @@ import Testing
       let error = #expect(throws: JournalError.self) { try open(after: position) }
       #expect(error?.code == .segmentMissing)
       let words = [
-        "begins at position", "no snapshot that can be used", "Restore that file, or a newer snapshot",
+        "starts at position", "no usable snapshot", "restore that file, or a newer snapshot",
       ]
-      for word in words { #expect(error?.message.contains(word) == true, "\(error?.message ?? "")") }
+      for word in words { #expect(error?.description.contains(word) == true, "\(error?.description ?? "")") }
     }
     #expect(try files.segments()[0] == oldest)
     let error = #expect(throws: JournalError.self) { try reader.read(after: 1, through: 300) { _, _ in } }
@@ -92,7 +92,9 @@ import Testing
   @Test func `a journal that ends before the snapshot is refused`() throws {
     let error = #expect(throws: JournalError.self) { try open(after: 301) }
     #expect(error?.code == .segmentMissing)
-    #expect(error?.message.contains("ends at position 300, but there is a snapshot of position 301") == true)
+    #expect(
+      error?.description.contains("ends at position 300, but a snapshot at position 301 exists") == true
+    )
   }
 
   @Test
@@ -105,14 +107,18 @@ import Testing
     }
     let before = try files.read(last)
     let error = #expect(throws: JournalError.self) { try open(after: 300) }
-    #expect(error?.message.contains("ends at position 299, but there is a snapshot of position 300") == true)
+    #expect(
+      error?.description.contains("ends at position 299, but a snapshot at position 300 exists") == true
+    )
     #expect(try files.read(last) == before)
   }
 
   @Test func `an empty journal continues after the snapshot, with a warning`() throws {
     for segment in try files.segments() { try files.remove(segment) }
     #expect(try files.open(after: 500).append(payload(500)) == 501)
-    #expect(files.warnings.count == 1 && files.warnings[0].contains("goes on after its position 500"))
+    #expect(
+      files.warnings.count == 1 && files.warnings[0].contains("continues after the snapshot at position 500")
+    )
     #expect(try replayed(after: 500) == [501])
   }
 
@@ -122,7 +128,7 @@ import Testing
     #expect(try files.open(after: 200, reaches: 300).nextPosition == 301)
     let before = try files.segments()
     let error = #expect(throws: JournalError.self) { try files.open(after: 200, reaches: 301) }
-    #expect(error?.message.contains("snapshot of position 301, which cannot be read") == true)
+    #expect(error?.description.contains("snapshot at position 301 exists and can't be read") == true)
     #expect(try files.segments() == before)
     for segment in before { try files.remove(segment) }
     #expect(throws: JournalError.self) { try files.open(reaches: 1) }
