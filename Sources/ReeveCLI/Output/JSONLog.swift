@@ -17,8 +17,8 @@ struct JSONLog: LogHandler {
   }
 
   func log(event: LogEvent) {
-    let all = metadata.merging(metadataProvider?.get() ?? [:]) { $1 }.merging(event.metadata ?? [:]) { $1 }
-    let more = all.sorted { $0.key < $1.key }.map { Field($0.key, .text("\($0.value)")) }
+    guard let details = details(of: event) else { return }
+    let more = details.map { Field($0.key, .text($0.value)) }
     let fields = [
       Field("time", .time(BootClock().now().wall)), Field("level", .text(event.level.rawValue)),
       Field("role", .text(label)), Field("event", .text("\(event.message)")),
@@ -34,11 +34,16 @@ struct LogOption: ParsableArguments {
     case text, json
   }
 
-  @Option(help: "Format of the log, with one event per line")
+  @Option(help: ArgumentHelp("Format of the log, with one event per line", valueName: "format"))
   var logFormat = Format.text
 
   /// Installs the log handler. Call this before anything is logged.
-  func begin() { if logFormat == .json { LoggingSystem.bootstrap { JSONLog(label: $0) } } }
+  func begin() {
+    switch logFormat {
+    case .text: LoggingSystem.bootstrap { TextLog(label: $0) }
+    case .json: LoggingSystem.bootstrap { JSONLog(label: $0) }
+    }
+  }
 
   /// The options for another process of this program.
   var arguments: [String] { logFormat == .text ? [] : ["--log-format", logFormat.rawValue] }

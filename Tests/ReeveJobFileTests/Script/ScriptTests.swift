@@ -24,9 +24,9 @@ import Testing
   @Test func `a script that can't be run is refused`() throws {
     #expect(
       try refusal(Array("#!\necho".utf8)).text
-        == #"line 1: "#!" names no interpreter; use a line such as #!/bin/sh"#
+        == "line 1: \"#!\" names no interpreter; use a line such as #!/bin/sh"
     )
-    #expect(try refusal(Array("#!sh\n".utf8)).text.hasPrefix(#"line 1: "#!sh" names no interpreter;"#))
+    #expect(try refusal(Array("#!sh\n".utf8)).text.hasPrefix("line 1: \"#!sh\" names no interpreter;"))
     #expect(
       try refusal(Array("#!/bin/sh\r\necho\r\n".utf8)).text.hasPrefix(
         "line 1: the script has Windows line endings"
