@@ -24,7 +24,7 @@ import Testing
   }
 
   @Test func `the suggestion is a question, or nil if no word is near`() {
-    #expect(suggestion(for: "memroy", among: known) == #"; did you mean "memory"?"#)
+    #expect(suggestion(for: "memroy", among: known) == #"did you mean "memory"?"#)
     #expect(suggestion(for: "colour", among: known) == nil)
   }
 

@@ -15,7 +15,7 @@ import Testing
     "is no ", "are no ", "there is no ", "what there is", "stands by", "standing by", "is ended",
     "ended well",
     "goes on", "anew", "is tried again", "is queued again", "refused", "asks for", "ask for", "for ever",
-    "is due", "blanks", "beside ", "nobody", "somebody", "whoever", " cores", "the most is", "on their way",
+    "is due", "blanks", "beside ", "nobody", "somebody", "whoever", "cores", "the most is", "on their way",
   ]
   /// Names that keep their capital letter at the start of a message.
   private static let names = ["Reeve", "Slurm", "Python"]
@@ -26,13 +26,13 @@ import Testing
 
   /// The rules that a message, a hint or an event breaks.
   private static func faults(in text: String) -> [String] {
-    let plain = text.lowercased().replacingOccurrences(of: "no longer", with: "")
-    var faults = unclear.filter { plain.contains($0) }.map { "contains \"\($0)\"" }
+    let plain = " " + text.lowercased().replacingOccurrences(of: "no longer", with: "")
+    var faults = unclear.filter { plain.contains(" " + $0) }.map { "contains \"\($0)\"" }
     // Words such as HTTP and REEVE_ADDRESS have a second capital letter.
     let isCapitalised = text.first?.isUppercase == true && text.dropFirst().first?.isUppercase == false
     if isCapitalised, !names.contains(where: text.hasPrefix) { faults.append("starts with a capital letter") }
     if text.hasSuffix("."), !text.hasSuffix(" .") { faults.append("ends with a period") }
-    if text.contains(". ") { faults.append("has several sentences: move the next step to the hint") }
+    if text.contains(/\S\.\s/) { faults.append("has several sentences: move the next step to the hint") }
     return faults
   }
 

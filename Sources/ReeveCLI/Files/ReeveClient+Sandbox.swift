@@ -32,7 +32,7 @@ extension AttemptChoice {
       .notFound,
       field: "--attempt",
       "attempt not found: \(all)\(known)",
-      hint: "use a lower number. After `reeve retry`, attempts are counted from 1 again"
+      hint: "use a lower number; after `reeve retry`, attempts are counted from 1 again"
     )
   }
 }

@@ -83,7 +83,7 @@ struct UploadDirectory {
     if bytes > Limits.uploadBytes {
       throw UsageError(
         "--upload: the files of \(path.quoted) have \(Amounts.size(bytes)), and at most "
-          + "\(Amounts.size(Limits.uploadBytes)) can be sent. The largest is \(largest.path.quoted) "
+          + "\(Amounts.size(Limits.uploadBytes)) can be sent; the largest is \(largest.path.quoted) "
           + "(\(Amounts.size(largest.size)))",
         hint: "\(advice), and keep large data where all nodes can read it"
       )

@@ -23,7 +23,7 @@ extension TaskOptions {
       throw UsageError(
         "invalid dependency \(text.quoted) for --after",
         hint:
-          "write JOB or JOB/TASK. You can add :succeeded, :failed or :ended, and then :each for two arrays"
+          "write JOB or JOB/TASK; you can add :succeeded, :failed or :ended, and then :each for two arrays"
       )
     }
     let names = parts[0].split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)

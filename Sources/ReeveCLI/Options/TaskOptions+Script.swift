@@ -24,7 +24,7 @@ extension SubmitOptions {
     guard Script.isScript(bytes) else {
       throw UsageError(
         "\(path.quoted) isn't a script: its first line must start with #!",
-        hint: "to run a command, use `\(command)`. For a job file, use -f"
+        hint: "to run a command, use `\(command)`; for a job file, use -f"
       )
     }
     let script = try Script.read(bytes)

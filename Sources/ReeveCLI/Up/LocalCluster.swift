@@ -92,7 +92,7 @@ struct LocalCluster: Sendable {
       guard roles.deaths(of: name) < Self.startsMax else {
         throw Refusal(
           .unavailable,
-          "the master doesn't start. Its log ends with:\n\(directory.tail(ofLog: name))"
+          "the master doesn't start; its log ends with:\n\(directory.tail(ofLog: name))"
         )
       }
       notice.tell("the master. Its log ends with:\n\(directory.tail(ofLog: name))")

@@ -170,7 +170,7 @@ final class RoleSupervisor: Sendable {
         state.roles[i].due = nil
         state.roles[i].started = now
       } catch {
-        StandardError.write("reeve: \(error.message)\n")
+        StandardError.write("reeve: \(error.text)\n")
         state.roles[i].due = now + .seconds(1)
       }
     }

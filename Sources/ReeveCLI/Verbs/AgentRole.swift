@@ -52,7 +52,7 @@ struct AgentRole: Verb {
     guard rack.count <= 1 || virtual.count != nil else {
       throw UsageError(
         "--rack is given \(rack.count) times, but a node belongs to one rack",
-        hint: "keep one --rack. Only --virtual nodes can have several"
+        hint: "keep one --rack; only --virtual nodes can have several"
       )
     }
     if virtual.count != nil, joining.join != nil {

@@ -35,7 +35,7 @@ struct InstallLogin: Verb {
     guard let name, !ClusterAddress.isClusterName(name) else { return }
     throw UsageError(
       "invalid cluster name \(name.quoted)",
-      hint: "use letters, digits and ._-, such as prod. The name \(ClusterAddress.localName) is reserved"
+      hint: "use letters, digits and ._-, such as prod; the name \(ClusterAddress.localName) is reserved"
     )
   }
 

@@ -103,7 +103,7 @@ struct RunSession: Sendable {
         case .ended(let end): return try status(of: end, interruption)
         case .failed(let error):
           guard let interruption else { throw error }
-          StandardError.write("reeve: \(Refusal(error)?.message ?? "\(error)")\n")
+          StandardError.write("reeve: \(Refusal(error)?.text ?? "\(error)")\n")
           return leave(id, interruption)
         case .unanswered: if let interruption, id == nil { return leave(id, interruption) }
         }
@@ -136,7 +136,7 @@ struct RunSession: Sendable {
       do {
         try await InputPump(client: client, job: id, task: job.taskNames[0]).run(after: input)
       } catch {
-        let reason = (error as? UsageError)?.message ?? Refusal(error)?.message ?? "\(error)"
+        let reason = (error as? UsageError)?.message ?? Refusal(error)?.text ?? "\(error)"
         events.post(.interrupted(.inputLost(reason)))
       }
     }

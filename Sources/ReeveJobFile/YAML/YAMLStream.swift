@@ -12,7 +12,7 @@ struct YAMLStream: ~Copyable {
   init(_ bytes: UnsafeBufferPointer<UInt8>) {
     parser = .allocate(capacity: 1)
     let isReady = yaml_parser_initialize(parser) == 1
-    precondition(isReady, "there is no memory left to read a file with")
+    precondition(isReady, "out of memory")
     // The encoding is set, because libyaml would otherwise guess UTF-16 from some first bytes.
     yaml_parser_set_encoding(parser, YAML_UTF8_ENCODING)
     yaml_parser_set_input_string(parser, bytes.baseAddress, bytes.count)
