@@ -283,7 +283,7 @@ let package = Package(
     ),
     .testTarget(
       name: "ReeveJobFileTests",
-      dependencies: ["ReeveModel", "ReeveJobFile", "ReeveTestSupport"],
+      dependencies: ["ReeveModel", "ReeveJobFile"],
       swiftSettings: tests
     ),
     .testTarget(

@@ -1,6 +1,5 @@
 import ReeveJobFile
 import ReeveModel
-import ReeveTestSupport
 import Testing
 
 @Suite("JSON parser") struct JSONParserTests {
@@ -91,7 +90,8 @@ import Testing
     ] as [(String, String)]
   )
   func `invalid JSON is refused with its position`(text: String, message: String) {
-    #expect(throws: Refusal(.syntax, text: message)) { try JSONParser.parse(Array(text.utf8)) }
+    let refusal = #expect(throws: Refusal.self) { try JSONParser.parse(Array(text.utf8)) }
+    #expect(refusal?.code == .syntax && refusal?.description == message)
   }
 
   @Test(
@@ -137,7 +137,8 @@ import Testing
     ] as [(String, String)]
   )
   func `an invalid string is refused with its position`(text: String, message: String) {
-    #expect(throws: Refusal(.syntax, text: message)) { try JSONParser.parse(Array(text.utf8)) }
+    let refusal = #expect(throws: Refusal.self) { try JSONParser.parse(Array(text.utf8)) }
+    #expect(refusal?.code == .syntax && refusal?.description == message)
   }
 
   @Test(

@@ -1,6 +1,5 @@
 import ReeveJobFile
 import ReeveModel
-import ReeveTestSupport
 import Testing
 
 @Suite("Job files: errors") struct JobFileRefusalTests {
@@ -113,7 +112,8 @@ import Testing
   func `an unknown key is refused with the nearest known one`(text: String, field: String, message: String)
     throws
   {
-    #expect(try refusal(text) == Refusal(.unknownKey, field: field, text: message))
+    let refusal = try refusal(text)
+    #expect(refusal.code == .unknownKey && refusal.field == field && refusal.text == message)
   }
 
   @Test(

@@ -1,6 +1,5 @@
 import ReeveJobFile
 import ReeveModel
-import ReeveTestSupport
 import Testing
 
 @Suite("YAML errors") struct YAMLRefusalTests {
@@ -70,7 +69,8 @@ import Testing
     ] as [(String, String)]
   )
   func `an error names its position and a correction`(text: String, message: String) throws {
-    #expect(try refusal(Array(text.utf8)) == Refusal(.syntax, text: message))
+    let refusal = try refusal(Array(text.utf8))
+    #expect(refusal.code == .syntax && refusal.description == message)
   }
 
   @Test func `a repeated key is refused at its second occurrence`() throws {

@@ -47,8 +47,7 @@ import Testing
     #expect(filled.attempts == 3 && filled.node == "n" && filled.rack == "r")
     #expect(filled.started == WallTime(microseconds: 5) && filled.ended == WallTime(microseconds: 9))
     #expect(
-      filled.usage.writeBytes == 4
-        && filled.details?.end?.description == (reason == .none ? nil : "why \(task)")
+      filled.usage.writeBytes == 4 && filled.details?.end?.message == (reason == .none ? nil : "why \(task)")
     )
   }
 
@@ -152,7 +151,7 @@ import Testing
       try check(history, 3)
       var filled = view(2)
       try history.fill(&filled)
-      #expect(filled.attempt == AttemptID(900) && filled.details?.end?.description == "why 2")
+      #expect(filled.attempt == AttemptID(900) && filled.details?.end?.message == "why 2")
     }
     #expect(try detailBytes() == bytes)
   }
@@ -201,7 +200,7 @@ import Testing
       #expect(views[i].needsOutcome != isKnown)
       #expect(views[i].attempt == (isKnown ? AttemptID(task + 100) : .none))
       #expect(views[i].reason == (isKnown && task % 7 == 0 ? .exitCode : .none))
-      #expect(views[i].details?.end?.description == (isKnown && task % 14 == 0 ? "why \(task)" : nil))
+      #expect(views[i].details?.end?.message == (isKnown && task % 14 == 0 ? "why \(task)" : nil))
     }
     #expect(views[4].attempt == .none)
   }
