@@ -87,7 +87,7 @@ struct Description {
   }
 
   private func responses(of endpoint: Endpoint) -> [Field] {
-    var answer = [Field("description", .text(endpoint.status.reasonPhrase))]
+    var answer: [Field] = []
     switch endpoint.answer {
     case .nothing: break
     case .bytes(let type): answer.append(content(type, endpoint.answer.value))
@@ -99,7 +99,10 @@ struct Description {
       .badRequest, .unauthorized, .forbidden, .notFound, .serviceUnavailable,
     ]
     let refusals = common + endpoint.refusals.filter { !common.contains($0) }
-    return [Field("\(endpoint.status.code)", .object(answer))]
+    let successes = [endpoint.status, endpoint.otherStatus].compactMap(\.self).map { status in
+      Field("\(status.code)", .object([Field("description", .text(status.reasonPhrase))] + answer))
+    }
+    return successes
       + refusals.map { status in
         Field(
           "\(status.code)",

@@ -17,6 +17,8 @@ struct Endpoint: Sendable {
   var body: Body?
   var answer: ValueSchema
   var status = HTTPResponse.Status.ok
+  /// A second status of success, with the same body.
+  var otherStatus: HTTPResponse.Status?
   /// Specific error statuses, in addition to those that any request can cause.
   var refusals: [HTTPResponse.Status] = []
   var perform: @Sendable (RequestParameters) async throws -> any ResponseGenerator
@@ -88,7 +90,8 @@ indirect enum ValueSchema: Sendable {
     case .integer: type("integer", "null")
     case .thousandths, .millionths: type("number", "null")
     case .text: type("string", "null")
-    case .list: type("array", "null")
+    // Generators skip a response if one of its lists has no `items`.
+    case .list: .object([Field("type", .strings(["array", "null"])), Field("items", .object([]))])
     case .object: type("object", "null")
     }
   }

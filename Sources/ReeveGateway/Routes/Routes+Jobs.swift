@@ -66,6 +66,7 @@ extension Routes {
         body: Endpoint.Body(types: ["application/yaml", "application/json"], schema: .nothing),
         answer: .example(Self.fields(Submission(id: JobID("nightly"), tasks: 1, known: false))),
         status: .created,
+        otherStatus: .ok,
         refusals: [.conflict, .contentTooLarge, .unprocessableContent, .unsupportedMediaType]
       ) { try await submit($0) },
     ]

@@ -18,6 +18,7 @@ extension Routes {
         summary:
           "Get a task's \(isStderr ? "standard error" : "standard output"). Supports `Range: bytes=…`.",
         answer: .bytes(type: "text/plain"),
+        otherStatus: .partialContent,
         refusals: [.rangeNotSatisfiable]
       ) { asked in
         let task = try asked.selector
