@@ -93,9 +93,9 @@ public nonisolated struct Reeve_Api_V1_HttpRule: Sendable {
 
 /// The reason why a request failed.
 ///
-/// HTTP returns this message as the body. gRPC returns `message` as the message of the status, and the other fields as
-/// the trailers `reeve-code`, `reeve-field` and `reeve-hint`. The details of the status contain them, too, as a
-/// `google.rpc.ErrorInfo`.
+/// HTTP returns this message as the body. In gRPC, the text of the status has the message and the hint. The trailers
+/// `reeve-code`, `reeve-field` and `reeve-hint` have the other fields, and so does a `google.rpc.ErrorInfo` in the
+/// details of the status.
 public nonisolated struct Reeve_Api_V1_ApiError: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for

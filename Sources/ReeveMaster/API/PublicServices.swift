@@ -1,6 +1,7 @@
 import GRPCCore
 import ReeveGateway
 import ReeveModel
+import ReeveRuntime
 import SwiftProtobuf
 
 /// Serves the table of public methods with gRPC, and offers it to the HTTP gateway.
@@ -15,7 +16,15 @@ struct PublicServices: RegistrableRPCService {
         deserializer: RequestBytes(),
         serializer: ResponseEncoder()
       ) {
-        try await answer($0, $1, with: method)
+        do { return try await answer($0, $1, with: method) } catch let refusal as Refusal
+          where refusal.code == .conflict
+        {
+          // A creation conflicts with an ID that is in use. Other calls conflict with the state of a resource.
+          throw RPCError(
+            refusal,
+            as: method.descriptor.method.hasPrefix("Create") ? .alreadyExists : .failedPrecondition
+          )
+        }
       }
     }
   }
