@@ -93,7 +93,7 @@ import Testing
         for cut in cuts { cluster.heal(cut) }
         try await wait("nodes are up again") { await client.nodesUp() == Layout.nodes }
         let opened = [Role.node(0), .rack(1)].map { cluster.log(of: $0) }
-        #expect(opened.allSatisfy { $0.contains("nothing was heard") }, "they noticed nothing: \(opened)")
+        #expect(opened.allSatisfy { $0.contains("silent for") }, "they noticed nothing: \(opened)")
         cluster.end()
         try await group.waitForAll()
       }

@@ -37,8 +37,8 @@ extension ClusterTests {
         #expect(Set(cluster.lines("ran")).count == Self.count)
         try await waitUntil("only two snapshots remain") { try snapshots(cluster).whole.count == 2 }
         try await cluster.stop()
-        #expect(cluster.log("master").contains("[ReeveMaster] snapshot"))
-        #expect(!cluster.log("master").contains("passed over"), "\(cluster.log("master"))")
+        #expect(cluster.log("master").contains("snapshot written"))
+        #expect(!cluster.log("master").contains("is skipped"), "\(cluster.log("master"))")
         // The master can stop after it has written a snapshot, and before it has deleted the oldest.
         #expect((2...3).contains(try snapshots(cluster).whole.count))
         try await cluster.start()

@@ -50,7 +50,7 @@ extension BadRequest {
       $0.tasks.what.job = "nothing"
     },
     ask("tasks of a job that is none", .invalid, "job", "\\u{07}") { $0.tasks.what.job = "a\u{7}" },
-    ask("a task of no job", .invalid, "job", "no job") { $0.tasks.what.task = "a" },
+    ask("a task of no job", .invalid, "job", "without a job") { $0.tasks.what.task = "a" },
     ask("a task that there is not", .notFound, "task", "no task \"z\"") {
       ($0.tasks.what.job, $0.tasks.what.task) = ("good", "z")
     },
@@ -72,7 +72,7 @@ extension BadRequest {
   ]
 
   static let orders: [BadRequest] = [
-    order("no order", .invalid, "order", "no order") { $0.what = [.with { $0.job = "good" }] },
+    order("no order", .invalid, "order", "command is missing") { $0.what = [.with { $0.job = "good" }] },
     order("an order of nothing", .invalid, "what", "no job or task given") { $0.cancel = .init() },
     order("a priority to set that is out of range", .invalid, "priority", "1000001 is out of range") {
       $0.priority.priority = 1_000_001
@@ -124,7 +124,7 @@ extension BadRequest {
     cancel("an index that there is not to cancel", .notFound, "task", "index 7") { $0.job = "good.7" },
     cancel("indices backwards to cancel", .notFound, "job", "\"good.3-1\"") { $0.job = "good.3-1" },
     cancel("all of the cluster to cancel", .invalid, "job", "no job given") { _ in },
-    cancel("a task of no job to cancel", .invalid, "job", "no job") { $0.task = "a" },
+    cancel("a task of no job to cancel", .invalid, "job", "without a job") { $0.task = "a" },
     cancel("a state that there is not to cancel", .invalid, "state", "\"ended\"", "failed") {
       $0.state = "ended"
     },
@@ -157,8 +157,8 @@ extension BadRequest {
       .syntax,
       "",
       "Submit",
-      "cannot be read",
-      "proto/reeve/internal/v1"
+      "can't read",
+      ".proto file"
     ) {
       try await $0.send([[0xff, 0xff, 0xff]], to: "Submit")
     },
@@ -169,16 +169,16 @@ extension BadRequest {
     call("an id that is not UTF-8", .invalidArgument, .syntax, "", "isn't UTF-8") {
       try await $0.send([[0x0a, 4, 0x0a, 2, 0xff, 0xfe]], to: "Submit")
     },
-    call("a field of the wrong type", .invalidArgument, .syntax, "", "Submit", "cannot be read") {
+    call("a field of the wrong type", .invalidArgument, .syntax, "", "Submit", "can't read") {
       try await $0.send([[0x0a, 4, 0x0a, 0xff, 0xff, 0xff]], to: "Submit")
     },
-    call("garbage among questions", .invalidArgument, .syntax, "", "Queries", "cannot be read") {
+    call("garbage among questions", .invalidArgument, .syntax, "", "Queries", "can't read") {
       try await $0.send([[], [7, 7, 7]], to: "Queries")
     },
-    call("garbage among jobs", .invalidArgument, .syntax, "", "Submissions", "cannot be read") {
+    call("garbage among jobs", .invalidArgument, .syntax, "", "Submissions", "can't read") {
       try await $0.send([[], [7, 7, 7]], to: "Submissions")
     },
-    call("garbage among chunks", .invalidArgument, .syntax, "", "SubmitLarge", "cannot be read") {
+    call("garbage among chunks", .invalidArgument, .syntax, "", "SubmitLarge", "can't read") {
       let head: [UInt8] = try head.serializedBytes()
       try await $0.send([head, [7, 7, 7]], to: "SubmitLarge")
     },
