@@ -72,6 +72,7 @@ let package = Package(
     .executable(name: "reeve-spawn", targets: ["ReeveSpawn"]),
     .executable(name: "reeve-lab", targets: ["ReeveLab"]),
     .library(name: "ReeveAPI", targets: ["ReeveAPI"]),
+    .library(name: "ReeveClient", targets: ["ReeveClient", "ReeveAPI"]),
     .library(name: "ReeveFramework", targets: ["ReeveFramework"]),
     .executable(name: "reeve-words", targets: ["ReeveWords"]),
   ],
@@ -205,7 +206,7 @@ let package = Package(
     // People and programs.
     .target(
       name: "ReeveClient",
-      dependencies: ["ReeveModel", "ReeveRuntime", "ReeveWire"] + grpc,
+      dependencies: ["ReeveModel", "ReeveRuntime", "ReeveWire", "ReeveAPI", protobuf[1]] + grpc,
       swiftSettings: house
     ),
     .target(

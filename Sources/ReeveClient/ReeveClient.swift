@@ -14,6 +14,7 @@ package final class ReeveClient: Sendable {
 
   struct Connection {
     fileprivate let address: Address
+    let channel: Channel
     let stub: Stub
     let masters: Reeve_V1_Masters.Client<HTTP2ClientTransport.Posix>
     let access: Reeve_V1_Access.Client<HTTP2ClientTransport.Posix>
@@ -152,9 +153,16 @@ package final class ReeveClient: Sendable {
     _ outage: Outage,
     _ body: @escaping @Sendable (Stub) async throws -> R
   ) async throws -> R {
+    try await callNowOnConnection(outage) { try await body($0.stub) }
+  }
+
+  func callNowOnConnection<R: Sendable>(
+    _ outage: Outage,
+    _ body: @escaping @Sendable (Connection) async throws -> R
+  ) async throws -> R {
     var mayHaveArrived = false
-    return try await tryEachAddress(outage, once: false, &mayHaveArrived) { [self] connection in
-      try await run({ try await body($0.stub) }, on: connection)
+    return try await tryEachAddress(outage, once: false, &mayHaveArrived) { [self] in
+      try await run(body, on: $0)
     }
   }
 
@@ -285,6 +293,7 @@ package final class ReeveClient: Sendable {
       let stub = Stub(wrapping: channel)
       let connection = Connection(
         address: address,
+        channel: channel,
         stub: stub,
         masters: Reeve_V1_Masters.Client(wrapping: channel),
         access: Reeve_V1_Access.Client(wrapping: channel),

@@ -1,4 +1,5 @@
 import Glibc
+import ReeveClient
 import ReeveModel
 
 /// The variables that tasks take over from this process, besides those of `--env`.
@@ -10,13 +11,9 @@ enum VariableChoice {
   case allButSlurm
   case none
 
-  private static let usualNames: Set = [
-    "CONDA_PREFIX", "LANG", "LANGUAGE", "LD_LIBRARY_PATH", "PATH", "PYTHONPATH", "VIRTUAL_ENV",
-  ]
-
   func includes(_ name: String) -> Bool {
     switch self {
-    case .usual: Self.usualNames.contains(name) || name.hasPrefix("LC_")
+    case .usual: SubmitterContext.isUsual(variable: name)
     // A task has its own variables of Reeve.
     case .all: !name.hasPrefix("REEVE_")
     case .allButSlurm: !name.hasPrefix("REEVE_") && !name.hasPrefix("SLURM_")

@@ -1,0 +1,178 @@
+import Foundation
+import GRPCCore
+public import ReeveAPI
+import SwiftProtobuf
+
+extension ClusterClient {
+  /// The number of tasks per message. Larger jobs are sent as a stream.
+  private static let chunkTasks = 1_000
+
+  /// Submits a job, and returns when it is on disk. A repeated call after an outage creates no second job.
+  ///
+  /// As with `reeve submit`, tasks take over `PATH` and similar variables. They start in your current directory,
+  /// unless they have a `directory`, inputs, outputs or a checkpoint.
+  /// - Parameters:
+  ///   - spec: The tasks and their settings.
+  ///   - id: The ID of the job. Empty: Reeve assigns a number.
+  /// - Returns: The new job.
+  /// - Throws: `invalid` with the wrong field, or `conflict` if another job has the ID.
+  @concurrent public func submit(_ spec: Reeve_Api_V1_JobSpec, id: String = "") async throws
+    -> Reeve_Api_V1_Job
+  {
+    var (prepared, defaults) = (spec, spec.defaults)
+    prepare(&prepared.tasks, &defaults)
+    prepared.defaults = defaults
+    let (spec, requestID) = (prepared, UUID().uuidString)
+    guard spec.tasks.count > Self.chunkTasks else {
+      return try await call {
+        let request = Reeve_Api_V1_CreateJobRequest.with {
+          ($0.spec, $0.jobID, $0.requestID) = (spec, id, requestID)
+        }
+        return try await $0.jobs.createJob(request, options: $0.options)
+      }
+    }
+    return try await call { services in
+      try await services.jobs.createJobFromStream(options: services.options) { writer in
+        var first = Reeve_Api_V1_CreateJobFromStreamRequest()
+        (first.spec, first.jobID, first.requestID) = (spec, id, requestID)
+        first.spec.tasks = []
+        try await writer.write(first)
+        for start in stride(from: 0, to: spec.tasks.count, by: Self.chunkTasks) {
+          try await writer.write(.with { $0.tasks = Array(spec.tasks[start...].prefix(Self.chunkTasks)) })
+        }
+        try await writer.write(.with { $0.last = true })
+      }
+    }
+  }
+
+  /// Submits the text of a job file in YAML or JSON, like `reeve submit -f`.
+  @concurrent public func submit(jobFile: String, id: String = "") async throws -> Reeve_Api_V1_Job {
+    let request = Reeve_Api_V1_CreateJobRequest.with {
+      ($0.jobFile, $0.jobID, $0.requestID) = (jobFile, id, UUID().uuidString)
+      ($0.submitter.directory, $0.submitter.env) = (FileManager.default.currentDirectoryPath, inherited)
+    }
+    return try await call { try await $0.jobs.createJob(request, options: $0.options) }
+  }
+
+  /// Adds tasks to an open job, with the same defaults as `submit`.
+  /// - Returns: The IDs of the added tasks and arrays.
+  @discardableResult
+  @concurrent public func add(_ tasks: [Reeve_Api_V1_TaskSpec], to job: String) async throws -> [String] {
+    var (tasks, defaults) = (tasks, Reeve_Api_V1_TaskSpec())
+    prepare(&tasks, &defaults)
+    let request = Reeve_Api_V1_AddTasksRequest.with {
+      ($0.jobID, $0.tasks, $0.defaults, $0.requestID) = (job, tasks, defaults, UUID().uuidString)
+    }
+    return try await call { try await $0.jobs.addTasks(request, options: $0.options).taskIds }
+  }
+
+  /// Returns a job with its current task counts.
+  @concurrent public func job(_ id: String) async throws -> Reeve_Api_V1_Job {
+    try await call { try await $0.jobs.getJob(.with { $0.jobID = id }, options: $0.options) }
+  }
+
+  /// Returns all pages of the jobs that match a filter, by default the newest first.
+  @concurrent public func jobs(_ filter: Reeve_Api_V1_ListJobsRequest = .init()) async throws
+    -> [Reeve_Api_V1_Job]
+  {
+    try await allPages { token, services in
+      var request = filter
+      request.pageToken = token
+      let page = try await services.jobs.listJobs(request, options: services.options)
+      return (page.jobs, page.nextPageToken)
+    }
+  }
+
+  /// Waits until a job has ended. Cancel the calling task to stop waiting.
+  /// - Parameters:
+  ///   - job: The ID of the job.
+  ///   - onProgress: Gets the job now and after changes, about ten times per second at most.
+  /// - Returns: The ended job. Check its `state`, because a failed job isn't an error.
+  /// - Throws: `not-found` for an unknown job, and the errors of `onProgress`.
+  @discardableResult
+  @concurrent public func wait(
+    for job: String,
+    onProgress: @escaping @Sendable (Reeve_Api_V1_Job) async throws -> Void = { _ in }
+  ) async throws -> Reeve_Api_V1_Job {
+    try await stream { services, heard in
+      try await services.jobs.watchJob(.with { $0.jobID = job }, options: services.options) { response in
+        var ended: Reeve_Api_V1_Job?
+        for try await job in response.messages {
+          heard()
+          try await onProgress(job)
+          ended = job.hasEndTime ? job : nil
+        }
+        return ended
+      }
+    }
+  }
+
+  /// Cancels all tasks that haven't ended. Running tasks may still run when this returns.
+  @discardableResult @concurrent public func cancel(_ job: String) async throws -> Reeve_Api_V1_Job {
+    try await call { try await $0.jobs.cancelJob(.with { $0.jobID = job }, options: $0.options) }
+  }
+
+  /// Runs the failed tasks again, and the tasks that never ran because of them.
+  @discardableResult
+  @concurrent public func retry(_ job: String, includeCancelled: Bool = false) async throws
+    -> Reeve_Api_V1_Job
+  {
+    let request = Reeve_Api_V1_RetryJobRequest.with {
+      ($0.jobID, $0.includeCancelled, $0.requestID) = (job, includeCancelled, UUID().uuidString)
+    }
+    return try await call { try await $0.jobs.retryJob(request, options: $0.options) }
+  }
+
+  /// Keeps the waiting tasks from starting until `release`.
+  @discardableResult @concurrent public func hold(_ job: String) async throws -> Reeve_Api_V1_Job {
+    try await call { try await $0.jobs.holdJob(.with { $0.jobID = job }, options: $0.options) }
+  }
+
+  /// Lets the held tasks start.
+  @discardableResult @concurrent public func release(_ job: String) async throws -> Reeve_Api_V1_Job {
+    try await call { try await $0.jobs.releaseJob(.with { $0.jobID = job }, options: $0.options) }
+  }
+
+  /// Changes the priority of all tasks that haven't ended. Larger is more urgent.
+  @discardableResult
+  @concurrent public func setPriority(_ priority: Int32, of job: String) async throws -> Reeve_Api_V1_Job {
+    let request = Reeve_Api_V1_UpdateJobRequest.with { ($0.jobID, $0.priority) = (job, priority) }
+    return try await call { try await $0.jobs.updateJob(request, options: $0.options) }
+  }
+
+  /// Closes an open job, so that it ends with its last task.
+  @discardableResult @concurrent public func close(job: String) async throws -> Reeve_Api_V1_Job {
+    try await call { try await $0.jobs.closeJob(.with { $0.jobID = job }, options: $0.options) }
+  }
+
+  /// Deletes the output, files and data of an ended job.
+  @discardableResult @concurrent public func delete(_ job: String) async throws -> Reeve_Api_V1_Job {
+    try await call { try await $0.jobs.deleteJob(.with { $0.jobID = job }, options: $0.options) }
+  }
+
+  /// Requests pages until the last. `page` gets a token, and returns the items and the next token.
+  @concurrent func allPages<Item: Sendable>(
+    _ page: @escaping @Sendable (String, Services) async throws -> ([Item], String)
+  ) async throws -> [Item] {
+    var (all, token) = ([Item](), "")
+    repeat {
+      let (items, next) = try await call { [token] in try await page(token, $0) }
+      all += items
+      token = next
+    } while !token.isEmpty
+    return all
+  }
+
+  /// Adds the variables and the directory of this process.
+  private func prepare(_ tasks: inout [Reeve_Api_V1_TaskSpec], _ defaults: inout Reeve_Api_V1_TaskSpec) {
+    func usesSandbox(_ task: Reeve_Api_V1_TaskSpec) -> Bool {
+      !task.inputs.isEmpty || !task.outputs.isEmpty || task.hasCheckpoint
+    }
+    defaults.inheritedEnv.merge(inherited) { own, _ in own }
+    guard !defaults.hasDirectory, !usesSandbox(defaults) else { return }
+    defaults.directory = FileManager.default.currentDirectoryPath
+    for index in tasks.indices where !tasks[index].hasDirectory && usesSandbox(tasks[index]) {
+      tasks[index].directory = ""
+    }
+  }
+}

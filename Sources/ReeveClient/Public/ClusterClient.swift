@@ -1,0 +1,121 @@
+import Foundation
+public import GRPCCore
+import GRPCNIOTransportHTTP2
+public import ReeveAPI
+import ReeveModel
+import ReeveRuntime
+
+/// Submits and follows jobs through the public API.
+///
+///     let client = try ClusterClient()
+///     defer { client.close() }
+///     let job = try await client.submit(.with { $0.tasks = [.with { $0.command = ["echo", "hello"] }] })
+///     try await client.wait(for: job.jobID)
+///     print(try await client.output(of: "0", in: job.jobID))
+///
+/// The messages are those of `proto/reeve/api/v1`, whose comments give units and defaults. Calls survive a restart or
+/// fail-over of the master. Each method throws a `ClusterError` if the cluster rejects the call or stays unreachable.
+public final class ClusterClient: Sendable {
+  /// The generated stubs of one connection. Pass `options` to each call, because responses can be large.
+  public struct Services: Sendable {
+    public let jobs: any Reeve_Api_V1_JobService.ClientProtocol
+    public let tasks: any Reeve_Api_V1_TaskService.ClientProtocol
+    public let nodes: any Reeve_Api_V1_NodeService.ClientProtocol
+    public let cluster: any Reeve_Api_V1_ClusterService.ClientProtocol
+    public let options = callOptions
+
+    fileprivate init(_ channel: Channel) {
+      jobs = Reeve_Api_V1_JobService.Client(wrapping: channel)
+      tasks = Reeve_Api_V1_TaskService.Client(wrapping: channel)
+      nodes = Reeve_Api_V1_NodeService.Client(wrapping: channel)
+      cluster = Reeve_Api_V1_ClusterService.Client(wrapping: channel)
+    }
+  }
+
+  private let client: ReeveClient
+  private let outagePolicy: OutagePolicy
+  /// The variables that tasks take over.
+  let inherited: [String: String]
+
+  /// Finds a cluster as the command line does. The first call opens the connection.
+  /// - Parameters:
+  ///   - cluster: A name from `reeve clusters`. It takes precedence over all variables. `nil`: the default cluster.
+  ///   - outageLimit: The longest time for which a call waits for a master.
+  ///   - environment: The variables for finding the cluster, and for tasks. `nil`: those of this process.
+  /// - Throws: `unavailable` if no cluster is found, `denied` if you have no valid login.
+  public init(
+    cluster: String? = nil,
+    outageLimit: Duration = .seconds(60),
+    environment: [String: String]? = nil
+  ) throws(ClusterError) {
+    let environment = environment ?? ProcessInfo.processInfo.environment
+    var variables = environment.filter { !$0.value.isEmpty }
+    if let cluster {
+      for name in ["REEVE_ADDRESS", "REEVE_TOKEN_FILE"] { variables[name] = nil }
+      variables["REEVE_CLUSTER"] = cluster
+    }
+    outagePolicy = OutagePolicy(limit: outageLimit)
+    inherited = environment.filter { SubmitterContext.isUsual(variable: $0.key) }
+    do {
+      client = ReeveClient(try ClusterAddress.find { variables[$0] }, outagePolicy: outagePolicy)
+    } catch { throw ClusterError(error) }
+  }
+
+  deinit { client.close() }
+
+  /// Closes the connection. Jobs keep running.
+  public func close() { client.close() }
+
+  /// Calls any method of the API on the leader.
+  ///
+  /// If the connection breaks, `body` runs again. Set `request_id` in requests that have it.
+  @concurrent public func call<Response: Sendable>(
+    _ body: @escaping @Sendable (Services) async throws -> Response
+  ) async throws -> Response {
+    do { return try await client.callOnConnection { try await body(Services($0.channel)) } } catch {
+      throw ClusterError.wrapping(error)
+    }
+  }
+
+  /// Reads a stream, and opens it again after an outage.
+  /// - Parameter body: Calls its second argument for each message. Returns `nil` if the stream ended too early.
+  @concurrent func stream<Result: Sendable>(
+    _ body: @escaping @Sendable (Services, _ heard: @escaping @Sendable () -> Void) async throws -> Result?
+  ) async throws -> Result {
+    let messages = LatestValue<Int>()
+    do {
+      return try await client.persist(outagePolicy, heard: { messages.value ?? 0 }) { [client] outage in
+        let result = try await client.callNowOnConnection(outage) { connection in
+          try await body(Services(connection.channel)) { messages.value = (messages.value ?? 0) + 1 }
+        }
+        guard let result else { throw Refusal(.unavailable, "the master ended the stream") }
+        return result
+      }
+    } catch { throw ClusterError.wrapping(error) }
+  }
+}
+
+/// The cluster rejected a call, or can't be reached.
+public struct ClusterError: Error, Hashable, Sendable, CustomStringConvertible {
+  /// A code for programs, such as `invalid`, `not-found` or `unavailable`. The command line uses the same codes.
+  public let code: String
+  /// The path of the invalid field. Empty: the error isn't about a single field.
+  public let field: String
+  /// The problem, for people.
+  public let message: String
+  /// The next step. Empty: none.
+  public let hint: String
+
+  public var description: String {
+    (field.isEmpty ? "" : "\(field): ") + message + (hint.isEmpty ? "" : "; \(hint)")
+  }
+
+  init(_ refusal: Refusal) {
+    (code, field, message, hint) = (refusal.code.rawValue, refusal.field, refusal.message, refusal.hint)
+  }
+
+  /// Leaves a cancellation and the errors of callbacks as they are.
+  fileprivate static func wrapping(_ error: any Error) -> any Error {
+    Refusal(error).map(ClusterError.init) ?? error
+  }
+}
