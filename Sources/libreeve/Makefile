@@ -1,4 +1,4 @@
-# libreeve, the library for frameworks in C.
+# libreeve, the library for clients and frameworks in C.
 #
 #   make             libreeve.a and libreeve.so
 #   make check       the tests, under the address and undefined-behaviour sanitizers
@@ -6,13 +6,13 @@
 #   make fuzz        FUZZ_SECONDS (20) of libFuzzer over what a master may send
 #   make install     PREFIX (/usr/local), DESTDIR
 #
-# Wants Debian's libgrpc-dev, libprotobuf-c-dev and protobuf-c-compiler, or as much from elsewhere. The tests also need
+# Wants Debian's libgrpc-dev, libprotobuf-dev, libprotobuf-c-dev and protobuf-c-compiler, or as much from elsewhere. The tests also need
 # openssl and libssl-dev.
 
 BUILD ?= ../../.build/libreeve
 PREFIX ?= /usr/local
 FUZZ_SECONDS ?= 20
-VERSION = 1.0.0
+VERSION = 1.1.0
 MAJOR = 1
 
 WARNINGS = -Wall -Wextra $(WERROR) -Wconversion -Wshadow -Wstrict-prototypes
@@ -26,15 +26,18 @@ GENERATED = $(BUILD)/generated
 PROTO = ../../proto
 PROTOS = $(addprefix reeve/internal/v1/,framework_session job rack_session columns scheduler task)
 PB_C = $(PROTOS:%=$(GENERATED)/%.pb-c.c)
-PB_H = $(PB_C:.c=.h)
+API = $(addprefix reeve/api/v1/,common job job_service task task_service)
+API_PROTOS = $(API) google/protobuf/duration google/protobuf/timestamp
+API_C = $(API_PROTOS:%=$(GENERATED)/%.pb-c.c)
+PB_H = $(PB_C:.c=.h) $(API_C:.c=.h)
 
-SOURCES = cluster connection incoming inside login news offers outbox requests session slices stream tasks unix_socket
+SOURCES = client cluster connection incoming inside job_calls login news offers outbox requests session slices stream tasks unix_socket
 
 all: $(BUILD)/libreeve.a $(BUILD)/libreeve.so
 
 # objects(VARIANT, COMPILER, FLAGS): builds everything one way, into a folder of its own.
 define objects
-$(1)_OBJECTS = $(SOURCES:%=$(BUILD)/$(1)/%.o) $(PROTOS:%=$(BUILD)/$(1)/%.pb-c.o)
+$(1)_OBJECTS = $(SOURCES:%=$(BUILD)/$(1)/%.o) $(PROTOS:%=$(BUILD)/$(1)/%.pb-c.o) $(API_PROTOS:%=$(BUILD)/$(1)/%.pb-c.o)
 $(BUILD)/$(1)/%.pb-c.o: $(GENERATED)/%.pb-c.c
 	@mkdir -p $$(@D)
 	$(2) $(COMMON) $(3) -c -o $$@ $$<
@@ -51,7 +54,16 @@ $(eval $(call objects,checked,$(CC),$(SANITIZE) -DSERVICE_SOCKET='"service.sock"
 $(PB_C) &: $(PROTOS:%=$(PROTO)/%.proto)
 	@mkdir -p $(GENERATED)
 	protoc-c -I $(PROTO) --c_out=$(GENERATED) $^
-$(PB_H): $(PB_C)
+
+# protoc-c 1.4 rejects `optional` in proto3. A oneof with one field has the same encoding. The HTTP paths aren't needed.
+$(BUILD)/proto/%.proto: $(PROTO)/%.proto
+	@mkdir -p $(@D)
+	sed -E -e 's/^ *optional ([a-z0-9]+ ([a-z_]+) = [0-9]+;)/oneof has_\2 { \1 }/' -e '/option \(http\)|\/http.proto"/d' $< >$@
+
+$(API_C) &: $(API:%=$(BUILD)/proto/%.proto)
+	@mkdir -p $(GENERATED)
+	protoc-c -I $(BUILD)/proto -I $(shell pkg-config --variable=includedir protobuf) --c_out=$(GENERATED) $(API_PROTOS:%=%.proto)
+$(PB_H): $(PB_C) $(API_C)
 
 $(BUILD)/libreeve.a: $(release_OBJECTS)
 	rm -f $@
@@ -77,6 +89,15 @@ $(BUILD)/check: $(TEST_OBJECTS) $(checked_OBJECTS)
 check: $(BUILD)/check
 	$<
 
+# These two need a cluster, so ClusterTests runs them.
+$(BUILD)/check-client: $(TESTS)/client.c $(checked_OBJECTS)
+	$(CC) $(COMMON) $(WARNINGS) $(SANITIZE) -o $@ $(filter %.c %.o,$^) $(LIBRARIES)
+
+$(BUILD)/example-client: ../../Examples/api/with_libreeve.c $(checked_OBJECTS)
+	$(CC) $(COMMON) $(WARNINGS) $(SANITIZE) -o $@ $(filter %.c %.o,$^) $(LIBRARIES)
+
+clients: $(BUILD)/check-client $(BUILD)/example-client
+
 $(BUILD)/bench: $(addprefix $(TESTS)/,bench.c certificates.c master.c story.c) $(TESTS)/story.h $(TESTS)/master.h $(BUILD)/libreeve.a
 	$(CC) $(COMMON) $(WARNINGS) $(CFLAGS) -o $@ $(filter %.c %.a,$^) $(LIBRARIES)
 
@@ -101,7 +122,7 @@ fuzz: $(BUILD)/fuzz $(SEEDS)
 	  $(BUILD)/corpus $(BUILD)/seeds
 
 install: all
-	install -D -m 644 reeve.h $(DESTDIR)$(PREFIX)/include/reeve.h
+	install -D -m 644 -t $(DESTDIR)$(PREFIX)/include reeve.h reeve_client.h
 	install -D -m 644 $(BUILD)/libreeve.a $(DESTDIR)$(PREFIX)/lib/libreeve.a
 	install -D -m 755 $(BUILD)/libreeve.so $(DESTDIR)$(PREFIX)/lib/libreeve.so.$(VERSION)
 	ln -sf libreeve.so.$(VERSION) $(DESTDIR)$(PREFIX)/lib/libreeve.so.$(MAJOR)
@@ -109,5 +130,5 @@ install: all
 	mkdir -p $(DESTDIR)$(PREFIX)/lib/pkgconfig
 	sed -e 's|@PREFIX@|$(PREFIX)|' -e 's|@VERSION@|$(VERSION)|' reeve.pc.in >$(DESTDIR)$(PREFIX)/lib/pkgconfig/reeve.pc
 
-.PHONY: all bench check fuzz install
+.PHONY: all bench check clients fuzz install
 .SECONDARY:

@@ -216,7 +216,7 @@ static int use_defaults(struct cluster *cluster, const char *addresses, char *wh
   char *token = path_in_data_directory("token"), *login_socket = path_in_data_directory("login.sock");
   bool is_chosen = variable("REEVE_DATA") != NULL;
   int result;
-  if (!is_chosen && can_access(installed, F_OK)) {
+  if (!is_chosen && variable("REEVE_CLUSTER") == NULL && can_access(installed, F_OK)) {
     result = use_file(cluster, installed, addresses, why, why_size);
   } else if (!is_chosen && !can_access(address, F_OK) && can_access(SERVICE_SOCKET, F_OK)) {
     result = use_socket(cluster, SERVICE_SOCKET, addresses, why, why_size);
@@ -237,13 +237,30 @@ static int use_defaults(struct cluster *cluster, const char *addresses, char *wh
   return result;
 }
 
+/// Uses the login that `reeve login` has stored under a name.
+static int use_named(struct cluster *cluster, const char *name, const char *addresses, char *why, size_t why_size) {
+  char *installed = installed_login_path(), *path = NULL;
+  gpr_asprintf(&path, "%.*sclusters/%s", (int)(strlen(installed) - strlen("login")), installed, name);
+  int result = REEVE_UNAVAILABLE;
+  if (*name != '.' && strchr(name, '/') == NULL && can_access(path, F_OK)) {
+    result = use_file(cluster, path, addresses, why, why_size);
+  } else {
+    snprintf(why, why_size, "REEVE_CLUSTER: cluster \"%s\" not found; list your clusters with `reeve clusters`", name);
+  }
+  gpr_free(installed);
+  gpr_free(path);
+  return result;
+}
+
 int cluster_find(struct cluster *cluster, const char *addresses, const char *token_file, char *why, size_t why_size) {
   *cluster = (struct cluster){0};
   const char *file = token_file != NULL ? token_file : variable("REEVE_TOKEN_FILE");
-  const char *task_socket = variable("REEVE_LOGIN_SOCKET");
+  const char *task_socket = variable("REEVE_LOGIN_SOCKET"), *name = variable("REEVE_CLUSTER");
   int result;
   if (file != NULL) {
     result = use_file(cluster, file, addresses, why, why_size);
+  } else if (name != NULL && strcmp(name, "local") != 0) {
+    result = use_named(cluster, name, addresses, why, why_size);
   } else if (task_socket != NULL) {
     result = use_socket(cluster, task_socket, addresses, why, why_size);
   } else {

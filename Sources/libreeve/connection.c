@@ -121,7 +121,9 @@ static void connect(struct connection *c) {
   if (c->cluster.login_socket != NULL && c->stream_number > 0) renew_token(c);
   if (c->closing) return;
   c->stream_number++;
-  stream_open(&c->stream, c->cluster.addresses[c->address], c->cluster.authority, c->cluster.authorization);
+  stream_open(
+      &c->stream, "/reeve.internal.v1.FrameworkSession/Open", c->cluster.addresses[c->address], c->cluster.authority,
+      c->cluster.authorization);
   stream_send(&c->stream, c->subscribe->bytes, c->subscribe->length);
   c->answer_by = now_micros() + ANSWER_WITHIN;
   c->phase = CALLING;

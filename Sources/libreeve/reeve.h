@@ -1,4 +1,4 @@
-/// libreeve: frameworks for Reeve, in C.
+/// libreeve: frameworks for Reeve, in C. To submit jobs to the queue instead, use reeve_client.h.
 ///
 /// A framework says what it wants (`reeve_demand`), is offered slices of the cluster that fit it, and answers with tasks
 /// (`reeve_accept`) or not (`reeve_decline`). What becomes of its tasks it is told by updates.
@@ -55,6 +55,8 @@ enum reeve_status {
   REEVE_DENIED = -3,       ///< the login, token or `ca.pem` is unusable, or others can read the token
   REEVE_FULL = -4,         ///< too much waits to be sent: dispatch, and try again when replies have come
   REEVE_ENDED = -5,        ///< the master has refused the subscription: the session is over
+  REEVE_REJECTED = -6,     ///< the cluster has rejected a call of a client, and nothing has changed
+  REEVE_STOPPED = -7,      ///< a callback has stopped a call of a client
 };
 
 struct reeve_resources {

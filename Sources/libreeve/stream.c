@@ -8,6 +8,8 @@
 #include <grpc/support/alloc.h>
 #include <grpc/support/string_util.h>
 #include <grpc/support/time.h>
+#include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -21,7 +23,7 @@ static void start(struct stream *s, const grpc_op *operations, size_t count, uin
   s->outstanding++;
 }
 
-static grpc_channel *open_channel(const char *address, const char *authority) {
+static grpc_channel *open_channel(const char *address, const char *authority, bool pings) {
   grpc_arg arguments[] = {
       // Only certificates of masters have this name. It is the same at every address.
       {.type = GRPC_ARG_STRING, .key = GRPC_SSL_TARGET_NAME_OVERRIDE_ARG, .value.string = "reeve"},
@@ -38,6 +40,9 @@ static grpc_channel *open_channel(const char *address, const char *authority) {
       {.type = GRPC_ARG_INTEGER, .key = GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, .value.integer = 1},
       // A master is reached directly, whatever `http_proxy` says.
       {.type = GRPC_ARG_INTEGER, .key = GRPC_ARG_ENABLE_HTTP_PROXY, .value.integer = 0},
+      {.type = GRPC_ARG_INTEGER, .key = GRPC_ARG_KEEPALIVE_TIME_MS, .value.integer = pings ? 5000 : INT_MAX},
+      {.type = GRPC_ARG_INTEGER, .key = GRPC_ARG_KEEPALIVE_TIMEOUT_MS, .value.integer = 10000},
+      {.type = GRPC_ARG_INTEGER, .key = GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, .value.integer = 0},
   };
   grpc_channel_args all = {.num_args = sizeof arguments / sizeof *arguments, .args = arguments};
   grpc_channel_credentials *tls = grpc_ssl_credentials_create(authority, NULL, NULL, NULL);
@@ -56,11 +61,11 @@ void stream_destroy(struct stream *s) {
   gpr_free(s->reason);
 }
 
-void stream_open(struct stream *s, const char *address, const char *authority, const char *authorization) {
-  s->channel = open_channel(address, authority);
+void stream_open(struct stream *s, const char *method, const char *address, const char *authority, const char *authorization) {
+  s->channel = open_channel(address, authority, s->pings);
   s->call = grpc_channel_create_call(
       s->channel, NULL, GRPC_PROPAGATE_DEFAULTS, s->queue,
-      grpc_slice_from_static_string("/reeve.internal.v1.FrameworkSession/Open"), NULL, gpr_inf_future(GPR_CLOCK_MONOTONIC), NULL);
+      grpc_slice_from_static_string(method), NULL, gpr_inf_future(GPR_CLOCK_MONOTONIC), NULL);
   s->has_status = false;
   grpc_metadata_array_init(&s->initial_metadata);
   grpc_metadata_array_init(&s->trailing_metadata);
@@ -112,7 +117,18 @@ grpc_event stream_next(struct stream *s, int64_t deadline_micros) {
   return grpc_completion_queue_next(s->queue, deadline, NULL);
 }
 
+static void copy_trailer(const struct stream *s, const char *key, char *value, size_t size) {
+  *value = 0;
+  for (size_t i = 0; i < s->trailing_metadata.count; i++) {
+    const grpc_metadata *trailer = &s->trailing_metadata.metadata[i];
+    if (grpc_slice_str_cmp(trailer->key, key) != 0) continue;
+    snprintf(value, size, "%.*s", (int)GRPC_SLICE_LENGTH(trailer->value), (const char *)GRPC_SLICE_START_PTR(trailer->value));
+  }
+}
+
 static void close_call(struct stream *s) {
+  copy_trailer(s, "reeve-code", s->code, sizeof s->code);
+  copy_trailer(s, "reeve-field", s->field, sizeof s->field);
   grpc_call_unref(s->call);
   grpc_channel_destroy(s->channel);
   grpc_metadata_array_destroy(&s->initial_metadata);

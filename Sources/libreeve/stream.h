@@ -1,4 +1,4 @@
-// One call of FrameworkSession.Open over gRPC's C core, on a channel of its own.
+// One call over gRPC's C core, on a channel of its own.
 //
 // All but `stream_next` wants the caller's lock; `stream_next` is called by one thread, without it, and hands what it
 // returns to `stream_settle` under the lock.
@@ -32,6 +32,8 @@ struct stream {
   grpc_status_code status;
   grpc_slice details;
   char *reason;  // of the last one's end; lives until the next ends
+  char code[32], field[512];  // of the error with which the master ended the last one. Empty: none
+  bool pings;                 // whether HTTP/2 pings detect a silent master
 };
 
 void stream_create(struct stream *);
@@ -39,7 +41,8 @@ void stream_create(struct stream *);
 void stream_destroy(struct stream *);
 
 /// Calls a master over TLS, and trusts only the certificate `authority`. Failures come as STREAM_CLOSED.
-void stream_open(struct stream *, const char *address, const char *authority, const char *authorization);
+/// `method` is a path such as "/PACKAGE.SERVICE/METHOD", in static memory.
+void stream_open(struct stream *, const char *method, const char *address, const char *authority, const char *authorization);
 
 /// Not while `sending`. The bytes are copied.
 void stream_send(struct stream *, const void *bytes, size_t length);

@@ -1,0 +1,147 @@
+#define _GNU_SOURCE
+#include "client.h"
+
+#include <grpc/slice.h>
+#include <grpc/support/alloc.h>
+#include <grpc/support/time.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "stream.h"
+
+#define SECOND INT64_C(1000000)
+#define OUTAGE_DEFAULT (60 * SECOND)
+#define PAUSE_LEAST (SECOND / 50)
+#define PAUSE_MOST (2 * SECOND)
+/// A result of `call_once`: no master has answered.
+#define AWAY 1
+
+int client_fail(reeve_client *client, int status, const char *format, ...) {
+  va_list arguments;
+  va_start(arguments, format);
+  vsnprintf(client->error, sizeof client->error, format, arguments);
+  va_end(arguments);
+  *client->code = 0;
+  return status;
+}
+
+const char *reeve_client_error(const reeve_client *client) { return client->error; }
+const char *reeve_client_error_code(const reeve_client *client) { return client->code; }
+
+int reeve_client_open(const struct reeve_client_options *options, reeve_client **out) {
+  reeve_client *client = *out = gpr_zalloc(sizeof *client);
+  const struct reeve_client_options defaults = {.size = sizeof defaults};
+  if (options == NULL) options = &defaults;
+  if (options->size < sizeof *options) {
+    return client_fail(client, REEVE_INVALID, "size: invalid size %zu; use sizeof (struct reeve_client_options)", options->size);
+  }
+  if (options->outage_micros < 0) return client_fail(client, REEVE_INVALID, "outage_micros: negative time; use 0 or more");
+  client->outage_micros = options->outage_micros == 0 ? OUTAGE_DEFAULT : options->outage_micros;
+  int status = cluster_find(&client->cluster, options->addresses, options->token_file, client->error, sizeof client->error);
+  if (status != 0) return status;
+  // The threads of gRPC inherit the mask, so that signals reach the program's own threads.
+  sigset_t all, before;
+  sigfillset(&all);
+  pthread_sigmask(SIG_SETMASK, &all, &before);
+  grpc_init();
+  pthread_sigmask(SIG_SETMASK, &before, NULL);
+  client->is_open = true;
+  return 0;
+}
+
+void reeve_client_close(reeve_client *client) {
+  if (client == NULL) return;
+  if (client->is_open) {
+    cluster_free(&client->cluster);
+    grpc_shutdown();
+  }
+  gpr_free(client);
+}
+
+static int take_response(reeve_client *client, struct call *call, struct stream *stream) {
+  grpc_slice bytes = stream_bytes(stream->received);
+  stream->received = NULL;
+  ProtobufCMessage *message =
+      protobuf_c_message_unpack(call->response, NULL, GRPC_SLICE_LENGTH(bytes), GRPC_SLICE_START_PTR(bytes));
+  grpc_slice_unref(bytes);
+  if (message == NULL) return client_fail(client, REEVE_UNAVAILABLE, "invalid response to %s; check the address", call->method);
+  int status = call->take(call, message);
+  protobuf_c_message_free_unpacked(message, NULL);
+  if (status == REEVE_STOPPED) client_fail(client, status, "the callback has stopped the call");
+  return status;
+}
+
+/// Converts the end of a stream into a status or `AWAY`.
+static int judge_end(reeve_client *client, const struct call *call, const struct stream *stream, const char *address) {
+  if (call->is_complete) return 0;
+  char *reason = stream_explain_end(stream, address);
+  bool is_denied = stream->status == GRPC_STATUS_UNAUTHENTICATED || stream->status == GRPC_STATUS_PERMISSION_DENIED;
+  int status = is_denied ? REEVE_DENIED : REEVE_REJECTED;
+  if (stream_was_rejected(stream) || stream->status == GRPC_STATUS_RESOURCE_EXHAUSTED) {
+    client_fail(client, status, "%s%s%s", stream->field, *stream->field == 0 ? "" : ": ", reason);
+  } else {
+    status = client_fail(client, AWAY, "no answer from %s: %s; check that the cluster is up", address, reason);
+  }
+  memcpy(client->code, stream->code, sizeof client->code);
+  gpr_free(reason);
+  return status;
+}
+
+/// Makes the call at one address. Sets `*was_heard` if a response has arrived.
+static int call_once(reeve_client *client, struct call *call, const uint8_t *request, size_t length, bool *was_heard) {
+  const char *address = client->cluster.addresses[client->address];
+  struct stream stream;
+  stream_create(&stream);
+  stream.pings = true;
+  stream_open(&stream, call->method, address, client->cluster.authority, client->cluster.authorization);
+  stream_send(&stream, request, length);
+  int status = 0;
+  for (enum stream_event event = STREAM_SETTLED; event != STREAM_CLOSED;) {
+    event = stream_settle(&stream, stream_next(&stream, INT64_MAX));
+    if (event == STREAM_SENT) stream_half_close(&stream);
+    if (event != STREAM_RECEIVED) continue;
+    *was_heard = true;
+    if (status == 0) {
+      status = take_response(client, call, &stream);
+      if (status != 0) stream_cancel(&stream, "stopped");
+    } else {
+      grpc_slice_unref(stream_bytes(stream.received));
+      stream.received = NULL;
+    }
+    stream_receive(&stream);
+  }
+  if (status == 0) status = judge_end(client, call, &stream, address);
+  stream_shut_down(&stream);
+  while (stream_settle(&stream, stream_next(&stream, INT64_MAX)) != STREAM_SHUT_DOWN) continue;
+  stream_destroy(&stream);
+  return status;
+}
+
+static int64_t now_micros(void) { return (int64_t)gpr_timespec_to_micros(gpr_now(GPR_CLOCK_MONOTONIC)); }
+
+int client_call(reeve_client *client, struct call *call) {
+  if (!client->is_open) return client_fail(client, REEVE_INVALID, "the client isn't open; check the result of reeve_client_open");
+  size_t length = protobuf_c_message_get_packed_size(call->request);
+  uint8_t *request = gpr_malloc(length + 1);
+  protobuf_c_message_pack(call->request, request);
+  int status;
+  for (int64_t since = now_micros();;) {
+    // Tokens of a login socket last an hour. If the socket doesn't answer, the old token may still be valid.
+    char ignored[512];
+    if (client->cluster.login_socket != NULL) cluster_renew_token(&client->cluster, ignored, sizeof ignored);
+    bool was_heard = false;
+    status = call_once(client, call, request, length, &was_heard);
+    if (status != AWAY) break;
+    if (was_heard) since = now_micros();
+    int64_t outage = now_micros() - since;
+    if (outage >= client->outage_micros) break;
+    client->address = (client->address + 1) % client->cluster.address_count;
+    int64_t pause = outage / 10 < PAUSE_LEAST ? PAUSE_LEAST : outage / 10 > PAUSE_MOST ? PAUSE_MOST : outage / 10;
+    gpr_sleep_until(gpr_time_from_micros(now_micros() + pause, GPR_CLOCK_MONOTONIC));
+  }
+  gpr_free(request);
+  return status == AWAY ? REEVE_UNAVAILABLE : status;
+}

@@ -1,0 +1,283 @@
+// The calls of reeve_client.h for jobs, tasks and output.
+#define _GNU_SOURCE
+#include <errno.h>
+#include <grpc/support/alloc.h>
+#include <grpc/support/string_util.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+#include <unistd.h>
+
+#include "client.h"
+#include "reeve/api/v1/job_service.pb-c.h"
+#include "reeve/api/v1/task_service.pb-c.h"
+
+static char *text(const char *string) { return (char *)(string == NULL ? protobuf_c_empty_string : string); }
+
+// MARK: Jobs
+
+struct job_reader {
+  struct reeve_job_status *out;
+  bool waits;
+  int (*progress)(const struct reeve_job_status *, void *);
+  void *context;
+};
+
+static int take_job(struct call *call, const ProtobufCMessage *message) {
+  const Reeve__Api__V1__Job *job = (const Reeve__Api__V1__Job *)message;
+  const struct job_reader *reader = call->context;
+  const Reeve__Api__V1__TaskCounts none = REEVE__API__V1__TASK_COUNTS__INIT;
+  const Reeve__Api__V1__TaskCounts *counts = job->task_counts == NULL ? &none : job->task_counts;
+  *reader->out = (struct reeve_job_status){
+      .size = reader->out->size, .state = (enum reeve_phase)job->state, .total = counts->total, .pending = counts->pending,
+      .running = counts->running, .completed = counts->completed, .failed = counts->failed, .cancelled = counts->cancelled};
+  snprintf(reader->out->id, sizeof reader->out->id, "%s", job->job_id);
+  call->is_complete = !reader->waits || job->end_time != NULL;
+  return reader->progress != NULL && reader->progress(reader->out, reader->context) != 0 ? REEVE_STOPPED : 0;
+}
+
+static int call_for_job(reeve_client *client, const char *method, const ProtobufCMessage *request, struct job_reader reader) {
+  if (reader.out == NULL || reader.out->size < sizeof *reader.out) {
+    return client_fail(client, REEVE_INVALID, "out: invalid size; set it to sizeof (struct reeve_job_status)");
+  }
+  struct call call = {method, request, &reeve__api__v1__job__descriptor, take_job, false, &reader};
+  return client_call(client, &call);
+}
+
+int reeve_wait(
+    reeve_client *client, const char *job, int (*progress)(const struct reeve_job_status *, void *), void *context,
+    struct reeve_job_status *out) {
+  Reeve__Api__V1__WatchJobRequest request = REEVE__API__V1__WATCH_JOB_REQUEST__INIT;
+  request.job_id = text(job);
+  return call_for_job(client, "/reeve.api.v1.JobService/WatchJob", &request.base, (struct job_reader){out, true, progress, context});
+}
+
+int reeve_cancel(reeve_client *client, const char *job, struct reeve_job_status *out) {
+  Reeve__Api__V1__CancelJobRequest request = REEVE__API__V1__CANCEL_JOB_REQUEST__INIT;
+  request.job_id = text(job);
+  return call_for_job(client, "/reeve.api.v1.JobService/CancelJob", &request.base, (struct job_reader){.out = out});
+}
+
+// MARK: Submitting
+
+/// protobuf-c makes a type for each map. All maps of strings have the same layout and encoding, so one type serves them.
+typedef Reeve__Api__V1__TaskSpec__EnvEntry variable;
+
+static bool is_inherited(const char *entry) {
+  static const char *const prefixes[] = {
+      "CONDA_PREFIX=", "LANG=", "LANGUAGE=", "LD_LIBRARY_PATH=", "PATH=", "PYTHONPATH=", "VIRTUAL_ENV=", "LC_"};
+  for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++) {
+    if (strncmp(entry, prefixes[i], strlen(prefixes[i])) == 0) return strchr(entry, '=') != NULL;
+  }
+  return false;
+}
+
+static size_t list_length(const char *const *list) {
+  size_t count = 0;
+  while (list != NULL && list[count] != NULL) count++;
+  return count;
+}
+
+/// Converts the entries `NAME=value` that pass `filter`. NULL: all. Free the result with `free_variables`.
+static void *make_variables(const char *const *entries, bool (*filter)(const char *), size_t *count) {
+  size_t length = list_length(entries);
+  variable **variables = gpr_zalloc((length + 1) * sizeof *variables);
+  *count = 0;
+  for (size_t i = 0; i < length; i++) {
+    if (filter != NULL && !filter(entries[i])) continue;
+    variable *one = variables[(*count)++] = gpr_malloc(sizeof *one);
+    reeve__api__v1__task_spec__env_entry__init(one);
+    one->key = gpr_strdup(entries[i]);
+    one->value = strchr(one->key, '=');
+    *one->value++ = 0;
+  }
+  return variables;
+}
+
+static void free_variables(void *list) {
+  for (variable **one = list; *one != NULL; one++) {
+    gpr_free((*one)->key);
+    gpr_free(*one);
+  }
+  gpr_free(list);
+}
+
+static int create_job(reeve_client *client, Reeve__Api__V1__CreateJobRequest *request, struct reeve_job_status *out) {
+  unsigned long long random[2];
+  if (getrandom(random, sizeof random, 0) != sizeof random) {
+    return client_fail(client, REEVE_UNAVAILABLE, "can't make a request ID: %s; try again", strerror(errno));
+  }
+  char id[40];
+  snprintf(id, sizeof id, "%016llx%016llx", random[0], random[1]);
+  Reeve__Api__V1__CreateJobRequest named = *request;
+  named.request_id = id;
+  return call_for_job(client, "/reeve.api.v1.JobService/CreateJob", &named.base, (struct job_reader){.out = out});
+}
+
+static int find_directory(reeve_client *client, char directory[PATH_MAX]) {
+  if (getcwd(directory, PATH_MAX) != NULL) return 0;
+  return client_fail(client, REEVE_INVALID, "can't read the current directory: %s; change to another", strerror(errno));
+}
+
+int reeve_submit_file(reeve_client *client, const char *file, struct reeve_job_status *out) {
+  char directory[PATH_MAX];
+  if (find_directory(client, directory) != 0) return REEVE_INVALID;
+  Reeve__Api__V1__Submitter submitter = REEVE__API__V1__SUBMITTER__INIT;
+  submitter.directory = directory;
+  submitter.env = make_variables((const char *const *)environ, is_inherited, &submitter.n_env);
+  Reeve__Api__V1__CreateJobRequest request = REEVE__API__V1__CREATE_JOB_REQUEST__INIT;
+  request.job_file = text(file);
+  request.submitter = &submitter;
+  int status = create_job(client, &request, out);
+  free_variables(submitter.env);
+  return status;
+}
+
+static int check_job(reeve_client *client, const struct reeve_job *job) {
+  if (job == NULL || job->size < sizeof *job) {
+    return client_fail(client, REEVE_INVALID, "size: invalid size; set it to sizeof (struct reeve_job)");
+  }
+  for (size_t i = 0, count = list_length(job->env); i < count; i++) {
+    if (strchr(job->env[i], '=') != NULL) continue;
+    return client_fail(client, REEVE_INVALID, "env[%zu]: invalid variable \"%s\"; write NAME=value", i, job->env[i]);
+  }
+  return 0;
+}
+
+static void set_resources(Reeve__Api__V1__TaskSpec *task, struct reeve_resources resources) {
+  task->cpus = (double)resources.cpu_millis / 1000;
+  if (resources.cpu_millis != 0) task->has_cpus_case = REEVE__API__V1__TASK_SPEC__HAS_CPUS_CPUS;
+  task->memory_bytes = resources.memory;
+  if (resources.memory != 0) task->has_memory_bytes_case = REEVE__API__V1__TASK_SPEC__HAS_MEMORY_BYTES_MEMORY_BYTES;
+  task->disk_bytes = resources.disk;
+  if (resources.disk != 0) task->has_disk_bytes_case = REEVE__API__V1__TASK_SPEC__HAS_DISK_BYTES_DISK_BYTES;
+}
+
+int reeve_submit(reeve_client *client, const struct reeve_job *job, struct reeve_job_status *out) {
+  char directory[PATH_MAX];
+  if (check_job(client, job) != 0 || (job->directory == NULL && find_directory(client, directory) != 0)) return REEVE_INVALID;
+  Reeve__Api__V1__TaskSpec task;
+  reeve__api__v1__task_spec__init(&task);
+  task.command = (char **)job->argv;
+  task.n_command = list_length(job->argv);
+  set_resources(&task, job->resources);
+  task.priority = job->priority;
+  task.has_priority_case = REEVE__API__V1__TASK_SPEC__HAS_PRIORITY_PRIORITY;
+  task.directory = job->directory == NULL ? directory : text(job->directory);
+  task.has_directory_case = REEVE__API__V1__TASK_SPEC__HAS_DIRECTORY_DIRECTORY;
+  Reeve__Api__V1__ArraySpec array = REEVE__API__V1__ARRAY_SPEC__INIT;
+  array.count = job->array;
+  if (job->array != 0) task.array = &array;
+  Reeve__Api__V1__RetryPolicy retry = REEVE__API__V1__RETRY_POLICY__INIT;
+  retry.limit = job->retries;
+  if (job->retries != 0) task.retry = &retry;
+  Google__Protobuf__Duration limit = GOOGLE__PROTOBUF__DURATION__INIT;
+  limit.seconds = job->time_limit_micros / 1000000;
+  limit.nanos = (int32_t)(job->time_limit_micros % 1000000 * 1000);
+  if (job->time_limit_micros != 0) task.time_limit = &limit;
+  task.env = make_variables(job->env, NULL, &task.n_env);
+  task.inherited_env = make_variables((const char *const *)environ, is_inherited, &task.n_inherited_env);
+
+  Reeve__Api__V1__JobSpec spec = REEVE__API__V1__JOB_SPEC__INIT;
+  spec.name = text(job->name);
+  spec.tasks = (Reeve__Api__V1__TaskSpec *[]){&task};
+  spec.n_tasks = 1;
+  Reeve__Api__V1__CreateJobRequest request = REEVE__API__V1__CREATE_JOB_REQUEST__INIT;
+  request.spec = &spec;
+  request.job_id = text(job->id);
+  int status = create_job(client, &request, out);
+  free_variables(task.env);
+  free_variables(task.inherited_env);
+  return status;
+}
+
+// MARK: Tasks
+
+struct task_reader {
+  int (*each)(const struct reeve_task_status *, void *);
+  void *context;
+  char *next_page;
+};
+
+static int take_tasks(struct call *call, const ProtobufCMessage *message) {
+  const Reeve__Api__V1__ListTasksResponse *page = (const Reeve__Api__V1__ListTasksResponse *)message;
+  struct task_reader *reader = call->context;
+  call->is_complete = true;
+  gpr_free(reader->next_page);
+  reader->next_page = gpr_strdup(page->next_page_token);
+  for (size_t i = 0; i < page->n_tasks; i++) {
+    const Reeve__Api__V1__Task *task = page->tasks[i];
+    struct reeve_task_status status = {
+        .id = task->task_id, .state = (enum reeve_phase)task->state, .exit_code = task->has_exit_code_case ? task->exit_code : -1,
+        .signal = task->has_signal_case ? task->signal : 0, .node = task->node};
+    if (reader->each(&status, reader->context) != 0) return REEVE_STOPPED;
+  }
+  return 0;
+}
+
+int reeve_tasks(
+    reeve_client *client, const char *job, enum reeve_phase state, int (*each)(const struct reeve_task_status *, void *),
+    void *context) {
+  if (job == NULL || *job == 0) return client_fail(client, REEVE_INVALID, "job: missing ID; pass the ID of a job");
+  if (each == NULL) return client_fail(client, REEVE_INVALID, "each: missing callback; pass a function");
+  Reeve__Api__V1__ListTasksRequest request = REEVE__API__V1__LIST_TASKS_REQUEST__INIT;
+  request.job_id = text(job);
+  request.states = (Reeve__Api__V1__TaskState[]){(Reeve__Api__V1__TaskState)state};
+  request.n_states = state != REEVE_PHASE_ANY;
+  struct task_reader reader = {each, context, NULL};
+  int status;
+  do {
+    request.page_token = text(reader.next_page);
+    struct call call = {
+        "/reeve.api.v1.TaskService/ListTasks", &request.base, &reeve__api__v1__list_tasks_response__descriptor, take_tasks, false,
+        &reader};
+    status = client_call(client, &call);
+  } while (status == 0 && *reader.next_page != 0);
+  gpr_free(reader.next_page);
+  return status;
+}
+
+// MARK: Output
+
+struct log_reader {
+  reeve_client *client;
+  int (*output)(const void *, size_t, bool, void *);
+  void *context;
+  char attempt[64];
+  int64_t ends[2];  // of the reported bytes of that attempt: standard output, standard error
+};
+
+static int take_log(struct call *call, const ProtobufCMessage *message) {
+  const Reeve__Api__V1__StreamLogsResponse *piece = (const Reeve__Api__V1__StreamLogsResponse *)message;
+  struct log_reader *reader = call->context;
+  call->is_complete = piece->task != NULL;
+  if (*piece->warning != 0) return client_fail(reader->client, REEVE_UNAVAILABLE, "%s", piece->warning);
+  if (piece->data.len == 0 || piece->offset < 0 || piece->offset > INT64_MAX / 2) return 0;
+  if (strcmp(reader->attempt, piece->attempt_id) != 0) {
+    snprintf(reader->attempt, sizeof reader->attempt, "%s", piece->attempt_id);
+    reader->ends[0] = reader->ends[1] = 0;
+  }
+  bool is_stderr = piece->stream == REEVE__API__V1__LOG_STREAM__LOG_STREAM_STDERR;
+  int64_t known = reader->ends[is_stderr] - piece->offset;
+  size_t skipped = known > 0 ? (size_t)known : 0;
+  if (skipped >= piece->data.len) return 0;
+  reader->ends[is_stderr] = piece->offset + (int64_t)piece->data.len;
+  return reader->output(piece->data.data + skipped, piece->data.len - skipped, is_stderr, reader->context) ? REEVE_STOPPED : 0;
+}
+
+int reeve_logs(
+    reeve_client *client, const char *job, const char *task, bool follow, int (*output)(const void *, size_t, bool, void *),
+    void *context) {
+  if (output == NULL) return client_fail(client, REEVE_INVALID, "output: missing callback; pass a function");
+  Reeve__Api__V1__StreamLogsRequest request = REEVE__API__V1__STREAM_LOGS_REQUEST__INIT;
+  request.job_id = text(job);
+  request.task_id = text(task);
+  request.follow = follow;
+  struct log_reader reader = {.client = client, .output = output, .context = context};
+  struct call call = {
+      "/reeve.api.v1.TaskService/StreamLogs", &request.base, &reeve__api__v1__stream_logs_response__descriptor, take_log, false,
+      &reader};
+  return client_call(client, &call);
+}

@@ -1,0 +1,111 @@
+/// libreeve: submit jobs, wait for them and read their output, in C.
+///
+///     reeve_client *client;
+///     struct reeve_job job = {.size = sizeof job, .argv = (const char *[]){"echo", "hello", NULL}};
+///     struct reeve_job_status status = {.size = sizeof status};
+///     if (reeve_client_open(NULL, &client) || reeve_submit(client, &job, &status) ||
+///         reeve_wait(client, status.id, NULL, NULL, &status)) fprintf(stderr, "%s\n", reeve_client_error(client));
+///     reeve_client_close(client);
+///
+/// All calls block, and survive a restart or fail-over of the master. They return 0 or a negative `enum reeve_status`.
+/// Only one thread may use a client at a time. A callback may make other calls with the same client. Its arguments are
+/// valid until it returns. If it returns anything but 0, the call stops with `REEVE_STOPPED`. Strings are UTF-8.
+#ifndef REEVE_CLIENT_H
+#define REEVE_CLIENT_H
+
+#include "reeve.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+typedef struct reeve_client reeve_client;
+
+struct reeve_client_options {
+  size_t size;             ///< `sizeof (struct reeve_client_options)`
+  const char *addresses;   ///< HOST:PORT of the masters, comma-separated. NULL: found as by the command line
+  const char *token_file;  ///< a login from `reeve token create`. NULL: found as by the command line
+  int64_t outage_micros;   ///< the longest time for which a call waits for a master. 0: 60 s
+};
+
+/// Finds the cluster and your login. The options may be NULL. Close `*out` even after a failure.
+REEVE_API int reeve_client_open(const struct reeve_client_options *, reeve_client **out);
+/// Frees the client. Jobs keep running. NULL is allowed.
+REEVE_API void reeve_client_close(reeve_client *);
+
+/// The problem and the next step of the last call that failed. Valid until the next call.
+REEVE_API const char *reeve_client_error(const reeve_client *);
+/// The cluster's code for that error, such as "not-found". Empty: the error didn't come from the cluster.
+REEVE_API const char *reeve_client_error_code(const reeve_client *);
+
+/// One command, or an array of them. A field that is 0 or NULL has the default of `reeve submit`.
+struct reeve_job {
+  size_t size;                       ///< `sizeof (struct reeve_job)`
+  const char *id;                    ///< NULL: Reeve assigns a number
+  const char *name;                  ///< for people
+  const char *const *argv;           ///< required: the program and its arguments, then NULL
+  const char *const *env;            ///< `NAME=value`, then NULL. Tasks also take over PATH and similar variables
+  int32_t array;                     ///< the number of tasks. `%{index}` in `argv` counts them from 0. 0: a single task
+  struct reeve_resources resources;  ///< of each task. Default: 1 CPU, and 64 MiB without a limit
+  int64_t time_limit_micros;         ///< of one attempt. 0: unlimited
+  int32_t retries;                   ///< automatic retries after a failure
+  int32_t priority;                  ///< larger is more urgent
+  const char *directory;             ///< an absolute path. NULL: your current directory. "": an empty sandbox
+};
+
+/// The state of a job or task.
+enum reeve_phase {
+  REEVE_PHASE_ANY = 0,  ///< in a filter: all states
+  REEVE_PHASE_PENDING = 1,
+  REEVE_PHASE_RUNNING = 2,
+  REEVE_PHASE_COMPLETED = 3,
+  REEVE_PHASE_FAILED = 4,
+  REEVE_PHASE_CANCELLED = 5,
+};
+
+struct reeve_job_status {
+  size_t size;  ///< set it to `sizeof (struct reeve_job_status)`
+  char id[128];
+  enum reeve_phase state;
+  int32_t total, pending, running, completed, failed, cancelled;  ///< numbers of tasks
+};
+
+/// Submits a job, and returns when it is on disk. A repeated call after an outage creates no second job.
+REEVE_API int reeve_submit(reeve_client *, const struct reeve_job *, struct reeve_job_status *out);
+/// Submits the text of a job file in YAML or JSON, like `reeve submit -f`. Use it for workflows and all other settings.
+REEVE_API int reeve_submit_file(reeve_client *, const char *text, struct reeve_job_status *out);
+
+/// Waits until a job has ended. A failed job isn't an error, so check `out->state`.
+/// `progress` may be NULL. It is called now and after changes.
+REEVE_API int reeve_wait(
+    reeve_client *, const char *job, int (*progress)(const struct reeve_job_status *, void *context), void *context,
+    struct reeve_job_status *out);
+
+/// Cancels all tasks of a job that haven't ended. Running tasks may still run when this returns.
+REEVE_API int reeve_cancel(reeve_client *, const char *job, struct reeve_job_status *out);
+
+struct reeve_task_status {
+  const char *id;
+  enum reeve_phase state;
+  int32_t exit_code;  ///< -1: the task hasn't exited
+  int32_t signal;     ///< the signal that killed the task. 0: none
+  const char *node;   ///< empty: none
+};
+
+/// Calls `each` for the tasks of a job that are in a state.
+REEVE_API int reeve_tasks(
+    reeve_client *, const char *job, enum reeve_phase, int (*each)(const struct reeve_task_status *, void *context),
+    void *context);
+
+/// Reads the standard output and standard error of a task in pieces. No byte is reported twice.
+/// With `follow`, it waits for new output until the task has ended.
+/// Returns `REEVE_UNAVAILABLE` after the existing pieces if a part of the output is missing.
+REEVE_API int reeve_logs(
+    reeve_client *, const char *job, const char *task, bool follow,
+    int (*output)(const void *bytes, size_t length, bool is_stderr, void *context), void *context);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif

@@ -1,0 +1,144 @@
+import Foundation
+import GRPCCore
+import ReeveAPI
+import ReeveClient
+import SwiftProtobuf
+import Synchronization
+import Testing
+
+private let pages = Example.root.appending(path: "Sources/ReeveCLI/Documentation.docc/programs")
+
+extension ClusterTests.ParallelTests {
+  @Suite("The client for Swift", .timeLimit(.minutes(3))) struct SwiftClientTests {
+    private func connect(_ cluster: TemporaryCluster) throws -> ClusterClient {
+      try ClusterClient(environment: [
+        "REEVE_ADDRESS": cluster.address, "REEVE_TOKEN_FILE": cluster.token, "LANG": "C", "SECRET": "x",
+      ])
+    }
+
+    private func shell(_ command: String, id: String = "") -> Reeve_Api_V1_TaskSpec {
+      .with { ($0.taskID, $0.shellCommand) = (id, command) }
+    }
+
+    @Test func `jobs are submitted, followed and changed`() async throws {
+      try await TemporaryCluster.run { cluster in
+        let client = try connect(cluster)
+        try await example(client)
+        try await findFailures(client)
+        try await runWorkflow(client)
+        try await changeLargeJob(client)
+        let error = await #expect(throws: ClusterError.self) { try await client.job("missing") }
+        #expect(error?.code == "not-found")
+        #expect(try await client.nodes().count == 2)
+        let caller = try await client.call { try await $0.cluster.getCaller(.init(), options: $0.options) }
+        #expect(!caller.user.isEmpty)
+      }
+    }
+
+    private func example(_ client: ClusterClient) async throws {
+      var task = Reeve_Api_V1_TaskSpec()
+      task.shellCommand = "echo part %{index}; test %{index} -ne 3"
+      task.array.count = 10
+      let job = try await client.submit(.with { $0.tasks = [task] })
+      try await client.wait(for: job.jobID)
+      for task in try await client.tasks(of: job.jobID, states: [.failed]) {
+        print(task.taskID, "failed:", try await client.output(of: task.taskID, in: job.jobID))
+      }
+    }
+
+    @Test func `the manual shows the example that is tested here`() throws {
+      let page = try String(contentsOf: pages.appending(path: "swift.md"), encoding: .utf8)
+      let shown = page.split(separator: "\n").drop { !$0.hasPrefix("var task") }.prefix { $0 != "```" }
+      let source = try String(contentsOfFile: #filePath, encoding: .utf8)
+      #expect(shown.count > 1 && source.contains(shown.map { "      " + $0 }.joined(separator: "\n")))
+    }
+
+    private func findFailures(_ client: ClusterClient) async throws {
+      var task = shell("echo part %{index} $LANG $SECRET; pwd; test %{index} -ne 3")
+      task.array.count = 10
+      let id = try await client.submit(.with { $0.tasks = [task] }).jobID
+      #expect(try await client.wait(for: id).state == .failed)
+      let failed = try #require(try await client.tasks(of: id, states: [.failed]).first)
+      let output = try await client.output(of: failed.taskID, in: id)
+      #expect(output == "part 3 C\n\(FileManager.default.currentDirectoryPath)\n")
+      try await client.retry(id)
+      try await client.wait(for: id)
+      #expect(try await client.task(failed.taskID, in: id).attemptCount == 2)
+      #expect(try await client.explain(failed.taskID, in: id).code == .ended)
+    }
+
+    private func runWorkflow(_ client: ClusterClient) async throws {
+      let file = "open: true\ntasks: [{id: first, command: 'echo 1 > one', outputs: [one]}]"
+      try #require(try await client.submit(jobFile: file, id: "flow").open)
+      var second = shell("echo 2 > two", id: "second")
+      (second.outputs, second.dependencies) = (["two"], [.with { $0.taskID = "first" }])
+      #expect(try await client.add([second], to: "flow") == ["second"])
+      try await client.close(job: "flow")
+      let completed = Mutex(Set<String>())
+      try await client.watchTasks(of: "flow") { task in
+        if task.state == .completed { _ = completed.withLock { $0.insert(task.taskID) } }
+      }
+      #expect(completed.withLock { $0 } == ["first", "second"])
+      #expect(!FileManager.default.fileExists(atPath: "two"), "a task with outputs starts in its sandbox")
+    }
+
+    private func changeLargeJob(_ client: ClusterClient) async throws {
+      let spec = Reeve_Api_V1_JobSpec.with {
+        ($0.tasks, $0.hold) = ((0..<2_500).map { shell("echo \($0)") }, true)
+      }
+      #expect(try await client.submit(spec, id: "large").taskCounts.total == 2_500)
+      try await client.setPriority(5, of: "large")
+      #expect(try await client.tasks(of: "large").map(\.priority) == Array(repeating: 5, count: 2_500))
+      try await client.cancel("large")
+      #expect(try await client.wait(for: "large").state == .cancelled)
+      #expect(try await client.jobs(.with { $0.states = [.cancelled] }).map(\.jobID) == ["large"])
+    }
+
+    @Test func `output arrives once although the master dies`() async throws {
+      try await TemporaryCluster.run(nodes: 1) { cluster in
+        let client = try connect(cluster)
+        let task = shell("echo one; until [ -e \(cluster.directory)/go ]; do sleep 0.05; done; echo two")
+        let id = try await client.submit(.with { $0.tasks = [task] }).jobID
+        let text = Mutex("")
+        async let last = client.logs(of: "0", in: id, follow: true) { piece in
+          text.withLock { $0 += String(decoding: piece.data, as: UTF8.self) }
+        }
+        async let job = client.wait(for: id)
+        try await waitUntil("the first line has arrived") { text.withLock { $0 == "one\n" } }
+        try await cluster.killRole("master")
+        _ = try cluster.write("", to: "go")
+        #expect(try await last.task.state == .completed)
+        #expect(try await job.state == .completed)
+        #expect(text.withLock { $0 } == "one\ntwo\n")
+      }
+    }
+  }
+}
+
+extension ClusterTests {
+  /// This test builds in a directory that the examples also use.
+  @Suite("The client for C", .timeLimit(.minutes(10))) struct CClientTests {
+    @Test func `the example and the checks pass under the address sanitizer`() async throws {
+      let folder = Example.root.appending(path: "Sources/libreeve").path
+      let make = try await Example.command("make", ["-s", "-j2", "-C", folder, "clients", "WERROR=-Werror"])
+      try #require(make.status == 0, "\(make)")
+      let build = Example.root.appending(path: ".build/libreeve").path
+      try await TemporaryCluster.run(nodes: 1) { cluster in
+        let example = try await cluster.shell("\(build)/example-client")
+        #expect(example.status == 0 && example.stdout.hasSuffix("exit code 1:\npart 3\n"), "\(example)")
+        async let checks = cluster.shell("cd \(cluster.directory) && \(build)/check-client >said")
+        try await waitUntil("the client follows a task") { cluster.text("said").contains("following") }
+        try await cluster.killRole("master")
+        _ = try cluster.write("", to: "go")
+        let ended = try await checks
+        #expect(ended.status == 0, "\(ended)")
+      }
+      let source = try String(
+        contentsOf: Example.root.appending(path: "Examples/api/with_libreeve.c"),
+        encoding: .utf8
+      )
+      let page = try String(contentsOf: pages.appending(path: "c.md"), encoding: .utf8)
+      #expect(page.contains(source), "the manual shows another program")
+    }
+  }
+}

@@ -1,0 +1,78 @@
+// Checks reeve_client.h on a real cluster. ClusterTests runs it, and kills the master when it prints "following".
+#define _GNU_SOURCE
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "reeve_client.h"
+
+static reeve_client *client;
+static char output[2][256];
+
+#define CHECK(condition) check(condition, #condition, __LINE__)
+static void check(bool holds, const char *text, int line) {
+  if (holds) return;
+  fprintf(stderr, "client.c:%d: %s is false; last error: %s\n", line, text, reeve_client_error(client));
+  exit(1);
+}
+
+static int collect(const void *bytes, size_t length, bool is_stderr, void *announcement) {
+  if (strlen(output[is_stderr]) + length >= sizeof *output) return 1;
+  strncat(output[is_stderr], bytes, length);
+  if (announcement != NULL) puts(announcement);
+  return fflush(stdout);
+}
+
+static int count(const struct reeve_task_status *task, void *total) {
+  *(int *)total += task->exit_code == -1 && task->state == REEVE_PHASE_CANCELLED;
+  return 0;
+}
+
+static int stop(const struct reeve_job_status *job, void *context) { return job != NULL && context == NULL; }
+
+static void errors_name_the_field(void) {
+  struct reeve_job_status status = {.size = sizeof status};
+  struct reeve_job job = {.size = sizeof job, .argv = (const char *[]){"true", NULL}, .array = -1};
+  CHECK(reeve_submit(client, &job, &status) == REEVE_REJECTED);
+  CHECK(strcmp(reeve_client_error_code(client), "invalid") == 0 && strstr(reeve_client_error(client), "array") != NULL);
+  job = (struct reeve_job){.size = sizeof job, .argv = job.argv, .env = (const char *[]){"NAME", NULL}};
+  CHECK(reeve_submit(client, &job, &status) == REEVE_INVALID && strstr(reeve_client_error(client), "env[0]") != NULL);
+  CHECK(reeve_wait(client, "missing", NULL, NULL, &status) == REEVE_REJECTED);
+  CHECK(strcmp(reeve_client_error_code(client), "not-found") == 0);
+}
+
+static void a_job_file_is_listed_in_pages_and_cancelled(void) {
+  struct reeve_job_status status = {.size = sizeof status};
+  CHECK(reeve_submit_file(client, "hold: true\ntasks: [{id: a, command: 'true', array: 0-2499}]", &status) == 0);
+  CHECK(status.state == REEVE_PHASE_PENDING && status.total == 2500);
+  CHECK(reeve_wait(client, status.id, stop, NULL, &status) == REEVE_STOPPED);
+  CHECK(reeve_cancel(client, status.id, &status) == 0 && reeve_wait(client, status.id, NULL, NULL, &status) == 0);
+  int cancelled = 0;
+  CHECK(status.state == REEVE_PHASE_CANCELLED && reeve_tasks(client, status.id, REEVE_PHASE_ANY, count, &cancelled) == 0);
+  CHECK(cancelled == 2500);
+}
+
+static void output_arrives_once_although_the_master_dies(void) {
+  const char *script = "echo $GREETING; until [ -e go ]; do sleep 0.05; done; echo two; echo three >&2";
+  struct reeve_job job = {
+      .size = sizeof job, .id = "from-c", .argv = (const char *[]){"sh", "-c", script, NULL},
+      .env = (const char *[]){"GREETING=one", NULL}, .resources = {.cpu_millis = 500, .memory = 100 << 20},
+      .time_limit_micros = 600500000, .retries = 1, .priority = 7};
+  struct reeve_job_status status = {.size = sizeof status};
+  CHECK(reeve_submit(client, &job, &status) == 0 && strcmp(status.id, "from-c") == 0);
+  CHECK(reeve_logs(client, status.id, "0", true, collect, "following") == 0);
+  CHECK(strcmp(output[0], "one\ntwo\n") == 0 && strcmp(output[1], "three\n") == 0);
+  CHECK(reeve_wait(client, status.id, NULL, NULL, &status) == 0 && status.state == REEVE_PHASE_COMPLETED);
+}
+
+int main(void) {
+  struct reeve_client_options nowhere = {.size = sizeof nowhere, .addresses = "127.0.0.1:1", .outage_micros = 1};
+  struct reeve_job_status status = {.size = sizeof status};
+  CHECK(reeve_client_open(&nowhere, &client) == 0 && reeve_cancel(client, "a", &status) == REEVE_UNAVAILABLE);
+  reeve_client_close(client);
+  CHECK(reeve_client_open(NULL, &client) == 0);
+  errors_name_the_field();
+  a_job_file_is_listed_in_pages_and_cancelled();
+  output_arrives_once_although_the_master_dies();
+  reeve_client_close(client);
+}
