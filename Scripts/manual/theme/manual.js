@@ -49,6 +49,10 @@ async function search() {
     // The last word may be incomplete.
     query.term(words.at(-1), { usePipeline: false, wildcard: lunr.Query.wildcard.TRAILING });
   });
+  // Sections with the exact text come first, because the index splits options such as --node-timeout into words.
+  const phrase = field.value.trim().toLowerCase();
+  const hasPhrase = (hit) => `${sections[hit.ref].title} ${sections[hit.ref].text}`.toLowerCase().includes(phrase);
+  if (words.length > 1) hits.sort((first, second) => hasPhrase(second) - hasPhrase(first));
   results.replaceChildren(element("h1", { textContent: hits.length > 0 ? "Search results" : "Nothing found" }));
   for (const hit of hits.slice(0, 20)) {
     const { url, page, title, text } = sections[hit.ref];
