@@ -7,15 +7,42 @@ import ReeveRuntime
 struct Tokens: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "token",
-    abstract: "Create, list or revoke the tokens of remote users",
+    abstract: "Create, list, print or revoke tokens",
     discussion: """
       Examples:
         reeve token                    List the tokens
         reeve token create --user ada  Print a login for ada
       """,
-    subcommands: [ListTokens.self, CreateToken.self, RevokeToken.self],
+    subcommands: [ListTokens.self, CreateToken.self, PrintToken.self, RevokeToken.self],
     defaultSubcommand: ListTokens.self
   )
+}
+
+struct PrintToken: Verb {
+  static let configuration = CommandConfiguration(
+    commandName: "print",
+    abstract: "Print your own token, for curl and other programs",
+    discussion: """
+      Example:
+        reeve token print --header | curl -H @- http://127.0.0.1:8080/v1/jobs
+
+      The token has your rights, so keep it secret. On the master's machine, it expires after an hour \
+      or, for the cluster's owner, after two days.
+      """
+  )
+
+  @Flag(help: "Print the whole HTTP header")
+  var header = false
+
+  @OptionGroup var connection: ConnectionOptions
+
+  @concurrent func perform() async throws -> Int32 {
+    guard let token = try await connection.cluster().credentials.userToken() else {
+      throw Refusal(.denied, "you have no token", hint: "log in with `reeve login FILE`")
+    }
+    print(header ? "Authorization: Bearer \(token)" : token)
+    return ExitStatus.done
+  }
 }
 
 struct CreateToken: Verb {

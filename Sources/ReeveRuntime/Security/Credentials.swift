@@ -13,6 +13,9 @@ package struct Credentials: Sendable {
   /// The name under which the master knows this client. Empty: the client isn't a user.
   package var user: String { bearer?.user ?? "" }
 
+  /// A token of the user for other programs. It is never the cluster's token. `nil`: the client isn't a user.
+  package func userToken() async -> String? { await bearer?.text() }
+
   /// Credentials of a master, a rack scheduler or an agent.
   package init(_ certificate: ProcessCertificate) {
     (authority, self.certificate, bearer) = (certificate.authority, certificate, nil)
@@ -60,7 +63,7 @@ final class TokenBearer: ClientInterceptor {
   }
 
   /// If the token can't be renewed, the old one is used, and the next call tries again.
-  private func text() async -> String {
+  fileprivate func text() async -> String {
     let (text, since) = current.withLock { $0 }
     guard let renew, BootClock.boot() - since > Self.renewalAge, let new = await onThread(renew) else {
       return text
