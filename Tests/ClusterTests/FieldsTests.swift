@@ -21,7 +21,7 @@ extension ClusterTests.ParallelTests {
       "id", "name", "user", "labels", "state", "submitted", "ended", "tasks", "pending", "running",
       "completed",
       "failed", "cancelled", "blocked", "queued", "assigned", "open", "reason", "exitCode", "signal",
-      "skipped", "keptUntil",
+      "skipped", "keptUntil", "dependencyFailed",
     ]
     private let room: Set = ["cpus", "memory", "disk", "cpusFree", "memoryFree", "diskFree"]
 

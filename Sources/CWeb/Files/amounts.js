@@ -25,7 +25,7 @@ export function count(number, noun) {
 }
 
 export function percent(part, whole) {
-  return whole ? `${Math.round((100 * part) / whole)}%` : '–';
+  return whole && Number.isFinite(part) ? `${Math.round((100 * part) / whole)}%` : '–';
 }
 
 export function span(seconds) {

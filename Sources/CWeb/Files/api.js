@@ -49,7 +49,7 @@ async function request(where, options) {
     response = await fetch(root + where, { ...options, headers });
   } catch (error) {
     if (error.name === 'AbortError') throw error;
-    throw new Refusal(0, { detail: 'The cluster does not answer.' });
+    throw new Refusal(0, { detail: "The cluster doesn't answer. Check that it is running." });
   }
   if (response.headers.has(keyName)) localStorage.setItem(keyName, response.headers.get(keyName));
   if (response.ok) return response.status === 204 ? null : response.json();

@@ -91,7 +91,7 @@ function go() {
   page.title('Not found');
   page.element.append(
     h('h1', 'Not found'),
-    h('p', 'There is no such page. ', h('a', { href: '/' }, 'Go to the overview')),
+    h('p', 'Check the address. ', h('a', { href: '/' }, 'Go to the overview')),
   );
   main.replaceChildren(page.element);
 }

@@ -60,6 +60,11 @@ export function named(text) {
   return h('bdi', visible(text ?? ''));
 }
 
+// Like `named`, but line breaks and tabs stay as they are.
+export function lines(text) {
+  return h('bdi', text.replace(/[^\n\t]+/g, visible));
+}
+
 // `link('node-1', 'nodes', 'node-1')`: a text, and the words of the path.
 export function link(text, ...where) {
   return h('a', { href: path(...where) }, named(text));

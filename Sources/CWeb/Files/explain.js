@@ -6,10 +6,10 @@ import { meter } from './figure.js';
 import { badge, states } from './states.js';
 
 const steps = [
-  ['nodes', 'up and in service'],
-  ['matching', 'meet its constraints'],
-  ['largeEnough', 'large enough when empty'],
-  ['fitsNow', 'such tasks could start now'],
+  ['nodes', 'nodes are in service'],
+  ['matching', 'meet the constraints'],
+  ['largeEnough', 'are large enough when empty'],
+  ['fitsNow', 'tasks of this size could start now'],
 ];
 
 export function drawExplanation(holder, why) {
@@ -24,7 +24,7 @@ export function drawExplanation(holder, why) {
 }
 
 function ahead(tasks) {
-  return h('p', `${count(tasks, 'task')} ahead of it in the `, h('a', { href: '/queue' }, 'queue'), '.');
+  return h('p', `${count(tasks, 'task')} ahead in the `, h('a', { href: '/queue' }, 'queue'), '.');
 }
 
 function waitsFor({ waitsFor, waitsForCount }) {
@@ -46,19 +46,19 @@ function nodes(racks) {
   const all = Math.max(1, sum('nodes'));
   const step = ([name, text]) => h('li', h('b', count(sum(name))), meter(sum(name) / all), ` ${text}`);
   const row = (rack) => [
-    [named(rack.rack), !rack.connected && ' (away)'],
+    [named(rack.rack), !rack.connected && ' (disconnected)'],
     ...steps.map(([name]) => count(rack[name])),
     decimal(rack.freeCpus),
     size(rack.freeMemory),
   ];
   return [
-    h('h3', 'Nodes, step by step'),
+    h('h3', 'Suitable nodes'),
     h('ol.steps', steps.map(step)),
     h(
       'details',
       h('summary', `By rack (${count(racks.length)})`),
       table(
-        ['Rack', '#Nodes', '#Matching', '#Large enough', '#Fits now', '#Free cpus', '#Free memory'],
+        ['Rack', '#Nodes', '#Matching', '#Large enough', '#Fits now', '#CPUs free', '#Memory free'],
         racks.map(row),
       ),
     ),
@@ -74,5 +74,5 @@ function terms(all) {
   ]);
   const sum = all.reduce((sum, term) => sum + term.points, 0);
   if (rows.length > 1) rows.push(['Sum', '', '', count(sum)]);
-  return [h('h3', 'Its priority'), table(['Term', '#Value', '#Weight', '#Points'], rows)];
+  return [h('h3', 'Priority'), table(['Term', '#Value', '#Weight', '#Points'], rows)];
 }

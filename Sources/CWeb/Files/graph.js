@@ -7,6 +7,11 @@ import { colour, Picture } from './picture.js';
 import { leading, told } from './places.js';
 import { phases } from './states.js';
 
+// Larger graphs start with similar tasks grouped.
+const ungroupedMost = 40;
+// The smallest scale at which names are drawn.
+const readable = 0.45;
+
 export class Graph extends Picture {
   // The view: how large a pixel of the layout is, and where its corner lies.
   #scale = 0;
@@ -19,28 +24,29 @@ export class Graph extends Picture {
   #turned = 0;
 
   constructor(page, places, entries, choose) {
-    super(page, 'graph', 'What waits for what. Arrow keys go from box to box, Enter opens, + and - zoom.');
+    super(page, 'graph', 'Dependencies. Arrow keys move between boxes, Enter opens, + and - zoom.');
     Object.assign(this, { places, choose, entries, all: entries });
     const button = (text, title, onclick) => h('button', { type: 'button', title, onclick }, text);
     this.folded = button(
       'Group similar tasks',
-      'Shows tasks whose names differ only in numbers as one box',
+      'Show tasks whose names differ only in numbers as one box',
       () => this.fold(this.entries === this.all),
     );
     this.element = h(
       'figure',
       h(
         'figcaption',
-        h('h2', 'Graph'),
-        h('span', 'Drag to move; click, then scroll to zoom.'),
+        h('h2', 'Dependencies'),
+        h('span', 'Drag to move. Click, then scroll to zoom.'),
         entries.length > 12 && this.folded,
         button('−', 'Zoom out', () => this.#zoom(0.7)),
         button('+', 'Zoom in', () => this.#zoom(1.4)),
-        button('Fit', 'Show all of it', () => this.fit()),
+        button('Fit', 'Show the whole graph', () => this.fit(true)),
       ),
       this.frame,
     );
     this.#listen(this.canvas);
+    if (entries.length > ungroupedMost) this.fold(true);
   }
 
   // Shows boxes that are alike as one, or each by itself.
@@ -52,8 +58,8 @@ export class Graph extends Picture {
     this.fit();
   }
 
-  fit() {
-    this.#scale = 0;
+  fit(isWhole = false) {
+    [this.#scale, this.isWhole] = [0, isWhole];
     this.redraw();
   }
 
@@ -163,7 +169,7 @@ export class Graph extends Picture {
   paint(pen, width, height) {
     if (!this.#layout) {
       this.most ??= height;
-      this.#layout = arrange(this.entries, width / this.most);
+      this.#layout = arrange(this.entries);
       // A small graph takes no more room than it needs.
       this.high = Math.min(this.most, Math.max(110, this.#layout.height + 60));
       this.frame.style.height = `${this.high}px`;
@@ -171,7 +177,11 @@ export class Graph extends Picture {
     if (!this.#scale) {
       const { width: wide, height: high } = this.#layout;
       this.#scale = Math.min(1, (width - 24) / wide, (this.high - 24) / high);
-      [this.#x, this.#y] = [(width - wide * this.#scale) / 2, (this.high - high * this.#scale) / 2];
+      // On a narrow screen, a small graph starts readable and at its left end.
+      const tallest = (this.high - 24) / high;
+      if (!this.isWhole && tallest > readable) this.#scale = Math.max(readable, this.#scale);
+      this.#x = Math.max(12, (width - wide * this.#scale) / 2);
+      this.#y = (this.high - high * this.#scale) / 2;
     }
     this.#paintLines(pen, width, height);
     pen.translate(this.#x, this.#y);
@@ -224,11 +234,18 @@ export class Graph extends Picture {
         if (!isWanted(parent, i)) continue;
         const [fromX, fromY] = [x[parent] + box.width, y[parent] + box.height / 2];
         const [toX, toY] = [x[i], y[i] + box.height / 2];
-        const bend = Math.max(20, Math.abs(toX - fromX) / 2);
+        const bend = box.layer / 2;
         path.moveTo(fromX, fromY);
+        // A line that skips layers runs in the gap above its start, and not through the boxes of that row.
+        const gap = y[parent] - box.down / 2;
+        const [lastX, lastY] = toX - fromX > box.width ? [toX - box.layer, gap] : [fromX, fromY];
+        if (lastX !== fromX) {
+          path.bezierCurveTo(fromX + bend, fromY, fromX + bend, gap, fromX + box.layer, gap);
+          path.lineTo(lastX, gap);
+        }
         // Thousands of curves would take longer than a frame.
         if (this.entries.length > 500) path.lineTo(toX, toY);
-        else path.bezierCurveTo(fromX + bend, fromY, toX - bend, toY, toX, toY);
+        else path.bezierCurveTo(lastX + bend, lastY, toX - bend, toY, toX, toY);
       }
     });
     return path;
@@ -243,7 +260,7 @@ export class Graph extends Picture {
     };
     const letter = tally ? leading(tally) : this.places.letters[entry.from];
     fill(phases[letter] ?? 'line', x, y, box.width, box.height);
-    if (this.#scale < 0.35) return;
+    if (this.#scale < readable) return;
     fill('raised', x + 5, y + 1, box.width - 6, box.height - 2);
     let left = x + 5;
     for (const letter of tally ? 'sfckra' : '') {
@@ -253,7 +270,8 @@ export class Graph extends Picture {
     }
     pen.fillStyle = colour('text');
     const name = short(tally ? `${entry.name} ×${count(tasks)}` : entry.name);
-    pen.fillText(name, x + 12, y + box.height / 2 - (tally ? 2 : 0), box.width - 18);
+    const sign = { f: '× ', s: '✓ ' }[letter] ?? '';
+    pen.fillText(sign + name, x + 12, y + box.height / 2 - (tally ? 2 : 0), box.width - 18);
   }
 }
 

@@ -1,7 +1,7 @@
 // Tasks as squares, up to a million: where there are too many, a square stands for several.
 
 import { count } from './amounts.js';
-import { h } from './dom.js';
+import { draw, h } from './dom.js';
 import { told } from './places.js';
 import { colour, Picture } from './picture.js';
 import { phases } from './states.js';
@@ -27,10 +27,12 @@ export class HeatMap extends Picture {
     this.caption = h('span');
     const showAll = () => this.look(0, this.all);
     this.whole = h('button', { type: 'button', onclick: showAll, hidden: true }, 'Show all');
+    this.legend = h('ul.legend', { 'aria-label': 'Legend' });
     this.element = h(
       'figure',
-      h('figcaption', h('h2', 'Task by task'), this.caption, this.whole),
+      h('figcaption', h('h2', 'Task map'), this.caption, this.whole),
       this.frame,
+      this.legend,
     );
     this.canvas.onpointermove = (event) => this.#point(this.#under(event));
     this.canvas.onclick = (event) => this.#choose(this.#under(event));
@@ -64,12 +66,33 @@ export class HeatMap extends Picture {
       pen.fillStyle = colour(phases[letter] ?? 'line');
       squares[letter].forEach(fill);
     }
+    this.#cross(pen, squares.f ?? [], size - gap);
+    const key = ([letter, phase]) =>
+      squares[letter] && h('li', h('i', { style: { background: `var(--${phase})` } }, letter === 'f' && '×'), phase);
+    draw(this.legend, Object.entries(phases).map(key));
     pen.fillStyle = colour('text');
     if (this.#at !== null) fill(this.#at);
     const shown = `${count(this.#from + 1)} to ${count(this.#to)} of ${count(this.all)}. `;
-    const several = `Each square is ${count(each)} tasks: failed ones show first, then running ones. `;
+    const several = `Each square is ${count(each)} tasks: it shows failed tasks first, then running ones. `;
     this.caption.textContent =
-      (tasks < this.all ? shown : '') + (each > 1 ? `${several}Choose one to look closer.` : '');
+      (tasks < this.all ? shown : '') + (each > 1 ? `${several}Select one to zoom in.` : '');
+  }
+
+  // Marks failed squares by shape, for people who can't tell red from green.
+  #cross(pen, squares, size) {
+    if (size < 6) return;
+    pen.beginPath();
+    for (const square of squares) {
+      const [x, y] = this.#corner(square);
+      const [near, far] = [size / 4, (size * 3) / 4];
+      pen.moveTo(x + near, y + near);
+      pen.lineTo(x + far, y + far);
+      pen.moveTo(x + far, y + near);
+      pen.lineTo(x + near, y + far);
+    }
+    pen.strokeStyle = colour('raised');
+    pen.lineWidth = size / 8;
+    pen.stroke();
   }
 
   #corner(square) {

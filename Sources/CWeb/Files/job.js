@@ -9,7 +9,7 @@ import { Listing } from './listing.js';
 import { orderButtons } from './orders.js';
 import { quoted, visit } from './page.js';
 import { Places } from './places.js';
-import { badge, bar, endedOf, states } from './states.js';
+import { badge, bar, endedOf, states, withSkipped } from './states.js';
 import { taskColumns } from './tasks.js';
 
 export default async function show(page, id) {
@@ -26,7 +26,7 @@ export default async function show(page, id) {
     where: ['jobs', id, 'tasks'],
     label: 'Tasks',
     columns: taskColumns,
-    fields: [{ name: 'text', label: 'Text', hint: 'in its name' }],
+    fields: [{ name: 'text', label: 'Text', hint: 'in the name' }],
     command: ({ state }) => `reeve ps ${quoted(id)}${state ? ` --state ${state}` : ''}`,
     length: () => job.tasks,
   });
@@ -79,8 +79,12 @@ function drawHead(holder, job, left) {
   ];
   const time = between(job.submitted, job.ended);
   const speed = left && h('span.quiet', ` · ${left}`);
-  const item = (state) =>
-    h('li', h('a', { href: path('jobs', job.id, { state }) }, badge(state), h('b', count(job[state]))));
+  const counts = withSkipped(job);
+  const item = (state) => {
+    const filter = state !== 'skipped' ? state : job.dependencyFailed ? 'failed' : 'cancelled';
+    const href = path('jobs', job.id, { state: filter });
+    return h('li', h('a', { href }, badge(state), h('b', count(counts[state]))));
+  };
   draw(
     holder,
     h(
@@ -93,16 +97,16 @@ function drawHead(holder, job, left) {
       'p.quiet',
       'Job ',
       h('code', job.id),
-      job.user && [' of ', named(job.user)],
+      job.user && [' by ', named(job.user)],
       `, submitted ${clock(job.submitted)}, ${job.ended ? `took ${time}` : `${time} ago`}`,
-      job.open && ', more can be added',
+      job.open && ', open for more tasks',
       labels(job.labels),
     ),
     bar(job),
     h(
       'ul.counts',
       h('li', h('b', count(endedOf(job))), ` of ${count(job.tasks)} ended`, speed),
-      states.filter((state) => job[state]).map(item),
+      [...states, 'skipped'].filter((state) => counts[state]).map(item),
     ),
   );
 }

@@ -4,7 +4,7 @@ import { between, clock, count } from './amounts.js';
 import { h, link, named } from './dom.js';
 import { listPage } from './listing.js';
 import { quoted } from './page.js';
-import { badge, bar } from './states.js';
+import { badge, bar, withSkipped } from './states.js';
 
 const columns = [
   ['Job', 'minmax(8em, 2fr)', nameCell],
@@ -12,8 +12,8 @@ const columns = [
   ['Progress', 'minmax(5em, 1.5fr)', (job) => bar(job)],
   ['+#Tasks', '6em', (job) => count(job.tasks)],
   ['+#Failed', '5em', failedCell],
-  ['+User', 'minmax(4em, 0.7fr)', (job) => named(job.user)],
-  ['+#Submitted', '7em', (job) => clock(job.submitted)],
+  ['++User', 'minmax(4em, 0.7fr)', (job) => named(job.user)],
+  ['++#Submitted', '7em', (job) => clock(job.submitted)],
   ['+#Time', '5em', (job) => between(job.submitted, job.ended)],
 ];
 
@@ -22,12 +22,13 @@ function nameCell(job) {
 }
 
 function failedCell(job) {
-  return job.failed ? link(count(job.failed), 'jobs', job.id, { state: 'failed' }) : '–';
+  const { failed } = withSkipped(job);
+  return failed ? link(count(failed), 'jobs', job.id, { state: 'failed' }) : '–';
 }
 
 export default function show(page) {
   const fields = [
-    { name: 'text', label: 'Text', hint: 'in id or name' },
+    { name: 'text', label: 'Text', hint: 'in ID or name' },
     { name: 'user', label: 'User' },
     { name: 'label', label: 'Label', hint: 'team=imaging' },
     { name: 'all', label: 'include jobs that ended over an hour ago', flag: true },

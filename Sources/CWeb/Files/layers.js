@@ -1,17 +1,15 @@
 // Where the boxes of a graph lie: each in a layer behind all that it depends on, from left to right.
 
-export const box = { width: 150, height: 26, right: 14, down: 8, layer: 60 };
+export const box = { width: 150, height: 26, down: 8, layer: 74 };
 
-// `entries`: `{after: [indices]}`; `shape` is the width of the view over its height.
-// The whole is to fill such a view.
-export function arrange(entries, shape) {
+// `entries`: `{after: [indices]}`. Each layer is one column. If layers were wrapped, lines would pass
+// behind other boxes, and look like dependencies of those.
+export function arrange(entries) {
   const children = childrenOf(entries);
   const layers = layersOf(entries, children);
   order(layers, entries, children);
-  const most = Math.max(...layers.map((layer) => layer.length));
-  const { rows, lines } = best(layers.map((layer) => layer.length), most, shape);
-  const [x, y] = place(layers, rows, lines);
-  if (rows >= most && lines === 1) straighten(layers, entries, children, y);
+  const [x, y] = place(layers, entries.length);
+  straighten(layers, entries, children, y);
   const least = y.reduce((a, b) => Math.min(a, b), Infinity);
   for (let i = 0; i < y.length; i += 1) y[i] -= least;
   const end = (values) => values.reduce((a, b) => Math.max(a, b), 0);
@@ -81,47 +79,18 @@ function order(layers, entries, children) {
   }
 }
 
-// High layers are folded into several columns, and long chains into several lines, as text is:
-// whatever shows it largest.
-function best(sizes, most, shape) {
-  let found = { scale: 0 };
-  for (let rows = most; rows >= 1; rows = rows > 1 ? Math.floor(rows * 0.85) : 0) {
-    const width = sizes.reduce((sum, size) => sum + columnsOf(size, rows) + box.layer, 0);
-    const height = rows * (box.height + box.down) + box.layer;
-    for (let lines = 1; lines <= sizes.length; lines = Math.ceil(lines * 1.2)) {
-      const scale = Math.min(shape / (width / lines), 1 / (height * lines)) * (lines > 1 ? 0.5 : 1);
-      if (scale > found.scale * 1.05) found = { scale, rows, lines };
-    }
-  }
-  return found;
-}
-
 function average(some, values) {
   return some.length ? some.reduce((sum, i) => sum + values[i], 0) / some.length : null;
 }
 
-function columnsOf(size, rows) {
-  return Math.ceil(size / rows) * (box.width + box.right);
-}
-
-function place(layers, rows, lines) {
-  const count = layers.reduce((sum, layer) => sum + layer.length, 0);
+function place(layers, count) {
   const [x, y] = [new Float64Array(count), new Float64Array(count)];
-  const step = box.height + box.down;
-  const long = layers.reduce((sum, layer) => sum + columnsOf(layer.length, rows) + box.layer, 0) / lines;
-  let [left, top] = [0, 0];
-  for (const layer of layers) {
-    if (lines > 1 && left > long) {
-      left = 0;
-      top += rows * step + box.layer;
-    }
-    const high = Math.ceil(layer.length / Math.ceil(layer.length / rows));
-    layer.forEach((i, place) => {
-      x[i] = left + Math.floor(place / high) * (box.width + box.right);
-      y[i] = top + ((place % high) + (rows - high) / 2) * step;
-    });
-    left += columnsOf(layer.length, rows) + box.layer;
-  }
+  layers.forEach((layer, depth) =>
+    layer.forEach((i, row) => {
+      x[i] = depth * (box.width + box.layer);
+      y[i] = (row - layer.length / 2) * (box.height + box.down);
+    }),
+  );
   return [x, y];
 }
 

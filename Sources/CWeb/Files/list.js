@@ -18,7 +18,8 @@ export class List {
   #frame = 0;
 
   // `columns`: `[name, width, (row) => parts]`.
-  // Those of numbers have a `#` before the name, those that phones leave out a `+`.
+  // Those of numbers have a `#` before the name, those that phones leave out a `+`,
+  // and those that tablets leave out too `++`.
   constructor(page, { label, columns, rows, empty, height = 34 }) {
     this.columns = columns.map(([name, width, cell]) => ({
       name: name.replace(/^\W+/, ''),
@@ -26,6 +27,7 @@ export class List {
       cell,
       isNumber: name.includes('#'),
       isWide: name[0] === '+',
+      isWidest: name.startsWith('++'),
     }));
     this.height = height;
     this.space = h('div.space', { role: 'presentation' });
@@ -35,6 +37,7 @@ export class List {
     const widths = (some) => some.map((column) => column.width).join(' ');
     const style = {
       '--wide': widths(this.columns),
+      '--medium': widths(this.columns.filter((column) => !column.isWidest)),
       '--narrow': widths(this.columns.filter((column) => !column.isWide)),
     };
     const heads = this.columns.map((column) => this.#cell(column, 'columnheader', column.name));
@@ -64,7 +67,8 @@ export class List {
   }
 
   #cell(column, role, ...parts) {
-    return h(`span${column.isNumber ? '.number' : ''}${column.isWide ? '.wide' : ''}`, { role }, parts);
+    const kinds = ['span', column.isNumber && 'number', column.isWide && 'wide', column.isWidest && 'widest'];
+    return h(kinds.filter(Boolean).join('.'), { role }, parts);
   }
 
   redraw() {

@@ -13,7 +13,7 @@ export class Listing {
 
   constructor(page, { where, label, columns, fields, command, length }) {
     this.length = length;
-    this.#list = new List(page, { label, columns, empty: 'Nothing matches.' });
+    this.#list = new List(page, { label, columns, empty: 'No matches.' });
     this.filter = new Filter(page, fields, () => {
       const { values } = this.filter;
       const address = (query) => path(...where, { ...values, ...query });

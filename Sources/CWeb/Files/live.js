@@ -83,8 +83,8 @@ export function away(isAway) {
   since = new Date();
   notice = setTimeout(() => {
     element.textContent =
-      `No connection to the cluster since ${clock(since)}. You see how it was then; ` +
-      'the page reconnects by itself.';
+      `No connection to the cluster since ${clock(since)}. This page shows the last known state. ` +
+      'It reconnects automatically.';
     element.hidden = false;
   }, 1500);
 }

@@ -43,8 +43,8 @@ export default function show(page) {
   };
   page.element.append(
     h('h1', 'Log in'),
-    h('p', 'Run ', h('code', 'reeve ui'), ' in a terminal: it prints a link that opens this page logged in.'),
-    h('p', 'Or paste your token. It follows ', h('code', 'token='), ' in the file that your operator gave you.'),
+    h('p', 'Run ', h('code', 'reeve ui'), ' in a terminal. It prints a link that logs you in.'),
+    h('p', 'Or paste your token. ', h('code', 'reeve token print'), ' shows it.'),
     form,
   );
 }

@@ -18,12 +18,12 @@ export default async function show(page, name) {
   const address = (query) => path('tasks', { node: name, state: 'running', ...query });
   const rows = new CursorRows(page, address);
   const list = new List(page, {
-    label: 'Tasks running here',
+    label: 'Running tasks',
     columns: taskColumnsWithJob,
     rows,
-    empty: 'Nothing runs here.',
+    empty: 'No tasks are running.',
   });
-  page.element.append(head, h('section', h('h2', 'Running here'), h('div.holder', list.element)));
+  page.element.append(head, h('section', h('h2', 'Running tasks'), h('div.holder', list.element)));
   page.watch([]);
   const renew = async () => {
     drawNode(head, await page.get(path('nodes', name)), renew);
@@ -34,13 +34,13 @@ export default async function show(page, name) {
 
 function drawNode(holder, node, renew) {
   const pressure = [
-    ['cpu', node.cpuPressure],
+    ['CPU', node.cpuPressure],
     ['memory', node.memoryPressure],
     ['disk', node.ioPressure],
   ].filter(([, value]) => value !== null);
   const waits = pressure.map(([name, value]) => `${name} ${percent(value, 1)} of the time`).join(', ');
-  const cpusUsed = node.cpusUsed !== null && `, ${decimal(node.cpusUsed)} really used`;
-  const memoryUsed = node.memoryUsed !== null && `, ${size(node.memoryUsed)} really used`;
+  const cpusUsed = node.cpusUsed !== null && `, ${decimal(node.cpusUsed)} in use`;
+  const memoryUsed = node.memoryUsed !== null && `, ${size(node.memoryUsed)} in use`;
   const others = Object.entries(node.resources).map(([name, all]) =>
     taken(named(name), all, node.resourcesFree[name] ?? 0, count),
   );
@@ -56,7 +56,7 @@ function drawNode(holder, node, renew) {
     node.problem && h('p.message', named(node.problem)),
     h(
       'div.figures',
-      taken('Cpus', node.cpus, node.cpusFree, decimal, cpusUsed),
+      taken('CPUs', node.cpus, node.cpusFree, decimal, cpusUsed),
       taken('Memory', node.memory, node.memoryFree, size, memoryUsed),
       taken('Disk', node.disk, node.diskFree, size),
       others,
@@ -64,7 +64,7 @@ function drawNode(holder, node, renew) {
     h(
       'dl',
       node.load !== null && fact('Load', decimal(node.load)),
-      waits && fact('Waits for', waits),
+      waits && fact('Tasks wait for', waits),
       Object.keys(node.attributes).length > 0 && fact('Attributes', pairs(node.attributes)),
       fact('Address', named(node.address ?? '–')),
       node.dataFiles > 0 && fact('Data', `${count(node.dataFiles, 'file')}, ${size(node.dataBytes)}`),

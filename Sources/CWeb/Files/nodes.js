@@ -6,10 +6,13 @@ import { draw, h, link, named } from './dom.js';
 import { List } from './list.js';
 import { GivenRows } from './rows.js';
 
+// A lost node has no resources.
+const share = (part, whole) => (whole > 0 ? part / whole : 0);
+
 const loads = {
-  cpus: ['Cpus given to tasks', (node) => (node.cpus - node.cpusFree) / node.cpus],
-  memory: ['Memory given to tasks', (node) => (node.memory - node.memoryFree) / node.memory],
-  used: ['Cpus really used', (node) => (node.cpusUsed ?? 0) / node.cpus],
+  cpus: ['CPUs reserved', (node) => share(node.cpus - node.cpusFree, node.cpus)],
+  memory: ['Memory reserved', (node) => share(node.memory - node.memoryFree, node.memory)],
+  used: ['CPUs in use', (node) => share(node.cpusUsed ?? 0, node.cpus)],
 };
 
 // What the map writes on nodes that are not simply up.
@@ -18,9 +21,9 @@ const signs = { draining: 'D', drained: 'D', unhealthy: '!', failing: '!', lost:
 const columns = [
   ['Node', 'minmax(6em, 1.2fr)', (node) => link(node.name, 'nodes', node.name)],
   ['State', '6em', (node) => nodeState(node)],
-  ['+Rack', 'minmax(4em, 1fr)', (node) => named(node.rack ?? '–')],
+  ['++Rack', 'minmax(4em, 1fr)', (node) => named(node.rack ?? '–')],
   ['#Tasks', '4em', runningCell],
-  ['#Cpus', '7em', (node) => `${decimal(node.cpus - node.cpusFree)} of ${decimal(node.cpus)}`],
+  ['#CPUs', '7em', (node) => `${decimal(node.cpus - node.cpusFree)} of ${decimal(node.cpus)}`],
   ['+#Memory', '10em', (node) => `${size(node.memory - node.memoryFree)} of ${size(node.memory)}`],
   ['+Problem', 'minmax(4em, 2fr)', (node) => named(node.problem ?? '–')],
 ];
@@ -58,7 +61,7 @@ export default async function show(page) {
     h('div.title', h('h1', 'Nodes'), summary),
     choice,
     map,
-    h('section', h('h2', 'Table'), h('div.holder', list.element)),
+    h('section', h('h2', 'All nodes'), h('div.holder', list.element)),
   );
   page.watch([]);
   await page.every(3, async () => {
@@ -74,7 +77,7 @@ function drawRacks(holder, nodes, [text, load]) {
   const racks = Map.groupBy(nodes, (node) => node.rack ?? 'no rack');
   const sorted = [...racks].sort(([a], [b]) => names.compare(a, b));
   const square = (node, isFirst) => {
-    const says = `${node.name}: ${node.state}, ${text.toLowerCase()} ${percent(load(node), 1)}`;
+    const says = `${node.name}: ${node.state}, ${text} ${percent(load(node), 1)}`;
     return h(
       `a.node.${node.state}`,
       { href: path('nodes', node.name), title: says, 'aria-label': says },
@@ -84,11 +87,12 @@ function drawRacks(holder, nodes, [text, load]) {
     );
   };
   const section = ([rack, some], i) => {
-    const sum = some.reduce((sum, node) => sum + load(node), 0);
+    const present = some.filter((node) => node.state !== 'lost');
+    const sum = present.reduce((sum, node) => sum + load(node), 0);
     some.sort((a, b) => names.compare(a.name, b.name));
     return h(
       'section.rack',
-      h('h3', named(rack), h('span.quiet', ` ${percent(sum, some.length)}`)),
+      h('h3', named(rack), h('span.quiet', ` ${percent(sum, present.length)}`)),
       h('div', some.map((node, k) => square(node, i + k === 0))),
     );
   };

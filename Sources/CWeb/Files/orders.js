@@ -9,35 +9,35 @@ const orders = {
   cancel: {
     label: 'Cancel',
     consequence:
-      'Running tasks are asked to end, and killed if they do not. ' +
-      'Tasks that have ended stay as they are.',
+      'Running tasks get SIGTERM, and are killed after their grace period. ' +
+      'Pending tasks never start.',
     did: 'cancelling',
   },
   hold: {
     label: 'Hold',
-    consequence: 'Pending tasks do not start until you release them. Running tasks go on.',
+    consequence: "Pending tasks don't start until you release them. Running tasks continue.",
     did: 'holding',
   },
   release: {
     label: 'Release',
-    consequence: 'Tasks that were held may start again.',
+    consequence: 'Held tasks can start again.',
     did: 'released',
   },
   retry: {
-    label: 'Retry failed',
-    consequence: 'Failed tasks run again, and so do tasks that could not run because of them.',
-    did: 'running again:',
+    label: 'Retry',
+    consequence: 'Failed tasks run again. The tasks that were skipped because of them run afterwards.',
+    did: 'retrying',
   },
   drain: {
     label: 'Drain',
     consequence:
-      'No more tasks are placed on this node. ' +
-      'Tasks with a checkpoint go on elsewhere; all others run to their end.',
+      'The node gets no new tasks. ' +
+      'Tasks with a checkpoint move to other nodes. All other tasks can finish.',
     did: 'drained',
   },
   resume: {
     label: 'Resume',
-    consequence: 'Tasks are placed on this node again.',
+    consequence: 'The node gets tasks again.',
     did: 'resumed',
   },
 };
@@ -53,8 +53,10 @@ function orderButton(verb, target, done) {
   const words = target.filter((_, i) => i % 2).join('/');
   // The ID of a job is often only a number.
   const name = target[0] === 'jobs' && target.length === 2 ? `job ${words}` : words;
+  const noun = target[0] === 'nodes' ? 'node' : target.length === 2 ? 'job' : 'task';
+  const button = `${label} ${verb === 'retry' && noun === 'job' ? 'failed tasks' : noun}`;
   const onclick = async () => {
-    if (!(await confirmed([`${label} `, named(name), '?'], consequence, label))) return;
+    if (!(await confirmed([`${label} `, named(name), '?'], consequence, button))) return;
     try {
       const { tasks } = await post(path(...target, verb));
       say(target[0] === 'nodes' ? `${name} ${did}.` : `${name}: ${did} ${count(tasks, 'task')}.`);
@@ -63,7 +65,7 @@ function orderButton(verb, target, done) {
       say(error.message);
     }
   };
-  return h(`button${verb === 'cancel' ? '.danger' : ''}`, { type: 'button', onclick }, label);
+  return h(`button${verb === 'cancel' ? '.danger' : ''}`, { type: 'button', onclick }, button);
 }
 
 export function confirmed(question, consequence, yes) {
@@ -71,7 +73,7 @@ export function confirmed(question, consequence, yes) {
     const buttons = h(
       'p.buttons',
       h('button', { value: '' }, 'Go back'),
-      h('button.primary', { value: 'yes' }, `Yes, ${yes.toLowerCase()}`),
+      h('button.primary', { value: 'yes' }, yes),
     );
     const dialog = h(
       'dialog',

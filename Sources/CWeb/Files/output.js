@@ -27,11 +27,11 @@ class Stream {
       this.follows = seen > this.pre.scrollHeight - 30;
     };
     this.follows = true;
-    this.length = h('span.quiet', 'nothing yet');
+    this.length = h('span.quiet', 'empty');
     const file = withKey(path('jobs', task.job, 'tasks', task.name, 'logs', name));
     this.element = h(
       'figure.output',
-      h('figcaption', h('h2', label), this.length, h('a', { href: file, target: '_blank' }, 'Whole file')),
+      h('figcaption', h('h2', label), this.length, h('a', { href: file, target: '_blank' }, 'Open whole file')),
       this.pre,
     );
   }
@@ -41,13 +41,13 @@ class Stream {
       if (this.#attempt) this.#say(`— attempt ${attempt} —`);
       this.#attempt = attempt;
       this.#end = offset;
-      if (offset) this.#say(`— ${size(offset)} before this: see the whole file —`);
+      if (offset) this.#say(`— ${size(offset)} of earlier output: open the whole file —`);
     }
     // After a break the stream tells some of it again, or has gone on without us.
     const bytes = new TextEncoder().encode(text);
     const known = this.#end - offset;
     if (known >= bytes.length) return;
-    if (known < 0) this.#say(`— ${size(-known)} left out: see the whole file —`);
+    if (known < 0) this.#say(`— ${size(-known)} omitted: open the whole file —`);
     this.#end = offset + bytes.length;
     this.#news.push(known > 0 ? new TextDecoder().decode(bytes.subarray(known)) : text);
     this.#later();
@@ -99,8 +99,8 @@ class Stream {
 // Both streams of a task. `open` begins again where they had ended, for another attempt.
 export function outputOf(page, task, ended) {
   const streams = {
-    stdout: new Stream('stdout', task, 'Output'),
-    stderr: new Stream('stderr', task, 'Errors'),
+    stdout: new Stream('stdout', task, 'Standard output'),
+    stderr: new Stream('stderr', task, 'Standard error'),
   };
   const address = withKey(path('jobs', task.job, 'tasks', task.name, 'logs', { tail: 65536 }));
   let source = null;
@@ -129,7 +129,7 @@ export function outputOf(page, task, ended) {
   open();
   const element = h(
     'section.outputs',
-    { 'aria-label': 'What it writes' },
+    { 'aria-label': 'Output' },
     streams.stdout.element,
     streams.stderr.element,
   );

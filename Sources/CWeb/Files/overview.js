@@ -52,7 +52,7 @@ function plotsOf(page) {
     { name: 'failed', colour: 'failed' },
   ];
   return [
-    [new Plot(page, 'Cpus', usage('total'), count), 'cpusUsed', 'cpus'],
+    [new Plot(page, 'CPUs', usage('total'), count), 'cpusUsed', 'cpus'],
     [new Plot(page, 'Memory', usage('total'), size), 'memoryUsed', 'memory'],
     [new Plot(page, 'Running tasks', running, count), 'running'],
     [new Plot(page, 'Ended per second', ended, decimal), 'ended', 'failed'],
@@ -66,10 +66,10 @@ function drawNow(holder, cluster, rate) {
   const completed = `${count(cluster.completed)} completed`;
   draw(
     holder,
-    taken('Cpus', cluster.cpus, cluster.cpusFree, count, null, '/nodes'),
+    taken('CPUs', cluster.cpus, cluster.cpusFree, count, null, '/nodes'),
     taken('Memory', cluster.memory, cluster.memoryFree, size, null, '/nodes'),
     figure('Nodes up', count(cluster.nodesUp), nodes, up, '/nodes'),
-    figure('Open jobs', count(cluster.jobsOpen), `of ${count(cluster.jobs)}`, undefined, '/jobs'),
+    figure('Active jobs', count(cluster.jobsOpen), `of ${count(cluster.jobs)}`, undefined, '/jobs'),
     figure('Tasks ended', perSecond, completed, undefined, '/tasks?state=completed'),
     figure('Queue', count(cluster.queued), `policy ${cluster.policy}`, undefined, '/queue'),
   );
@@ -94,7 +94,7 @@ function drawFailures(holder, failures) {
   draw(
     holder,
     h('h2', 'Failures by reason'),
-    reasons.length === 0 && h('p.quiet', 'None since the current master took over.'),
+    reasons.length === 0 && h('p.quiet', 'No failures since the leader started.'),
     h('ul.reasons', reasons.map(item)),
   );
 }
@@ -112,7 +112,7 @@ function drawJobs(holder, jobs) {
   draw(
     holder,
     h('h2', h('a', { href: '/jobs?state=running' }, 'Running jobs')),
-    jobs.length === 0 && h('p.quiet', 'None. ', h('a', { href: '/submit' }, 'Submit one'), '.'),
+    jobs.length === 0 && h('p.quiet', 'None. ', h('a', { href: '/submit' }, 'Submit a job'), '.'),
     h('ul.running', jobs.map(item)),
   );
 }

@@ -75,7 +75,7 @@ export class Page {
   // Shows how to get the same in a terminal, with `reeve` and with curl.
   same(reeve, where, options = '') {
     const url = location.origin + root + where;
-    const curl = `curl -H "Authorization: Bearer $(cat TOKENFILE)" ${options}${quoted(url)}`;
+    const curl = `reeve token print --header | curl -H @- ${options}${quoted(url)}`;
     draw(document.getElementById('same'), line(reeve), line(curl));
   }
 
@@ -83,7 +83,7 @@ export class Page {
     if (this.signal.aborted || error.status === 401) return;
     draw(
       this.element,
-      h('h1', error.status === 404 ? 'Not found' : 'That did not work'),
+      h('h1', error.status === 404 ? 'Not found' : 'Request failed'),
       h('p', error.message),
     );
     // Not an answer of the cluster, but a mistake in these files.
@@ -116,7 +116,7 @@ function line(command) {
     await navigator.clipboard.writeText(command);
     say('Copied.');
   };
-  const label = `Copy ${command.split(' ')[0]} command`;
+  const label = `Copy ${command.includes('| curl') ? 'curl' : 'reeve'} command`;
   return h(
     'div',
     h('code', command),

@@ -19,7 +19,8 @@ export class Places {
   }
 
   async fetch() {
-    const { states } = await this.page.get(path('jobs', this.job, 'states', { limit: 1_000_000 }));
+    const query = { limit: 1_000_000, skipped: true };
+    const { states } = await this.page.get(path('jobs', this.job, 'states', query));
     this.letters = states;
     this.#tallies.clear();
   }

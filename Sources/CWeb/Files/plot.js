@@ -60,7 +60,7 @@ export class Plot extends Picture {
     this.canvas.hidden = known.length < fewest;
     this.empty.hidden = !this.canvas.hidden;
     const now = this.lines.map((line, i) => `${line.name} ${this.unit(series[i].at(-1) ?? 0)}`).join(', ');
-    this.canvas.setAttribute('aria-label', `${this.label}, now: ${now}. Arrow keys tell other times.`);
+    this.canvas.setAttribute('aria-label', `${this.label}, now: ${now}. Arrow keys show earlier values.`);
     this.#look(this.#at);
   }
 

@@ -13,24 +13,24 @@ const orders = {
   fcfs: 'First come, first served',
   priority: 'Highest priority first',
   sjf: 'Shortest first',
-  fair: 'The user who has the least first',
+  fair: 'Fair share between users',
 };
 
 const placements = {
-  pack: 'Fill one after the other',
-  spread: 'Spread over all',
+  pack: 'Pack tasks onto few nodes',
+  spread: 'Spread tasks over all nodes',
 };
 
 const limit = 500;
 
 const columns = [
-  ['#Place', '4em', (task) => count(task.place)],
+  ['#Position', '5em', (task) => count(task.place)],
   ['Task', 'minmax(8em, 2fr)', (task) => taskLink(task, task.id)],
   ['State', '8em', taskBadge],
   ['+#Priority', '5em', (task) => task.priority],
-  ['+#Cpus', '4em', (task) => task.cpus],
+  ['+#CPUs', '4em', (task) => task.cpus],
   ['+#Memory', '6em', (task) => size(task.memory)],
-  ['+#Submitted', '8em', (task) => clock(task.submitted)],
+  ['++#Submitted', '8em', (task) => clock(task.submitted)],
 ];
 
 export default async function show(page) {
@@ -38,7 +38,7 @@ export default async function show(page) {
   page.element.classList.add('full');
   page.same('reeve ps --queue', path('queue', { limit }));
   const rows = new GivenRows();
-  const list = new List(page, { label: 'Queue', columns, rows, empty: 'Nothing waits.' });
+  const list = new List(page, { label: 'Queue', columns, rows, empty: 'No tasks are waiting.' });
   const note = h('p.quiet');
   const policy = h('form.policy');
   const renew = async () => {
@@ -54,12 +54,12 @@ export default async function show(page) {
 }
 
 function fill(form, policy, renew) {
-  const apply = h('button.primary', { disabled: true }, 'Apply');
+  const apply = h('button.primary', { disabled: true }, 'Apply policy');
   form.replaceChildren(
     h('label', 'Policy', choice('order', orders, policy.policy)),
-    h('label', 'Nodes', choice('placement', placements, policy.placement)),
-    tick('backfill', 'keep room for large tasks', policy.backfill),
-    tick('preempt', 'end lower priorities for higher ones', policy.preempt),
+    h('label', 'Placement', choice('placement', placements, policy.placement)),
+    tick('backfill', 'reserve resources for large tasks', policy.backfill),
+    tick('preempt', 'preempt tasks of lower priority', policy.preempt),
     apply,
   );
   const { order, placement, backfill, preempt } = form.elements;
@@ -81,10 +81,10 @@ function fill(form, policy, renew) {
       preempt: preempt.checked,
     };
     const question = `${orders[wanted.order]}: change the policy?`;
-    if (!(await confirmed(question, consequence(policy), 'Change it'))) return;
+    if (!(await confirmed(question, consequence(policy), 'Change policy'))) return;
     try {
       fill(form, await post(path('policy', wanted)), renew);
-      say('The new policy applies.');
+      say('Policy changed.');
       await renew();
     } catch (error) {
       say(error.message);
@@ -102,7 +102,7 @@ function tick(name, text, checked) {
 }
 
 function consequence({ terms, shares }) {
-  const applies = 'It applies at once, also to tasks that wait already.';
+  const applies = 'The new policy also applies to tasks that are already waiting.';
   const lost = 'The criteria and shares set with `reeve policy set` will be lost.';
   // Criteria can only be given on the command line, and do not outlive a new policy.
   const loses = terms.length > 1 || terms.some((term) => term.label) || Object.keys(shares).length;

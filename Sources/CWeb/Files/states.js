@@ -23,6 +23,7 @@ const marks = {
   completed: 'M2 6.5l2.8 2.8L10 3.5',
   failed: 'M2.8 2.8l6.4 6.4M9.2 2.8L2.8 9.2',
   cancelled: 'M2.5 6h7',
+  skipped: 'M2.5 3l3 3-3 3M6.5 3l3 3-3 3',
 };
 
 // A shape for each state, for people who cannot tell the colours apart.
@@ -42,6 +43,13 @@ export function endedOf(counts) {
   return counts.completed + counts.failed + counts.cancelled;
 }
 
+// The API counts skipped tasks as failed if a dependency failed, and otherwise as cancelled.
+export function withSkipped(job) {
+  const { skipped = 0, dependencyFailed = 0 } = job;
+  const cancelled = job.cancelled - (skipped - dependencyFailed);
+  return { ...job, skipped, failed: job.failed - dependencyFailed, cancelled };
+}
+
 // `out-of-memory` as people write it.
 export function reasonText(reason) {
   return reason.replaceAll('-', ' ');
@@ -51,8 +59,11 @@ export function badge(state, word = state) {
   return h(`span.state.${state}`, mark(state), word);
 }
 
-export function bar(counts) {
-  const parts = ['completed', 'running', 'failed', 'cancelled', 'pending'].filter((state) => counts[state]);
+// Only ended tasks fill the bar. Running ones are a thin line.
+export function bar(job) {
+  const counts = withSkipped(job);
+  const all = ['completed', 'failed', 'skipped', 'cancelled', 'running', 'pending'];
+  const parts = all.filter((state) => counts[state]);
   const text = parts.map((state) => `${count(counts[state])} ${state}`).join(', ');
   return h(
     'span.bar',

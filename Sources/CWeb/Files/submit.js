@@ -9,12 +9,12 @@ const fields = [
     name: 'command',
     label: 'Command',
     hint: 'sort in.txt | uniq > out.txt',
-    help: 'A shell runs it. In an array, $REEVE_ARRAY_INDEX is the index of the task.',
+    help: 'A shell command. In an array, $REEVE_ARRAY_INDEX is the index of the task.',
     key: 'tasks[0].command',
     large: true,
   },
   { name: 'name', label: 'Name', hint: 'nightly', key: 'name' },
-  { name: 'cpus', label: 'Cpus', hint: '1', help: 'For example 2 or 0.5.', key: 'tasks[0].cpus' },
+  { name: 'cpus', label: 'CPUs', hint: '1', help: 'For example 2 or 0.5.', key: 'tasks[0].cpus' },
   {
     name: 'memory',
     label: 'Memory',
@@ -32,9 +32,9 @@ const fields = [
   { name: 'array', label: 'Array', hint: '0-99', help: 'One task for each index.', key: 'tasks[0].array' },
   {
     name: 'after',
-    label: 'After',
+    label: 'Dependencies',
     hint: '12, nightly',
-    help: 'Jobs that have to complete first.',
+    help: 'Jobs that must complete first.',
     key: 'tasks[0].after',
   },
 ];
@@ -42,7 +42,7 @@ const fields = [
 const fileField = {
   name: 'file',
   label: 'Job file',
-  help: 'YAML or JSON. A task waits for those that its `after` names.',
+  help: 'YAML or JSON. List the dependencies of a task in its key "after".',
   large: true,
   rows: 14,
 };
@@ -64,7 +64,7 @@ export default function show(page) {
   const file = field(fileField);
   file.querySelector('textarea').value = example;
   const one = h('div.fields', fields.map(field));
-  const form = h('form.submit', one, file, general, h('button.primary', 'Submit'));
+  const form = h('form.submit', one, file, general, h('button.primary', 'Submit job'));
   const same = () => {
     if (isFile()) {
       const options = '--data-binary @job.yaml -H "Content-Type: application/yaml" ';
@@ -84,7 +84,7 @@ export default function show(page) {
   };
   const tabs = h(
     'nav.tabs',
-    { 'aria-label': 'How' },
+    { 'aria-label': 'Kind of input' },
     h('a', { href: '/submit' }, 'One command'),
     h('a', { href: '/submit?file' }, 'Job file'),
   );

@@ -2,7 +2,7 @@
 
 import { between, clock, count, decimal, size, span } from './amounts.js';
 import { path } from './api.js';
-import { draw, fact, h, link, named, pairs, table } from './dom.js';
+import { draw, fact, h, lines, link, named, pairs, table } from './dom.js';
 import { drawExplanation } from './explain.js';
 import { labels } from './job.js';
 import { orderButtons } from './orders.js';
@@ -17,11 +17,11 @@ export default async function show(page, job, name) {
   page.title(`${job}/${name}`);
   let task = await page.get(where);
   const head = h('section.head');
-  const why = h('section.why', { 'aria-label': 'Why' });
+  const why = h('section.why', { 'aria-label': 'Reason' });
   const details = h('section');
-  const plots = h('section.plots', { hidden: true, 'aria-label': 'What it uses' });
-  const cpus = new Plot(page, 'Cpus, the last minute', usage('asked for'), decimal);
-  const memory = new Plot(page, 'Memory, the last minute', usage('asked for'), size);
+  const plots = h('section.plots', { hidden: true, 'aria-label': 'Usage' });
+  const cpus = new Plot(page, 'CPUs, last minute', usage('requested'), decimal);
+  const memory = new Plot(page, 'Memory, last minute', usage('requested'), size);
   plots.append(cpus.element, memory.element);
 
   const explain = async () => {
@@ -90,7 +90,7 @@ function drawHead(holder, task) {
       task.reason && task.reason !== 'exit-code' && ` · ${reasonText(task.reason)}`,
       end && ` · ${end}`,
     ),
-    task.message && h('p.message', named(task.message)),
+    task.message && h('p.message', lines(task.message)),
     Number.isFinite(task.progress) && progress(task),
   );
 }
@@ -118,22 +118,22 @@ function drawDetails(holder, task) {
     h('h2', 'Command'),
     isPrivate(task)
       ? h('p', 'Only the owner of the job and operators can see its command, environment and output.')
-      : h('pre', named((task.command ?? []).map(quoted).join(' '))),
+      : h('pre', lines((task.command ?? []).map(quoted).join(' '))),
     h(
       'dl',
       fact(
-        'Asks for',
-        `${count(task.cpus, 'cpu')}, ${size(task.memory)} of memory`,
+        'Requested',
+        `${count(task.cpus, 'CPU')}, ${size(task.memory)} of memory`,
         task.disk > 0 && `, ${size(task.disk)} of disk`,
-        task.time && `, ${span(task.time)} at most`,
+        task.time && `, time limit ${span(task.time)}`,
       ),
       task.started && fact(
-        'Has used',
-        `${span(task.cpuSeconds)} of cpu time, up to ${size(task.memoryPeak)} of memory, `,
+        'Used',
+        `${span(task.cpuSeconds)} of CPU time, up to ${size(task.memoryPeak)} of memory, `,
         `${size(task.readBytes)} read, ${size(task.writeBytes)} written`,
       ),
       after.length > 0 && fact(
-        'After',
+        'Dependencies',
         named(after.slice(0, 12).join(', ')),
         after.length > 12 && ` and ${count(after.length - 12)} more`,
       ),
@@ -151,7 +151,7 @@ function drawDetails(holder, task) {
 
 function attempts(history) {
   return table(
-    ['Attempt', 'Outcome', 'Node', 'Started', '#Took', 'Why there'],
+    ['Attempt', 'Outcome', 'Node', 'Started', '#Time', 'Placement'],
     history.map((one) => [
       one.attempt,
       [one.outcome, one.reason && ` (${reasonText(one.reason)})`],

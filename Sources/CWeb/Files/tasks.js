@@ -12,7 +12,8 @@ export function taskLink(task, text = task.name) {
 
 // The state, or the finer word for it where that says more.
 export function taskBadge(task) {
-  const says = ['blocked', 'assigned', 'held', 'back-off', 'skipped', 'waiting for its node'];
+  if (task.phase === 'skipped' || task.reason === 'dependency-failed') return badge('skipped');
+  const says = ['blocked', 'assigned', 'held', 'back-off', 'waiting for its node'];
   return badge(task.state, says.includes(task.phase) ? task.phase : task.state);
 }
 
@@ -26,10 +27,10 @@ const columns = [
   ['State', '8em', taskBadge],
   ['+Node', 'minmax(5em, 0.8fr)', (task) => (task.node ? link(task.node, 'nodes', task.node) : '–')],
   ['#Time', '4.5em', (task) => between(task.started, task.ended)],
-  ['+#Cpus', '4em', (task) => task.cpus],
-  ['+#Memory', '5.5em', (task) => size(task.memoryPeak || task.memory)],
-  ['+#Attempts', '5.5em', (task) => task.attempts],
-  ['+Why', 'minmax(5em, 0.8fr)', why],
+  ['++#CPUs', '4em', (task) => task.cpus],
+  ['++#Memory', '5.5em', (task) => size(task.memoryPeak || task.memory)],
+  ['++#Attempts', '5.5em', (task) => task.attempts],
+  ['+Reason', 'minmax(5em, 0.8fr)', why],
 ];
 
 export const taskColumns = [['Task', 'minmax(6em, 2fr)', (task) => taskLink(task)], ...columns];
@@ -40,7 +41,7 @@ export const taskColumnsWithJob = [
 
 export default function show(page) {
   const fields = [
-    { name: 'text', label: 'Text', hint: 'in its name' },
+    { name: 'text', label: 'Text', hint: 'in the name' },
     { name: 'reason', label: 'Reason', hint: 'exit-code' },
     { name: 'node', label: 'Node' },
     { name: 'user', label: 'User' },

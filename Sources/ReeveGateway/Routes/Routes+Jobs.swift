@@ -104,6 +104,11 @@ extension Routes {
             schema: .integer(1...1_000_000),
             summary: "Maximum number of tasks."
           ),
+          Endpoint.Parameter(
+            name: "skipped",
+            schema: .flag,
+            summary: "Use `k` for tasks whose dependency failed."
+          ),
         ],
         answer: .example([
           Field("tasks", .integer(0)), Field("from", .integer(0)), Field("states", .text("")),
@@ -112,7 +117,8 @@ extension Routes {
         let parts = try await parts(asked)
         let from = try asked.number("from", in: 0...Int.max >> 11) ?? 0
         let limit = try asked.number("limit", in: 1...1_000_000) ?? 1_000_000
-        let states = parts.flatMap(\.states.letters).dropFirst(from).prefix(limit)
+        let marksSkipped = try asked.flag("skipped")
+        let states = parts.flatMap { $0.letters(marksSkipped: marksSkipped) }.dropFirst(from).prefix(limit)
         return Content([
           Field("tasks", .integer(parts.reduce(0) { $0 + $1.layout.count })), Field("from", .integer(from)),
           Field("states", .text(String(decoding: Array(states), as: UTF8.self))),
@@ -254,6 +260,17 @@ extension TaskState {
   /// Single letters keep the response short, because a job may have a million tasks.
   fileprivate var letter: Character { Character(Unicode.Scalar(Self.letters[Int(rawValue)])) }
   fileprivate static let letters = Array("bqarsfck".utf8)
+}
+
+extension JobCopy {
+  fileprivate func letters(marksSkipped: Bool) -> [UInt8] {
+    var letters = states.letters
+    let skipped = TaskState.letters[Int(TaskState.skipped.rawValue)]
+    for range in marksSkipped ? dependencyFailures : [] {
+      letters.replaceSubrange(range, with: repeatElement(skipped, count: range.count))
+    }
+    return letters
+  }
 }
 
 extension TaskStates {

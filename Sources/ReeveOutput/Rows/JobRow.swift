@@ -27,6 +27,7 @@ package struct JobRow: Row {
       Field("signal", end.signal),
       Field("skipped", .integer(job.skipped)),
       Field("keptUntil", .time(job.keptUntil)),
+      Field("dependencyFailed", .integer(job.dependencyFailures)),
     ]
   }
 

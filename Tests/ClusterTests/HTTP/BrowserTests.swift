@@ -13,7 +13,7 @@ extension ClusterTests {
             - {id: first, command: [echo, "\e[31mred\e[0m \u202e <img src=x onerror=alert(1)>"]}
             - {id: tile, array: 0-29, command: [sh, -c, "test %{index} != 7"], after: [first]}
             - {id: last, command: ["true"], after: [tile]}
-            - {id: tidy, command: ["true"], after: [{task: tile, when: ended}]}
+            - {id: tidy, command: "true\ntrue", after: [{task: tile, when: ended}]}
           """#,
           to: "graph.yaml"
         )

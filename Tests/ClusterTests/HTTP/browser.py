@@ -55,6 +55,31 @@ class Browser:
         self.driver.save_screenshot(f"{self.folder}/{name}.png")
 
 
+def check_job_page(browser, base):
+    """The job "graph" has one failed task, and one that was skipped because of it."""
+    browser.driver.get(base + "/jobs/graph")
+    text = "document.querySelector(arguments[0]).innerText.replace(/\\s+/g, ' ').includes(arguments[1])"
+    browser.wait("skipped tasks don't count as failed", text, ".head .counts", "failed 1 skipped 1")
+    browser.wait("the task map has a legend", text, ".legend", "completed × failed skipped")
+    browser.driver.get(base + "/jobs/graph/tasks/tidy")
+    browser.wait("a command keeps its line breaks", "document.querySelector('main').innerText.includes('true\\ntrue')")
+    browser.wait("the curl line needs no editing", text, "#same", "reeve token print --header | curl -H @- http")
+
+
+def check_narrow_screens(browser, base):
+    for width in [390, 740, 820, 1100]:
+        screen = {"width": width, "height": 800, "deviceScaleFactor": 1, "mobile": False}
+        browser.driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", screen)
+        for page in ["jobs", "tasks", "queue", "nodes"]:
+            browser.driver.get(f"{base}/{page}")
+            fits = "((row) => row.scrollWidth <= row.clientWidth)(document.querySelector('.head.row'))"
+            browser.wait(f"all columns of /{page} fit in {width} pixels", fits)
+        browser.driver.get(base + "/submit")
+        top = "document.querySelector(arguments[{}]).getBoundingClientRect().top"
+        browser.wait("the tabs are above the form", f"{top.format(0)} < {top.format(1)}", ".tabs", ".submit")
+    browser.driver.execute_cdp_cmd("Emulation.clearDeviceMetricsOverride", {})
+
+
 def main(link, folder):
     base = link.split("/login")[0]
     browser = Browser(folder)
@@ -104,6 +129,9 @@ def main(link, folder):
             browser.wait(f"/{page} is there", "document.querySelector('main').innerText.length > 20")
             time.sleep(0.5)
             browser.picture(page.replace("/", "-") or "overview")
+
+        check_job_page(browser, base)
+        check_narrow_screens(browser, base)
 
         log = [line["message"] for line in driver.get_log("browser") if line["level"] == "SEVERE"]
         # Before the login, and the mistake in the form.

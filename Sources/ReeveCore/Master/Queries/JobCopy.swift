@@ -22,6 +22,12 @@ package struct JobCopy: Equatable, Sendable {
   package let labels: [TaskTemplate.Variable]
   package let layout: TaskLayout
   package let states: TaskStates
+  private let unstartedEnds: RunLengthMap<UnstartedEnd>
+
+  /// The indices of the tasks that never ran because a dependency failed. Their state is `failed`.
+  package var dependencyFailures: [Range<Int>] {
+    unstartedEnds.runs.filter { $0.value.reason == .dependencyFailed }.map(\.indices)
+  }
 
   init(_ job: Job, of whole: Job) {
     number = job.number
@@ -30,7 +36,7 @@ package struct JobCopy: Equatable, Sendable {
     spec = job.spec
     (user, labels) = (whole.spec.user, whole.spec.labels)
     layout = job.layout
-    states = job.states
+    (states, unstartedEnds) = (job.states, job.unstartedEnds)
   }
 }
 
