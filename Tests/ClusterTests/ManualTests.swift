@@ -35,6 +35,11 @@ extension ClusterTests.ParallelTests {
       #expect(!command("…", "b").expects(["b", "a"]))
       #expect(command().expects([]) && !command().expects([""]))
     }
+
+    @Test func `only the last of several progress lines counts`() {
+      #expect(command("3/3  3 completed").expects(["1/3  2 running, 1 completed", "3/3  3 completed"]))
+      #expect(!command("3/3  3 completed").expects(["3/3  3 completed", "3/3  3 failed"]))
+    }
   }
 }
 

@@ -100,7 +100,13 @@ extension Manual {
 
 extension Manual.Command {
   func expects(_ printed: [String]) -> Bool {
-    Self.match(expected.map(Self.words)[...], printed.map(Self.words)[...])
+    Self.match(expected.map(Self.words)[...], Self.withoutEarlyProgress(printed).map(Self.words)[...])
+  }
+
+  /// Keeps the last of consecutive progress lines. On a slow machine, `reeve wait` prints one every ten seconds.
+  private static func withoutEarlyProgress(_ lines: [String]) -> [String] {
+    let isProgress = lines.map { $0.prefixMatch(of: #/[\d,]+/[\d,]+  /#) != nil } + [false]
+    return lines.indices.filter { !(isProgress[$0] && isProgress[$0 + 1]) }.map { lines[$0] }
   }
 
   private static func match(_ expected: ArraySlice<String>, _ printed: ArraySlice<String>) -> Bool {
