@@ -116,18 +116,18 @@ import Testing
   }
 
   @Test func `a page token is valid for a day, and only for its listing and cluster`() throws {
-    let tokens = ListTokens(listing: [1], cluster: ClusterID(value: 1))
+    let tokens = PageTokens(listing: [1], cluster: ClusterID(value: 1))
     let position = ListPosition(key: .max, number: 42)
     let token = tokens.token(for: position, at: Self.time(10))
     #expect(try tokens.position(of: token, at: Self.time(86_410)) == position)
-    func problem(_ tokens: ListTokens, _ token: String, at seconds: Int64 = 10) -> String {
+    func problem(_ tokens: PageTokens, _ token: String, at seconds: Int64 = 10) -> String {
       #expect(throws: Refusal.self) { try tokens.position(of: token, at: Self.time(seconds)) }?.description
         ?? ""
     }
     #expect(problem(tokens, token, at: 86_411).hasPrefix("page_token: the page token is older"))
-    #expect(problem(ListTokens(listing: [2], cluster: ClusterID(value: 1)), token).contains("other filters"))
+    #expect(problem(PageTokens(listing: [2], cluster: ClusterID(value: 1)), token).contains("other filters"))
     #expect(
-      problem(ListTokens(listing: [1], cluster: ClusterID(value: 2)), token).contains("another cluster")
+      problem(PageTokens(listing: [1], cluster: ClusterID(value: 2)), token).contains("another cluster")
     )
     // The core would overflow with this number.
     #expect(

@@ -38,7 +38,7 @@ struct JobListing: ListScan {
     let order = try ListOrder.parse(request.orderBy, among: [.created, .ended], standard: Self.naturalOrder)
     var filters = request
     (filters.pageSize, filters.pageToken) = (0, "")
-    let tokens = ListTokens(
+    let tokens = PageTokens(
       listing: try "jobs".utf8 + (filters.serializedBytes() as [UInt8]),
       cluster: call.runtime.cluster
     )

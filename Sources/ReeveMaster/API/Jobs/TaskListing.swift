@@ -13,7 +13,7 @@ struct TaskListing: Sendable {
   private let order: ListOrder
   private let size: Int
   private let hasDetails: Bool
-  private let tokens: ListTokens
+  private let tokens: PageTokens
 
   /// Validates the request, except for its page token.
   init(_ request: Reeve_Api_V1_ListTasksRequest, for call: UserCall) throws {
@@ -28,7 +28,7 @@ struct TaskListing: Sendable {
     size = min(try ListLimits.pageSize(request.pageSize), hasDetails ? Self.detailedMax : .max)
     var filters = request
     (filters.pageSize, filters.pageToken, filters.includeDetails) = (0, "", false)
-    tokens = ListTokens(
+    tokens = PageTokens(
       listing: try "tasks".utf8 + (filters.serializedBytes() as [UInt8]),
       cluster: call.runtime.cluster
     )

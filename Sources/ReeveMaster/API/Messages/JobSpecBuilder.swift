@@ -137,9 +137,9 @@ extension TaskArray {
       in: 0...Int32(Limits.arrayIndex),
       field: "array.max_parallel"
     )
-    self.init(entry: entry, runs: [], parallel: UInt32(parallel), values: PackedStrings(spec.values))
-    guard !spec.indices.isEmpty else {
-      guard count > 0 || !values.isEmpty else {
+    var parsed: (runs: [IndexRun], parallel: UInt32) = ([], 0)
+    if spec.indices.isEmpty {
+      guard count > 0 || !spec.values.isEmpty else {
         throw Refusal(
           .invalid,
           field: "array",
@@ -147,16 +147,16 @@ extension TaskArray {
           hint: "set count, indices or values"
         )
       }
-      runs = [IndexRun(first: 0, count: count > 0 ? UInt32(count) : UInt32(values.count))]
-      return
+      parsed.runs = [IndexRun(first: 0, count: count > 0 ? UInt32(count) : UInt32(spec.values.count))]
+    } else {
+      guard count == 0 else { throw .both("array.indices", and: "array.count") }
+      parsed = try Self.parse(spec.indices, field: "array.indices")
     }
-    guard count == 0 else { throw .both("array.indices", and: "array.count") }
-    let parsed = try Self.parse(spec.indices, field: "array.indices")
     guard parsed.parallel == 0 || parallel == 0 else {
       throw .both("array.max_parallel", and: "% in array.indices")
     }
-    runs = parsed.runs
-    self.parallel = max(self.parallel, parsed.parallel)
+    let limit = max(UInt32(parallel), parsed.parallel)
+    self.init(entry: entry, runs: parsed.runs, parallel: limit, values: PackedStrings(spec.values))
   }
 }
 

@@ -5,7 +5,7 @@ package import ReeveRuntime
 ///
 /// A token contains a position, so the master keeps no state, and tokens survive a change of leader. They grant no
 /// rights. Their checksum only detects mistakes.
-package struct ListTokens: Sendable {
+package struct PageTokens: Sendable {
   /// Tokens expire, so that a later version can change their format.
   private static let lifetime = TimeSpan.seconds(86_400)
 
