@@ -128,7 +128,7 @@ extension ClusterTests.ParallelTests {
     }
 
     private func checkRunningTask(_ api: JobAPI) async throws {
-      try await api.create("'jobFile': '{id: busy, tasks: [{command: echo up && sleep 300}]}'")
+      try await api.create("'jobFile': 'id: busy\\ntasks: [{command: echo up && sleep 300}]'")
       let task = "'jobId': 'busy', 'taskId': '0'"
       async let followed = api.output("\(task), 'follow': true")
       try await waitUntil("the task has written its line") { try await api.output(task) == "up\n" }
