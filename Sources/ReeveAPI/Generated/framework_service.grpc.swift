@@ -80,6 +80,7 @@ extension Reeve_Api_V1_FrameworkService {
         /// > 
         /// > The status of the call tells you how to continue:
         /// > - UNAVAILABLE: the leader has changed. Subscribe again with the same ID, and send your demand again.
+        /// > - DEADLINE_EXCEEDED: you sent nothing for ten seconds. Continue in the same way.
         /// > - ABORTED: the framework was torn down or removed, a newer session has its ID, or the ID belongs to
         /// >   another job or user. Don't subscribe again.
         /// > - INVALID_ARGUMENT: the first request wasn't a valid `subscribe`, or a request had a field or an enum value that
@@ -144,6 +145,7 @@ extension Reeve_Api_V1_FrameworkService {
         /// > 
         /// > The status of the call tells you how to continue:
         /// > - UNAVAILABLE: the leader has changed. Subscribe again with the same ID, and send your demand again.
+        /// > - DEADLINE_EXCEEDED: you sent nothing for ten seconds. Continue in the same way.
         /// > - ABORTED: the framework was torn down or removed, a newer session has its ID, or the ID belongs to
         /// >   another job or user. Don't subscribe again.
         /// > - INVALID_ARGUMENT: the first request wasn't a valid `subscribe`, or a request had a field or an enum value that
@@ -198,6 +200,7 @@ extension Reeve_Api_V1_FrameworkService.ClientProtocol {
     /// > 
     /// > The status of the call tells you how to continue:
     /// > - UNAVAILABLE: the leader has changed. Subscribe again with the same ID, and send your demand again.
+    /// > - DEADLINE_EXCEEDED: you sent nothing for ten seconds. Continue in the same way.
     /// > - ABORTED: the framework was torn down or removed, a newer session has its ID, or the ID belongs to
     /// >   another job or user. Don't subscribe again.
     /// > - INVALID_ARGUMENT: the first request wasn't a valid `subscribe`, or a request had a field or an enum value that
@@ -246,6 +249,7 @@ extension Reeve_Api_V1_FrameworkService.ClientProtocol {
     /// > 
     /// > The status of the call tells you how to continue:
     /// > - UNAVAILABLE: the leader has changed. Subscribe again with the same ID, and send your demand again.
+    /// > - DEADLINE_EXCEEDED: you sent nothing for ten seconds. Continue in the same way.
     /// > - ABORTED: the framework was torn down or removed, a newer session has its ID, or the ID belongs to
     /// >   another job or user. Don't subscribe again.
     /// > - INVALID_ARGUMENT: the first request wasn't a valid `subscribe`, or a request had a field or an enum value that

@@ -100,7 +100,11 @@ extension Refusal {
     let renamed =
       switch parent {
       case "subscribe": renaming(["framework": "framework_id", "name": "display_name"])
-      case "set_demand": renaming(["shapes": "demands", "shape": "resources", "racks": "preferred_racks"])
+      case "set_demand":
+        renaming([
+          "shapes": "demands", "shape": "resources", "racks": "preferred_racks", "cpus": "resources.cpus",
+          "memory": "resources.memory_bytes", "disk": "resources.disk_bytes",
+        ])
       case "accept" where field.hasPrefix("tasks["): withSpecField
       case "accept", "decline":
         renaming([
