@@ -297,6 +297,8 @@ extension Reeve_Api_V1_JobService {
         /// > Source IDL Documentation:
         /// >
         /// > Adds tasks to a job that was created with `open`. They can depend on the earlier tasks of the job.
+        /// > 
+        /// > Only the owner can add tasks, because they run under the owner's account.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_AddTasksRequest` message.
@@ -661,6 +663,8 @@ extension Reeve_Api_V1_JobService {
         /// > Source IDL Documentation:
         /// >
         /// > Adds tasks to a job that was created with `open`. They can depend on the earlier tasks of the job.
+        /// > 
+        /// > Only the owner can add tasks, because they run under the owner's account.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_AddTasksRequest` message.
@@ -1104,6 +1108,8 @@ extension Reeve_Api_V1_JobService.ClientProtocol {
     /// > Source IDL Documentation:
     /// >
     /// > Adds tasks to a job that was created with `open`. They can depend on the earlier tasks of the job.
+    /// > 
+    /// > Only the owner can add tasks, because they run under the owner's account.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Reeve_Api_V1_AddTasksRequest` message.
@@ -1500,6 +1506,8 @@ extension Reeve_Api_V1_JobService.ClientProtocol {
     /// > Source IDL Documentation:
     /// >
     /// > Adds tasks to a job that was created with `open`. They can depend on the earlier tasks of the job.
+    /// > 
+    /// > Only the owner can add tasks, because they run under the owner's account.
     ///
     /// - Parameters:
     ///   - message: request message to send.

@@ -1,0 +1,139 @@
+"""A client of the public API that knows only what server reflection tells it. Messages are dictionaries."""
+import functools
+import os
+import queue
+import time
+from pathlib import Path
+
+import grpc
+from google.protobuf import descriptor_pool, json_format, message_factory
+from grpc_reflection.v1alpha.proto_reflection_descriptor_database import ProtoReflectionDescriptorDatabase
+
+OPERATOR = os.environ["API_TOKEN"]
+# Only a hanging test reaches this time, in seconds.
+PATIENCE = 180
+
+
+def connect(token: str | None = OPERATOR, address: str = os.environ["API_ADDRESS"]) -> grpc.Channel:
+    credentials = grpc.ssl_channel_credentials(Path(os.environ["API_CA_FILE"]).read_bytes())
+    if token:
+        credentials = grpc.composite_channel_credentials(credentials, grpc.access_token_call_credentials(token))
+    options = [("grpc.ssl_target_name_override", "reeve"), ("grpc.use_local_subchannel_pool", 1)]
+    return grpc.secure_channel(address, credentials, options)
+
+
+@functools.cache
+def methods() -> dict:
+    """The descriptors of all public methods, by names such as `GetJob`."""
+    database = ProtoReflectionDescriptorDatabase(connect())
+    pool = descriptor_pool.DescriptorPool(database)
+    services = [pool.FindServiceByName(name) for name in database.get_services() if name.startswith("reeve.")]
+    found = [method for service in services for method in service.methods]
+    assert len({method.name for method in found}) == len(found), "two methods have the same name"
+    return {method.name: method for method in found}
+
+
+def until(condition):
+    """Waits until `condition` returns a true value, and returns that."""
+    end = time.monotonic() + PATIENCE
+    while not (value := condition()):
+        assert time.monotonic() < end, "the condition never came true"
+        time.sleep(0.05)
+    return value
+
+
+def reason(error: grpc.RpcError) -> tuple[str, str, str]:
+    """The name of the gRPC code, Reeve's code and the field."""
+    trailers = dict(error.trailing_metadata() or ())
+    return error.code().name, trailers.get("reeve-code", ""), trailers.get("reeve-field", "")
+
+
+class Client:
+    """`client.GetNode(node="a")` returns the first response. Fields with default values are left out."""
+
+    def __init__(self, token: str | None = OPERATOR, address: str = os.environ["API_ADDRESS"]):
+        self.token = token
+        self.channel = connect(token, address)
+
+    def stream(self, name: str, requests):
+        method = methods()[name]
+        request, response = (message_factory.GetMessageClass(each) for each in (method.input_type, method.output_type))
+        return self.channel.stream_stream(
+            f"/{method.containing_service.full_name}/{name}",
+            lambda fields: json_format.ParseDict(fields, request()).SerializeToString(),
+            lambda data: json_format.MessageToDict(response.FromString(data), preserving_proto_field_name=True),
+        )(iter(requests), timeout=PATIENCE)
+
+    def call(self, name: str, /, **fields) -> dict:
+        responses = self.stream(name, [fields])
+        if not methods()[name].server_streaming:
+            return list(responses)[0]
+        try:
+            return next(responses)
+        finally:
+            responses.cancel()
+
+    def __getattr__(self, name: str):
+        return functools.partial(self.call, name)
+
+    def failure(self, name: str, /, **fields) -> tuple[str, str, str]:
+        try:
+            response = self.call(name, **fields)
+        except grpc.RpcError as error:
+            return reason(error)
+        raise AssertionError(f"{name} accepted {fields} and returned {response}")
+
+    def login(self, user: str, level: str) -> "Client":
+        return Client(self.CreateToken(user=user, access_level=f"ACCESS_LEVEL_{level}")["secret"])
+
+
+class Session:
+    """A framework's session. It answers heartbeats while it waits for an event."""
+
+    def __init__(self, client: Client, **subscription):
+        self.requests = queue.SimpleQueue()
+        self.responses = client.stream("OpenSession", iter(self.requests.get, None))
+        self.unread = []
+        self.serial = 0
+        self.send(subscribe=subscription)
+
+    def send(self, **request):
+        self.requests.put(request)
+
+    def next(self, kind: str) -> dict:
+        """Returns the oldest unread event of a kind."""
+        while not (found := [event for event in self.unread if kind in event]):
+            event = next(self.responses)
+            if "heartbeat" in event:
+                self.send(heartbeat={})
+            self.unread.append(event)
+        self.unread.remove(found[0])
+        return found[0][kind]
+
+    def ask(self, **request) -> dict:
+        """Sends a request, and returns its reply without the serial."""
+        self.serial += 1
+        self.send(serial=self.serial, **request)
+        reply = self.next("reply")
+        assert reply.pop("serial", None) == str(self.serial), reply
+        return reply
+
+    def update(self, task_id: str, state: str | None) -> dict:
+        """Reads updates until a task has a state."""
+        while True:
+            for update in self.next("updates")["updates"]:
+                if update["task_id"] == task_id and update.get("state") == (state and f"TASK_STATE_{state}"):
+                    return update
+
+    def end(self) -> tuple[str, str, str]:
+        """Waits until the master ends the session with an error."""
+        try:
+            self.next("nothing")
+        except grpc.RpcError as error:
+            return reason(error)
+        finally:
+            self.close()
+
+    def close(self):
+        self.requests.put(None)
+        self.responses.cancel()

@@ -1,0 +1,181 @@
+"""Calls every public method with every access level and without a token, with gRPC and with HTTP."""
+import getpass
+import json
+import os
+import unittest
+from http.client import HTTPConnection
+from urllib.parse import urlencode
+
+import grpc
+from google.protobuf import message_factory
+from reflected import PATIENCE, Client, Session, methods, reason, until
+
+# The viewer has the owner's name. The other user doesn't own the jobs.
+ANONYMOUS, VIEWER, OTHER, OWNER, OPERATOR = range(5)
+
+HELD = {"hold": True, "tasks": [{"command": ["true"]}]}
+DONE = {"job_id": "done"}
+DONE_TASK = {"job_id": "done", "task_id": "task"}
+WAITING = {"job_id": "waiting"}
+SELECTED = {"selectors": [WAITING]}
+
+# For each method: the least rank, a request, and the error code for callers of that rank. Empty: the call succeeds.
+CALLS = {
+    "CreateJob": (OTHER, {"spec": HELD}, ""),
+    "CreateJobFromStream": (OTHER, {"spec": HELD, "last": True}, ""),
+    "AddTasks": (OWNER, {"job_id": "open", **HELD}, ""),
+    "GetJob": (VIEWER, DONE, ""),
+    "ListJobs": (VIEWER, {}, ""),
+    "WatchJob": (VIEWER, DONE, ""),
+    "CancelJob": (OWNER, DONE, ""),
+    "RetryJob": (OWNER, WAITING, ""),
+    "HoldJob": (OWNER, WAITING, ""),
+    "ReleaseJob": (OWNER, WAITING, ""),
+    "UpdateJob": (OWNER, {**WAITING, "priority": 1}, ""),
+    "CloseJob": (OWNER, {"job_id": "closing"}, ""),
+    "DeleteJob": (OWNER, {"job_id": "busy"}, "conflict"),
+    "GetTask": (VIEWER, DONE_TASK, ""),
+    "ListTasks": (VIEWER, DONE, ""),
+    "StreamTasks": (VIEWER, DONE, ""),
+    "WatchTasks": (VIEWER, DONE, ""),
+    "StreamLogs": (OWNER, DONE_TASK, ""),
+    "ExplainTask": (VIEWER, DONE_TASK, ""),
+    "ResizeTask": (OWNER, {"job_id": "busy", "task_id": "task", "cpus": 0.5}, ""),
+    "CancelTasks": (OWNER, {"selectors": [DONE]}, ""),
+    "RetryTasks": (OWNER, SELECTED, ""),
+    "HoldTasks": (OWNER, SELECTED, ""),
+    "ReleaseTasks": (OWNER, SELECTED, ""),
+    "UpdateTasks": (OWNER, {**SELECTED, "priority": 2}, ""),
+    "GetNode": (VIEWER, {"node": "node-0"}, ""),
+    "ListNodes": (VIEWER, {}, ""),
+    "DrainNodes": (OPERATOR, {"nodes": ["none"]}, "not-found"),
+    "ResumeNodes": (OPERATOR, {"nodes": ["node-0"]}, ""),
+    "MoveNodes": (OPERATOR, {"nodes": ["node-0"], "as_labelled": True}, ""),
+    "RemoveNode": (OPERATOR, {"node": "none"}, "not-found"),
+    "ForgetNode": (OPERATOR, {"node": "none"}, "not-found"),
+    "ListRacks": (VIEWER, {}, ""),
+    "MoveRack": (OPERATOR, {"rack": "none", "address": "127.0.0.1:1"}, "not-found"),
+    "GetVersion": (VIEWER, {}, ""),
+    "GetCaller": (VIEWER, {}, ""),
+    "GetOverview": (VIEWER, {}, ""),
+    "WatchOverview": (VIEWER, {}, ""),
+    "GetQueue": (VIEWER, {}, ""),
+    "GetPolicy": (VIEWER, {}, ""),
+    "SetPolicy": (OPERATOR, {"policy": {"placement": "PLACEMENT_RULE_PACK"}}, ""),
+    "ListRoles": (VIEWER, {}, ""),
+    "UpdateRole": (OPERATOR, {"role": "tested", "weight": 2}, ""),
+    "ResetRole": (OPERATOR, {"role": "none"}, "not-found"),
+    "ListUsers": (VIEWER, {}, ""),
+    "ListFrameworks": (VIEWER, {}, ""),
+    # The owner of the job is checked first. The job isn't a framework.
+    "RemoveFramework": (OWNER, {"framework_id": "done"}, "not-found"),
+    "ListOffers": (VIEWER, {}, ""),
+    "ListMasters": (VIEWER, {}, ""),
+    "PromoteMaster": (OPERATOR, {"address": "127.0.0.1:1"}, "not-found"),
+    "CreateToken": (OPERATOR, {"user": "nobody"}, ""),
+    "CreateInvitation": (OPERATOR, {}, ""),
+    "ListTokens": (OPERATOR, {}, ""),
+    "RevokeToken": (OPERATOR, {"token_id": "0000000000000001"}, "not-found"),
+    # Without a subscription, the master rejects the session after it has checked the level.
+    "OpenSession": (OTHER, {"heartbeat": {}}, "invalid"),
+}
+
+
+def is_admitted(name: str, rank: int) -> bool:
+    # Added tasks run under the owner's account, so not even an operator can add some.
+    return rank == OWNER if name == "AddTasks" else rank >= CALLS[name][0]
+
+
+def http_rule(method):
+    """The method's option `http`. None: the method has none."""
+    option = method.containing_service.file.pool.FindExtensionByName("reeve.api.v1.http")
+    options = message_factory.GetMessageClass(option.containing_type)
+    message_factory.GetMessageClass(option.message_type)
+    rule = options.FromString(method.GetOptions().SerializeToString()).Extensions[option]
+    return rule if rule.WhichOneof("pattern") else None
+
+
+def request_http(rule, fields: dict, token: str | None) -> tuple[int, str]:
+    """Returns the status and the error code."""
+    verb = rule.WhichOneof("pattern")
+    template = getattr(rule, verb)
+    rest = {name: value for name, value in fields.items() if f"{{{name}}}" not in template}
+    path = template.format(**fields) + (f"?{urlencode(rest)}" if rest and not rule.body else "")
+    body = json.dumps(rest if rule.body == "*" else rest[rule.body]) if rule.body else None
+    connection = HTTPConnection(os.environ["API_URL"].removeprefix("http://"), timeout=PATIENCE)
+    try:
+        connection.request(verb.upper(), path, body, {"Authorization": f"Bearer {token}"} if token else {})
+        response = connection.getresponse()
+        return response.status, "" if response.status == 200 else json.load(response)["code"]
+    finally:
+        connection.close()
+
+
+class AccessTests(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        me, admin = getpass.getuser(), Client()
+        logins = [(me, "VIEWER"), ("nobody", "USER"), (me, "USER"), ("daemon", "OPERATOR")]
+        cls.clients = [Client(None)] + [admin.login(*each) for each in logins]
+        owner = cls.clients[OWNER]
+        for job_id, spec in {
+            "done": {"tasks": [{"task_id": "task", "command": ["echo", "hunter2"], "env": {"A": "hunter2"}}]},
+            "busy": {"tasks": [{"task_id": "task", "command": ["sleep", "3000"], "cpus": 0.5}]},
+            "waiting": {"tasks": [{"command": ["true"], "dependencies": [{"job_id": "busy"}]}]},
+            "open": {"open": True},
+            "closing": {"open": True},
+        }.items():
+            owner.CreateJob(job_id=job_id, spec=spec)
+        for job_id, state in [("done", "COMPLETED"), ("busy", "RUNNING")]:
+            until(lambda: owner.GetJob(job_id=job_id)["state"] == f"JOB_STATE_{state}")
+
+    def test_each_method_has_a_call(self):
+        self.assertEqual(sorted(methods()), sorted(CALLS), "add each new method to CALLS")
+
+    def test_grpc_admits_exactly_the_right_callers(self):
+        for rank, client in enumerate(self.clients):
+            for name, (_, fields, code) in CALLS.items():
+                with self.subTest(method=name, rank=rank):
+                    try:
+                        client.call(name, **fields)
+                        found = ("OK", "")
+                    except grpc.RpcError as error:
+                        found = reason(error)[:2]
+                    if is_admitted(name, rank):
+                        self.assertEqual((found[0] == "OK", found[1]), (not code, code))
+                    else:
+                        self.assertEqual(found, ("PERMISSION_DENIED" if rank else "UNAUTHENTICATED", "denied"))
+
+    def test_http_admits_exactly_the_right_callers(self):
+        for name, (_, fields, code) in CALLS.items():
+            rule = http_rule(methods()[name])
+            self.assertEqual(rule is None, methods()[name].client_streaming, name)
+            for rank, client in enumerate(self.clients if rule else []):
+                with self.subTest(method=name, rank=rank):
+                    found = request_http(rule, fields, client.token)
+                    if is_admitted(name, rank):
+                        self.assertEqual(found, ({"": 200, "not-found": 404, "conflict": 409}[code], code))
+                    else:
+                        self.assertEqual(found, (403 if rank else 401, "denied"))
+
+    def test_only_the_owner_and_operators_see_commands(self):
+        for rank in [VIEWER, OTHER, OWNER, OPERATOR]:
+            for name, fields in [
+                ("GetTask", DONE_TASK),
+                *[(name, {**DONE, "include_details": True}) for name in ["ListTasks", "StreamTasks", "WatchTasks"]],
+            ]:
+                with self.subTest(method=name, rank=rank):
+                    self.assertEqual("hunter2" in str(self.clients[rank].call(name, **fields)), rank >= OWNER)
+            found = self.clients[rank].ListTasks(text="hunter2")
+            self.assertEqual(bool(found.get("tasks")), rank >= OWNER, rank)
+
+    def test_a_framework_belongs_to_its_owner(self):
+        own = Session(self.clients[OWNER], framework_id="owned", failover_timeout="3000s")
+        self.addCleanup(own.close)
+        own.next("subscribed")
+        other = self.clients[OTHER]
+        self.assertEqual(Session(other, framework_id="owned").end(), ("ABORTED", "denied", "subscribe.framework_id"))
+        denied = ("PERMISSION_DENIED", "denied", "framework_id")
+        self.assertEqual(other.failure("RemoveFramework", framework_id="owned"), denied)
+        self.assertEqual(self.clients[OWNER].RemoveFramework(framework_id="owned"), {})
+        self.assertEqual(own.end()[0], "ABORTED")

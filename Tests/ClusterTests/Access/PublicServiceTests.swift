@@ -1,0 +1,39 @@
+import Foundation
+import Testing
+
+extension ClusterTests.ParallelTests {
+  /// Runs the parts of `Tests/APITests/run` whose client finds the methods by server reflection.
+  @Suite("Public services", .timeLimit(.minutes(10))) struct PublicServiceTests {
+    @Test func `each public method admits exactly the right callers`() async throws {
+      try await TemporaryCluster.run(nodes: 1) { try await $0.expectSuccess(ofAPITests: "access") }
+    }
+
+    @Test func `standard clients check health, run frameworks and manage the cluster`() async throws {
+      try await TemporaryCluster.run(nodes: 3, racks: 2) { cluster in
+        // The last part removes a node.
+        for part in ["discovery", "frameworks", "cluster"] {
+          try await cluster.expectSuccess(ofAPITests: part)
+        }
+      }
+    }
+  }
+}
+
+extension ClusterTests {
+  @Suite("Public services of a standby", .timeLimit(.minutes(10))) struct PublicStandbyTests {
+    @Test func `health checks and frameworks follow a change of the leader`() async throws {
+      try await TemporaryCluster.prepare { cluster in
+        try await cluster.start("--masters", "2")
+        try await cluster.expectSuccess(ofAPITests: "standby")
+      }
+    }
+  }
+}
+
+extension TemporaryCluster {
+  fileprivate func expectSuccess(ofAPITests part: String) async throws {
+    let script = URL(filePath: #filePath + "/../../../APITests/run").standardized.path
+    let ended = try await shell("'\(script)' \(part)", within: .seconds(500))
+    #expect(ended.status == 0, "\(part): \(ended.stderr.suffix(8_000))")
+  }
+}
