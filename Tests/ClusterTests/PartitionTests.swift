@@ -41,7 +41,7 @@ extension ClusterTests {
         #expect(cluster.lines("ran").count <= 908, "\(cluster.lines("ran").count)")
         for (role, process) in processes {
           let lines = process.stderr.split(separator: "\n")
-          let tries = lines.count { $0.contains("again in") || $0.contains("ended") || $0.contains("opens") }
+          let tries = lines.count { $0.contains("disconnected") || $0.contains("stream closed") }
           #expect(tries < 150, "\(role) said \(tries) times that it lost or opened something")
         }
       }

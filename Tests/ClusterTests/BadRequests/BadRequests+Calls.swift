@@ -138,7 +138,7 @@ extension BadRequest {
     forget("a node that there is not", .notFound, "\"nobody\"", "reeve nodes", node: "nobody"),
     forget("a node that is not lost", .conflict, #""node-0" isn't lost"#, node: "node-0"),
     logs("output of nothing", .invalid, "job", "no job given"),
-    logs("output of a task of no job", .invalid, "job", "no job", task: "a"),
+    logs("output of a task of no job", .invalid, "job", "without a job", task: "a"),
     logs("output of a job that is none", .invalid, "job", "\"a/b\"", job: "a/b"),
     logs("output of a job that there is not", .notFound, "job", "\"nothing\"", job: "nothing"),
     logs("output of several tasks", .invalid, "task", "3 tasks", job: "good", task: "c"),
