@@ -78,7 +78,7 @@ private final class Audience: Sendable {
 
   init(_ cluster: BenchCluster, _ topics: [String], _ ages: Ages) async throws {
     guard let master = try await cluster.client.masters().first else {
-      throw Refusal(.unavailable, "No master leads.")
+      throw Refusal(.unavailable, "no leader found")
     }
     let address = try Address(parsing: master.http)
     let token = try Token.read(cluster.variables["REEVE_TOKEN_FILE"] ?? "")

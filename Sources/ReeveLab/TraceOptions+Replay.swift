@@ -26,7 +26,7 @@ extension TraceOptions {
     let rooms = try nodes.map { try self.rooms($0, cores: cores, racks: racks ?? 1) }
     trace.fit(cores: cores, nodes: rooms)
     guard !trace.jobs.isEmpty else {
-      throw Refusal(.invalid, "no job of \(log.quoted) fits on \(cores) cores", hint: "use a larger --cores")
+      throw Refusal(.invalid, "no job of \(log.quoted) fits on \(cores) CPUs", hint: "use a larger --cores")
     }
     let replay = TraceReplay(
       trace,
@@ -53,8 +53,8 @@ extension TraceOptions {
       throw Refusal(
         .invalid,
         field: "nodes",
-        "\(cores) cores can't be spread evenly over \(nodes) nodes",
-        hint: "use a number of nodes that divides the cores"
+        "\(cores) CPUs can't be spread evenly over \(nodes) nodes",
+        hint: "use a number of nodes that divides the CPUs"
       )
     }
     let node = Resources(cpuMillis: Int64(cores / nodes) * 1_000, memory: memory ?? 0)

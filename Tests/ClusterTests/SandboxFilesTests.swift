@@ -43,7 +43,7 @@ extension ClusterTests.ParallelTests {
           let none = try await cluster.reeve(verb, "none")
           #expect(none.status == 4 && none.stderr.contains("none/sh has no files"), "\(none)")
           let missing = try await cluster.reeve(verb, "some", "nothing")
-          #expect(missing.status == 4 && missing.stderr.contains("\"nothing\" is not there"), "\(missing)")
+          #expect(missing.status == 4 && missing.stderr.contains("\"nothing\" not found"), "\(missing)")
           let held = try await cluster.reeve(verb, "held")
           #expect(held.status == 6 && held.stderr.contains("hasn't started"), "\(held)")
         }

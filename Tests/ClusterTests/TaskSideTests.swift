@@ -111,7 +111,7 @@ extension ClusterTests.ParallelTests {
           try Data().write(to: URL(filePath: "\(cluster.directory)/go"))
           #expect(try await cluster.reeve("wait", "-q", "feed").status != 0)
         }
-        #expect(try await cluster.reeve("logs", "feed", "--stderr").stdout.contains(#""nix" is not there"#))
+        #expect(try await cluster.reeve("logs", "feed", "--stderr").stdout.contains(#""nix" not found"#))
       }
     }
   }

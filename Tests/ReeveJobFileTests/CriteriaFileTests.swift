@@ -36,7 +36,7 @@ import Testing
   @Test(arguments: [
     (
       "terms: [{term: sise}]", "terms[0].term",
-      #"line 1, column 16: unknown term "sise"; did you mean "size"?"#, "fairShare"
+      #"line 1, column 16: unknown term "sise"; did you mean "size"?"#, "size"
     ),
     (
       "terms: [{term: age}, {term: size, per: 0}]", "terms[1].per",
@@ -47,10 +47,10 @@ import Testing
     ("terms: [{term: age, per: -1h}]", "terms[0].per", "\"-1h\" is negative", "1h30m"),
     ("shares: {ada: 0}", "shares.ada", "line 1, column 15: the value can't be 0", "such as 2"),
     ("shares: {ada: -1}", "shares.ada", "-1.0 is out of range", "from 0.000000001"),
-    ("terms: []", "terms", "line 1, column 8: there are 0 terms", "1 to 64"),
+    ("terms: []", "terms", "line 1, column 8: invalid number of terms (0)", "1 to 64"),
     ("terms: [{}]", "terms[0]", "invalid value", "{label: team}"),
     ("terms: [{term: age, label: x}]", "terms[0]", "invalid value", "either"),
-    ("terms: [{term: age, wieght: 1}]", "terms[0].wieght", #"did you mean "weight"?"#, "per"),
+    ("terms: [{term: age, wieght: 1}]", "terms[0].wieght", #"did you mean "weight"?"#, "unknown key"),
     ("terms: [{term: age, weight: heavy}]", "terms[0].weight", #"invalid value "heavy""#, "a number"),
     ("terms: [{term: age, weight: 1e300}]", "terms[0].weight", "out of range", "1000000000"),
     ("terms: [{term: age, values: {a: 1}}]", "terms[0].values", "only a label", "leave it out"),

@@ -52,10 +52,10 @@ import Testing
   }
 
   @Test(arguments: [
-    ("1 2 3\n", "", "line 1: found 3 columns", "here are 3"),
+    ("1 2 3\n", "", "line 1: found 3 columns", "has 18"),
     (line() + line([4: "ten"]), "run time", #"line 2, column 4: invalid number "ten""#, "-1"),
-    (line([2: "nan"]), "submit time", "line 1, column 2: \"nan\"", "-1"),
-    (line([9: "1e30"]), "requested time", "line 1, column 9: \"1e30\"", "billion"),
+    (line([2: "nan"]), "submit time", "line 1, column 2: invalid number \"nan\"", "-1"),
+    (line([9: "1e30"]), "requested time", "line 1, column 9: invalid number \"1e30\"", "billion"),
   ])
   func `an invalid job log is refused with its line and column`(
     text: String,
@@ -69,7 +69,7 @@ import Testing
     } catch {
       let refusal = error as? Refusal
       #expect(refusal?.code == .syntax && refusal?.field == field)
-      #expect(refusal?.message.contains(position) == true && refusal?.message.contains(right) == true)
+      #expect(refusal?.text.contains(position) == true && refusal?.text.contains(right) == true)
     }
   }
 

@@ -31,7 +31,7 @@ struct RefusalTests {
   @Test func `packed lists whose ends decrease or are out of range are refused`() {
     var wire = launchColumns
     wire.names.ends = [2, 1]
-    #expect(refusal { try LaunchBatch(wire: wire) } == "names.ends[1]: falls from 2 to 1")
+    #expect(refusal { try LaunchBatch(wire: wire) } == "names.ends[1]: decreases from 2 to 1")
     wire.names.ends = [1, 3]
     #expect(refusal { try LaunchBatch(wire: wire) } == "names.ends: the last value is 3, but the count is 2")
     wire = launchColumns
@@ -72,7 +72,7 @@ struct RefusalTests {
       (
         "names: found 2 entries, but the first column has 3", { $0.names = .init(PackedStrings(["a", "b"])) }
       ),
-      ("names.ends[1]: falls from 2 to 1", { $0.names.ends = [2, 1, 6] }),
+      ("names.ends[1]: decreases from 2 to 1", { $0.names.ends = [2, 1, 6] }),
       ("kinds: missing, although the message has tasks", { $0.kinds = [] }),
       (
         "kinds[0].resources.memory: -1 is not between 0 and 1152921504606846976",

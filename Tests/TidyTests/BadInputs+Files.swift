@@ -5,7 +5,7 @@ extension BadInput {
   static let inJobFiles: [BadInput] = [
     .job("tasks: [", 2, "line 1, column 9", "expected a value"),
     .job([0xff, 0xfe, 0x00], "UTF-16", 2, ["line 1, column 1", "UTF-8"]),
-    .job(String(repeating: "[", count: 100_000), 2, "nested more than 100 deep"),
+    .job(String(repeating: "[", count: 100_000), 2, "nested more than 100 levels deep"),
     .job(task("memroy: 1GiB"), 3, "tasks[0].memroy", "line 3, column 3", "\"memory\""),
     .job(task("memory: 512"), 3, "tasks[0].memory", "line 3, column 11", "512B is out of range"),
     .job(task("after: [y]"), 3, "tasks[0].after", #"task "y" not found in this job"#),

@@ -51,7 +51,7 @@ import Testing
     #expect(try directories(text, here) == ["/home/ann"])
     let long = try refusal(text)
     #expect(long.code == .tooLarge && long.field == "tasks[0].stdin", "\(long)")
-    #expect(long.message.contains("at most 64KiB") && long.message.contains("--stdin FILE"), "\(long)")
+    #expect(long.message.contains("limited to 64KiB") && long.hint.contains("--stdin FILE"), "\(long)")
   }
 
   @Test func `without a submitter, tasks start in their sandbox or name an absolute directory`() throws {

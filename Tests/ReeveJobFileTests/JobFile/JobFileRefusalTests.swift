@@ -19,7 +19,7 @@ import Testing
     arguments: [
       (#""memory": {"max": "8GiB"}"#, "memory", #"an object with a "request""#),
       (#""memory": {"request": "1GiB", "most": 1}"#, "memory.most", #"unknown key "most" in memory"#),
-      (#""memory": {"request": "8GiB", "max": "1GiB"}"#, "memory.max", "1GiB are out of range"),
+      (#""memory": {"request": "8GiB", "max": "1GiB"}"#, "memory.max", "1GiB is out of range"),
       (#""memory": {"request": 0, "max": "1GiB"}"#, "memory.max", "set the memory that it starts with"),
     ] as [(String, String, String)]
   )
@@ -119,7 +119,7 @@ import Testing
   @Test(
     arguments: [
       (#""array": "9-0""#, "array", "is descending"), (#""array": []"#, "array", "indices"),
-      (#""array": "0-99999999""#, "tasks", "too many"),
+      (#""array": "0-99999999""#, "tasks", "but the limit is"),
       (#""array": "0-3", "values": [1]"#, "values", "1 values for 4"),
       (#""values": []"#, "values", "at least one value"), (#""retries": -1"#, "retries", "from 0 to 1000"),
       (#""retries": 1001"#, "retries", "from 0 to 1000"),
@@ -129,7 +129,7 @@ import Testing
       (#""retries": {"limit": 1, "reasons": ["cancelled"]}"#, "retries.reasons", "out-of-memory"),
       (#""retries": {"limit": 1, "dealy": 1}"#, "retries.dealy", "did you mean"),
       (#""warning": "KILL@5s""#, "warning", "USR1@60s"), (#""warning": "USR1@5s""#, "warning", "time limit"),
-      (#""warning": "USR1@5s", "time": "5s""#, "warning", "longer"),
+      (#""warning": "USR1@5s", "time": "5s""#, "warning", "less than the time limit"),
       (#""inputs": "x""#, "inputs", "a list of names"),
       (#""outputs": [""]"#, "outputs", #"data name """#), (#""labels": ["x"]"#, "labels", ""),
       (#""after": [{"task": "0", "when": "done"}]"#, "after", "\"ended\""),

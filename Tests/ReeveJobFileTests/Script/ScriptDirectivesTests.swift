@@ -208,7 +208,8 @@ import Testing
     "", "x", "-5", "1:", ":1", "1-", "1:2:3:4", "1-2:3:4:5", "0:00", "1.5", "1h", "99999999999",
   ])
   func `an invalid time is refused`(text: String) throws {
-    #expect(try refusal("--time=\(text)").hasPrefix("line 2: #SBATCH --time: \(text.quoted) is "))
+    let message = try refusal("--time=\(text)")
+    #expect(message.hasPrefix("line 2: #SBATCH --time: ") && message.contains(" \(text.quoted)"))
   }
 
   @Test(arguments: [

@@ -55,7 +55,7 @@ import Testing
     let spec = job((0..<count).map { [UInt32(($0 + 1) % count)] })
     let refusal = try #require(throws: Refusal.self) { try DependencyGraph(of: spec).validate() }
     #expect(refusal.text.contains("t0 → t1 → t2 →"))
-    #expect(refusal.text.contains("t9 → (99989 more) → t99999 → t0."))
+    #expect(refusal.text.contains("t9 → (99989 more) → t99999 → t0;"))
   }
 
   @Test func `for every graph of four tasks, a cycle is found if its transitive closure has one`() {

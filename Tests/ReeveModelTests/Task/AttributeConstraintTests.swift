@@ -29,9 +29,10 @@ import Testing
 
   @Test(
     arguments: [
-      ("gpu", #"invalid constraint "gpu""#), ("=a", "\"\" is no name"), ("a!b=c", "\"a!b\" is no name"),
+      ("gpu", #"invalid constraint "gpu""#), ("=a", "invalid attribute name \"\""),
+      ("a!b=c", "invalid attribute name \"a!b\""),
       ("gpu=", #"invalid value """#), ("gpu=a,,b", #"invalid value "" for the attribute "gpu""#),
-      ("!=a", "\"\" is no name"), ("gpu=a\u{7}", "unprintable characters"),
+      ("!=a", "invalid attribute name \"\""), ("gpu=a\u{7}", "unprintable characters"),
     ]
   )
   func `an invalid constraint is refused with the reason`(text: String, words: String) {
@@ -50,7 +51,8 @@ import Testing
   @Test(
     arguments: [
       (["node": "n"], #"the attribute "node" is reserved"#), (["rack": "r"], "name of the rack"),
-      (["": "x"], "no name"), (["a": ""], "no value"), (["a": "x,y"], "no value"), (["a=b": "x"], "no name"),
+      (["": "x"], "invalid attribute name"), (["a": ""], "invalid value"), (["a": "x,y"], "invalid value"),
+      (["a=b": "x"], "invalid attribute name"),
       ([String(repeating: "a", count: 300): "x"], "300 bytes"),
     ]
   )

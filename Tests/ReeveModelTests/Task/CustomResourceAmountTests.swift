@@ -30,11 +30,12 @@ import Testing
     arguments: [
       ("gpu", "invalid resource"), ("gpu=", "invalid amount"), ("gpu=two", "invalid amount"),
       ("gpu=0", "out of range"),
-      ("gpu=-1", "out of range"), ("gpu=1000001", "out of range"), ("=1", "is no name"),
-      ("1x=1", "is no name"),
-      ("g pu=1", "is no name"), ("gpu=[0,0]", "each once"), ("gpu=[]", "is no id"), ("gpu=[a b]", "is no id"),
-      ("port=[1-4294967295]", "use up to 1024"), ("port=[9 -]", "is no id"),
-      ("cpus=2", "is taken"), ("node=1", "is taken"), ("Job-ID=1", "is taken"),
+      ("gpu=-1", "out of range"), ("gpu=1000001", "out of range"), ("=1", "invalid resource name"),
+      ("1x=1", "invalid resource name"),
+      ("g pu=1", "invalid resource name"), ("gpu=[0,0]", "each once"), ("gpu=[]", "invalid ID"),
+      ("gpu=[a b]", "invalid ID"),
+      ("port=[1-4294967295]", "use up to 1024"), ("port=[9 -]", "invalid ID"),
+      ("cpus=2", "is reserved"), ("node=1", "is reserved"), ("Job-ID=1", "is reserved"),
     ]
   )
   func `an invalid custom resource is refused with the reason`(text: String, why: String) {

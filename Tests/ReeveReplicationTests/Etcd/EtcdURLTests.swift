@@ -20,9 +20,9 @@ import Testing
 
   @Test(arguments: [
     ("http://a:1", "doesn't start with etcd://"), ("etcd://", "HOST:PORT is missing"),
-    ("etcd://user@a:1", "expected USER:PASSWORD"), ("etcd://a", "is not HOST:PORT"),
+    ("etcd://user@a:1", "expected USER:PASSWORD"), ("etcd://a", "invalid address"),
     ("etcd://a:1?cert=x&key=y", "need ca"), ("etcd://a:1?ca=x&key=y", "must be set together"),
-    ("etcd://a:1?tls=on", #"unknown option "tls=on""#), ("etcd://a:1?quota=much", "is no size"),
+    ("etcd://a:1?tls=on", #"unknown option "tls=on""#), ("etcd://a:1?quota=much", "invalid size"),
   ])
   func `an invalid URL is refused with a reason`(text: String, reason: String) {
     let refusal = #expect(throws: Refusal.self) { try EtcdURL(parsing: text) }

@@ -59,7 +59,7 @@ import Testing
     try harm(90...100)
     try expectReplay(after: 100)
     #expect(files.warnings.count == 3)
-    #expect(files.warnings.last?.contains("positions 90 to 100 were") == true)
+    #expect(files.warnings.last?.contains("positions 90 to 100)") == true)
   }
 
   @Test func `a reader beside the writer skips the damage, too`() throws {
@@ -90,7 +90,7 @@ import Testing
     do {
       let journal = try files.open(after: 280)
       #expect(files.warnings.count == 2)
-      #expect(files.warnings.first?.contains("positions 260 to 261 were") == true)
+      #expect(files.warnings.first?.contains("positions 260 to 261)") == true)
       #expect(files.warnings.last?.contains("(position 300,") == true)
       #expect(try journal.append(payload(299)) == 300)
     }

@@ -120,7 +120,7 @@ import Testing
     try files.append([payload(1)])
     let refusal = files.refusal(cluster: 0xAB)
     #expect(refusal?.code == .otherCluster)
-    #expect(refusal?.description.contains("the cluster 00000000000000000000000000000007, not to ") == true)
+    #expect(refusal?.description.contains("cluster 00000000000000000000000000000007, not to ") == true)
     #expect(refusal?.description.contains("000000000000000000000000000000ab") == true)
   }
 

@@ -155,8 +155,7 @@ final class TemporarySnapshots {
     let error = #expect(throws: JournalError.self) { try snapshots.parts(of: 8) }
     #expect(error?.code == .damaged && error?.description.contains("it is missing") == true)
     try snapshots.makeUnreadable(3, "part-1")
-    #expect(throws: JournalError(.inputOutput, "cannot read \(snapshots.path(3, "part-1")): Is a directory."))
-    {
+    #expect(throws: JournalError(.inputOutput, "can't read \(snapshots.path(3, "part-1")): Is a directory")) {
       try snapshots.parts(of: 3)
     }
   }
@@ -182,7 +181,7 @@ final class TemporarySnapshots {
     try snapshots.write(3)
     let error = #expect(throws: JournalError.self) { try snapshots.open(cluster: 0xAB).list { _ in } }
     #expect(error?.code == .otherCluster)
-    #expect(error?.description.contains("the cluster 00000000000000000000000000000007, not to ") == true)
+    #expect(error?.description.contains("cluster 00000000000000000000000000000007, not to ") == true)
     #expect(error?.description.contains("000000000000000000000000000000ab") == true)
   }
 

@@ -25,7 +25,7 @@ private let offsets = TemporaryJournal.offsets(of: kept.map(\.count))
     let warned = files.warnings.count
     #expect(try files.payloads() == Array(kept.dropLast()), comment)
     #expect(files.warnings.count == warned + 1, comment)
-    #expect(files.warnings.last?.contains("position 3, from byte \(offsets[2]) to ") == true, comment)
+    #expect(files.warnings.last?.contains("position 3, bytes \(offsets[2]) to ") == true, comment)
     #expect(
       try files.read(segment) == whole[..<offsets[2]] + [UInt8](repeating: 0, count: whole.count - offsets[2])
     )

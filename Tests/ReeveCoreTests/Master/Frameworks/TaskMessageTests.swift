@@ -70,6 +70,6 @@ import Testing
     }
     #expect(long?.code == .tooLarge && long?.field == "data")
     let two = #expect(throws: Refusal.self) { try TaskMessage.validate(Array("a\nb".utf8)) }
-    #expect(two?.message.contains("byte 1 ") == true)
+    #expect(two?.message.contains("byte 1,") == true)
   }
 }
