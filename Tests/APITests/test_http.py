@@ -42,7 +42,7 @@ class HTTPTests(unittest.TestCase):
         return self.response.status, self.error["code"], self.error["field"]
 
     def test_the_path_and_the_query_set_fields(self):
-        self.assertEqual(self.ask("GET", "/v1/jobs/d%6Fne/tasks/0.1")["taskId"], "0.1")
+        self.assertEqual(self.ask("GET", "/v1/jobs/d%6Fne/tasks/echo.1")["taskId"], "echo.1")
         for query in ["jobId=done&pageSize=2&includeDetails=true", "job_id=done&page_size=2&include_details=true"]:
             tasks = self.ask("GET", f"/v1/tasks?{query}")["tasks"]
             self.assertEqual([task["details"]["command"] for task in tasks], [["echo", "hello"]] * 2)

@@ -243,14 +243,18 @@ extension Value {
           parent.flatMap { json.member(String(step), of: $0) }
         }
         if path.count > 2, let target { return convert(target) }
+        // Generators also need `items` in a list that may contain anything.
+        let isList = json.member("type", of: node).map(json.written) == "array"
+        let items = isList && json.member("items", of: node) == nil ? [Field("items", .object([]))] : []
         return .object(
-          json.children(of: node).compactMap { key, value in
-            switch json.string(key) {
-            case "$schema", "$defs", "title": nil
-            case "$ref": Field("$ref", .text("#/components/schemas/\(name(path.last ?? ""))"))
-            case let key: Field(key, convert(value))
+          items
+            + json.children(of: node).compactMap { key, value in
+              switch json.string(key) {
+              case "$schema", "$defs", "title": nil
+              case "$ref": Field("$ref", .text("#/components/schemas/\(name(path.last ?? ""))"))
+              case let key: Field(key, convert(value))
+              }
             }
-          }
         )
       }
     }
