@@ -108,5 +108,5 @@ class BadRequestTests(unittest.TestCase):
 
     def test_an_oversized_request_changes_nothing(self):
         request = jobs.CreateJobRequest(job_id="huge", job_file="#" * (64 << 20))
-        self.assertEqual(self.failure("JobService/CreateJob", request)[0], Code.RESOURCE_EXHAUSTED)
+        self.assertEqual(self.failure("JobService/CreateJob", request)[:2], (Code.RESOURCE_EXHAUSTED, "too-large"))
         self.assert_no_job("huge")

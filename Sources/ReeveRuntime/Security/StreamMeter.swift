@@ -1,11 +1,15 @@
+import GRPCCore
 import NIOCore
 import NIOHPACK
 import NIOHTTP2
+import ReeveModel
 
 /// Marks a call with the number of its connection, and limits its messages before the transport buffers them.
-final class StreamMeter: ChannelInboundHandler {
+final class StreamMeter: ChannelDuplexHandler {
   typealias InboundIn = HTTP2Frame.FramePayload
   typealias InboundOut = HTTP2Frame.FramePayload
+  typealias OutboundIn = HTTP2Frame.FramePayload
+  typealias OutboundOut = HTTP2Frame.FramePayload
 
   /// Smaller messages aren't counted. The limit on calls bounds them.
   private static let smallBytes = 64 << 10
@@ -19,6 +23,9 @@ final class StreamMeter: ChannelInboundHandler {
   private let connection: UInt64
   private let table: ConnectionTable
   private var isAnonymous = false
+  private var isPublic = false
+  private var hasSentHeaders = false
+  private var isRejected = false
   /// The bytes that have arrived of the current prefix.
   private var prefix = 0
   private var length = 0
@@ -31,6 +38,7 @@ final class StreamMeter: ChannelInboundHandler {
   }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+    guard !isRejected else { return }
     switch unwrapInboundIn(data) {
     case .headers(var frame):
       // This also removes any value that the client has sent.
@@ -38,12 +46,40 @@ final class StreamMeter: ChannelInboundHandler {
       if let path = frame.headers.first(name: ":path"), Self.anonymousPaths.contains(where: path.hasSuffix) {
         isAnonymous = true
       }
+      isPublic = frame.headers.first(name: ":path")?.hasPrefix("/reeve.api.") ?? false
       return context.fireChannelRead(wrapInboundOut(.headers(frame)))
     case .data(let frame):
       if case .byteBuffer(let bytes) = frame.data, !admit(bytes) { return context.close(promise: nil) }
+      if isPublic, missing > 0, length > messageBytesMax { return rejectLargeMessage(context) }
     default: break
     }
     context.fireChannelRead(data)
+  }
+
+  func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
+    guard !isRejected else { return promise?.fail(ChannelError.ioOnClosedChannel) ?? () }
+    hasSentHeaders = true
+    context.write(data, promise: promise)
+  }
+
+  /// Ends the call with a status. The transport would only reset the stream, which clients report as cancelled.
+  private func rejectLargeMessage(_ context: ChannelHandlerContext) {
+    let error = RPCError(
+      Refusal(
+        .tooLarge,
+        "the request has \(length) bytes, and the limit is \(messageBytesMax >> 20) MiB",
+        hint: "send the tasks of a large job in several messages of CreateJobFromStream"
+      )
+    )
+    var headers: HPACKHeaders = hasSentHeaders ? [:] : [":status": "200", "content-type": "application/grpc"]
+    headers.add(name: "grpc-status", value: "\(error.code.rawValue)")
+    headers.add(name: "grpc-message", value: error.message)
+    for (name, value) in error.metadata { headers.add(name: name, value: value.encoded()) }
+    isRejected = true
+    let status = HTTP2Frame.FramePayload.headers(.init(headers: headers, endStream: true))
+    context.writeAndFlush(wrapOutboundOut(status)).whenComplete { [channel = context.channel] _ in
+      channel.close(promise: nil)
+    }
   }
 
   func handlerRemoved(context: ChannelHandlerContext) { claim = nil }
