@@ -72,7 +72,7 @@ extension ClusterTests.ParallelTests {
         let taken = try await cluster.reeve("submit", "--job", "survey", "--name", "join", "--", "true")
         #expect(taken.status == 3 && taken.stderr.contains(#"task "join" already exists"#), "\(taken)")
         try await waitUntil("what was added has ended") { try await cluster.job("survey").pending == 0 }
-        #expect(try await cluster.reeve("close", "survey").stdout == "closed 1 job of 5 tasks\n")
+        #expect(try await cluster.reeve("close", "survey").stdout == "closed 1 job with 5 tasks\n")
         #expect(try await cluster.reeve("wait", "-q", "survey").status == 0)
         let tasks = try await cluster.tasks("survey")
         #expect(tasks.map(\.name) == ["part.0", "part.1", "part.2", "late", "join"])

@@ -113,7 +113,7 @@ extension ClusterTests {
         )
         try await waitUntil("it is unhealthy") {
           let row = try await row("node-0", cluster)
-          return row[0] == "unhealthy" && row[1].contains("cannot open") && row[1].contains("Is a directory")
+          return row[0] == "unhealthy" && row[1].contains("can't open") && row[1].contains("Is a directory")
         }
         try FileManager.default.removeItem(atPath: "\(directory)/health")
         #expect(try await cluster.reeve("run", "--", "echo", "at last").stdout == "at last\n")

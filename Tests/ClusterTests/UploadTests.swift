@@ -74,7 +74,7 @@ extension ClusterTests.ParallelTests {
           """
         let ended = try await cluster.shell(script)
         #expect(ended.stdout == "2\n2\n", "\(ended)")
-        #expect(ended.stderr.contains("The largest is \"data\" (101MiB)"), "\(ended)")
+        #expect(ended.stderr.contains("the largest is \"data\" (101MiB)"), "\(ended)")
         #expect(ended.stderr.contains("contains your home directory"), "\(ended)")
       }
     }

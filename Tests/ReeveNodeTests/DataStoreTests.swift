@@ -224,7 +224,7 @@ import Testing
       }
       #expect(file.offset == 0 && store.held == [])
       #expect { try file.append(Array("0123456789!".utf8), at: 0) } throws: {
-        "\($0)".contains("more than the 10 bytes")
+        "\($0)".contains("more than the expected 10 bytes")
       }
       try file.append(Array("0123456789".utf8), at: 0)
       try file.finish()

@@ -38,7 +38,7 @@ import Testing
     #expect(run.status == 3 && run.output.isEmpty)
     #expect(
       run.errors.hasPrefix(
-        #"{"code":"invalid","field":"tasks[0].cpus","message":"line 1, column 28: 0 is out of"#
+        #"{"code":"invalid","field":"tasks[0].cpus","message":"line 1, column 28: number of CPUs 0 is out of"#
       )
     )
   }

@@ -140,7 +140,7 @@ extension BadInput {
     BadInput(submit("-f", "job.yaml"), 2, "can't be combined"),
     BadInput(submit("--stdin", "no-such-file"), 2, "\"no-such-file\"", "No such file"),
     BadInput(submit("--stdin", "/"), 2, "\"/\"", "s a directory"),
-    BadInput(submit("--stdin", "-", "--each-line", "-"), 2, "--stdin", "--each-line", "Use a file"),
+    BadInput(submit("--stdin", "-", "--each-line", "-"), 2, "--stdin", "--each-line", "use a file"),
     BadInput(["submit", "-f", "x", "--stdin", "y"], 2, "--stdin", "set it in the file"),
     BadInput(["submit", "-f", "no-such-file"], 2, "\"no-such-file\"", "No such file"),
     BadInput(["submit", "-f", "/"], 2, "\"/\"", "s a directory"),

@@ -28,10 +28,10 @@ extension BadRequest {
     stage("a commit of more", .invalid, "commit.tasks", "but 3 were sent") {
       [head, tasks, commit(.max)]
     },
-    stage("a dependency past the end", .invalid, "tasks.dependencies", "place 9") {
+    stage("a dependency past the end", .invalid, "tasks.dependencies", "index 9") {
       [head, .with { ($0.tasks, $0.tasks.dependencies) = (job.tasks, [9]) }, commit(3)]
     },
-    stage("a template that is not in the head", .invalid, "tasks.templates", "place 5") {
+    stage("a template that is not in the head", .invalid, "tasks.templates", "index 5") {
       [head, .with { ($0.tasks, $0.tasks.templates) = (job.tasks, [0, 5, 0]) }]
     },
     stage("the same tasks twice", .duplicate, "tasks[3].id", #""a" is already used by tasks[0]"#) {
@@ -51,7 +51,7 @@ extension BadRequest {
     },
     ask("tasks of a job that is none", .invalid, "job", "\\u{07}") { $0.tasks.what.job = "a\u{7}" },
     ask("a task of no job", .invalid, "job", "without a job") { $0.tasks.what.task = "a" },
-    ask("a task that there is not", .notFound, "task", "no task \"z\"") {
+    ask("a task that there is not", .notFound, "task", "task \"z\" not found") {
       ($0.tasks.what.job, $0.tasks.what.task) = ("good", "z")
     },
     ask("a task that is none", .invalid, "task", #"invalid task name "a/b""#) {

@@ -31,7 +31,7 @@ extension BadRequest {
     submit("disk below nothing", .invalid, "templates[0].resources.disk", "-9223372036854775808") {
       $0.templates[0].resources.disk = .min
     },
-    submit("more than any node has", .exceedsLargestNode, "tasks[0].cpus", "\"900\"", "most: 2") {
+    submit("more than any node has", .exceedsLargestNode, "tasks[0].cpus", "900 CPUs", "has 2") {
       $0.templates[0].resources.cpuMillis = 900_000
     },
     submit("a time limit below nothing", .invalid, "templates[0].time_limit_micros", "-5") {
@@ -49,7 +49,7 @@ extension BadRequest {
     submit("more retries than can be counted", .invalid, "templates[0].retry.limit", "4294967295", "65535") {
       $0.templates[0].retry.limit = .max
     },
-    submit("too many retries", .invalid, "tasks[0].retries", "1001 retries", "1000") {
+    submit("too many retries", .invalid, "tasks[0].retries", "retries (1001)", "1000") {
       $0.templates[0].retry.limit = 1_001
     },
     submit("a retry before the failure", .invalid, "templates[0].retry.delay_micros", "-1") {
@@ -64,7 +64,7 @@ extension BadRequest {
     submit("a warning by KILL", .invalid, "tasks[0].warning", "signal 9", "USR1") {
       $0.templates[0].warning = .with { ($0.signal, $0.beforeMicros) = (9, 1) }
     },
-    submit("a warning before the start", .invalid, "tasks[0].warning", "It is 1m") {
+    submit("a warning before the start", .invalid, "tasks[0].warning", "limit of 1m") {
       $0.templates[0].warning = .with { ($0.signal, $0.beforeMicros) = (10, 99_000_000) }
     },
     submit("data without a name", .invalid, "tasks[0].inputs", #"data name "" has 0 bytes"#) {
@@ -74,8 +74,8 @@ extension BadRequest {
 
   static let entries: [BadRequest] = [
     submit("no tasks", .invalid, "tasks", "at least one") { $0.clearTasks() },
-    submit("no templates", .invalid, "tasks.templates", "place 0 is out of range") { $0.templates = [] },
-    submit("a template that there is not", .invalid, "tasks.templates", "place 7", "for 1 entries") {
+    submit("no templates", .invalid, "tasks.templates", "index 0 is out of range") { $0.templates = [] },
+    submit("a template that there is not", .invalid, "tasks.templates", "index 7", "for 1 entries") {
       $0.tasks.templates = [0, 7, 0]
     },
     submit("fewer names than tasks", .invalid, "tasks.names", "2 entries", "3") {
@@ -123,14 +123,14 @@ extension BadRequest {
     submit("fewer lists of dependencies than tasks", .invalid, "tasks.dependency_ends", "2 entries") {
       $0.tasks.dependencyEnds = [0, 1]
     },
-    submit("dependencies that end backwards", .invalid, "tasks.dependency_ends[2]", "falls") {
+    submit("dependencies that end backwards", .invalid, "tasks.dependency_ends[2]", "decreases") {
       $0.tasks.dependencyEnds = [0, 1, 0]
     },
     submit("dependencies that end past the column", .invalid, "tasks.dependency_ends", "the last value is 4")
     {
       $0.tasks.dependencyEnds = [0, 1, 4]
     },
-    submit("a dependency out of range", .invalid, "tasks.dependencies", "place 3", "for 3 entries") {
+    submit("a dependency out of range", .invalid, "tasks.dependencies", "index 3", "for 3 entries") {
       $0.tasks.dependencies = [3]
     },
     submit("a task that waits for itself", .cycle, "tasks[1].after", #""b" depends on itself"#) {
@@ -182,8 +182,12 @@ extension BadRequest {
     submit("a job to wait for that there is not", .unknownDependency, "tasks[1].after", "job \"nothing\"") {
       $0.outerDependencies = [.of(1, "nothing")]
     },
-    submit("a task of a job that there is not", .unknownDependency, "tasks[1].after", "\"z\" of job \"good\"")
-    {
+    submit(
+      "a task of a job that there is not",
+      .unknownDependency,
+      "tasks[1].after",
+      "\"z\" not found in job \"good\""
+    ) {
       $0.outerDependencies = [.of(1, "good", task: "z")]
     },
     submit("a job to wait for that is none", .invalid, "tasks[1].after", #"invalid job ID "a/b""#) {
@@ -227,8 +231,8 @@ extension BadRequest {
     submit("an array of which columns disagree", .invalid, "tasks.arrays[0].steps", "2 entries") {
       $0.array(2, [0], [1, 1], [3])
     },
-    submit("an array of no entry", .invalid, "tasks.arrays", "place 3") { $0.array(3, [0], [1], [3]) },
-    submit("two arrays of one entry", .invalid, "tasks", "entry 2, out of order") {
+    submit("an array of no entry", .invalid, "tasks.arrays", "index 3") { $0.array(3, [0], [1], [3]) },
+    submit("two arrays of one entry", .invalid, "tasks", "entry 2 is out of order") {
       $0.tasks.arrays.append($0.tasks.arrays[0])
     },
     submit("fewer values than tasks", .invalid, "tasks[2].values", "1 values for 3 tasks") {

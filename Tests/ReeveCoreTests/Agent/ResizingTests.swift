@@ -30,7 +30,7 @@ import Testing
     #expect(story.reported.resized == [ResizedAttempt(attempt: 1, resources: now)])
     ask(ResourceChange(cpuMillis: .by(2_000)))
     #expect(refusal?.code == .unavailable)
-    #expect(refusal?.message.contains("1 cpus") == true, "\(String(describing: refusal))")
+    #expect(refusal?.message.contains("1 CPU") == true, "\(String(describing: refusal))")
     #expect(story.reported.resized == [])
   }
 

@@ -58,7 +58,7 @@ import Testing
     let none = refusal(spec("zone=c"))
     #expect(none?.code == .noMatchingNode && none?.field == "tasks[0].constraints")
     #expect(none?.message.hasPrefix(#"no node matches "zone=c" (known values: "a", "b")"#) == true)
-    #expect(none?.message.contains("--allow-pending") == true)
+    #expect(none?.hint.contains("--allow-pending") == true)
     #expect(refusal(spec("zone!=a,b"))?.code == .noMatchingNode)
     #expect(
       refusal(spec("gpu=a100"))?.message.contains(#"known attributes: "node", "rack", "zone""#)
@@ -75,7 +75,7 @@ import Testing
     let tooLarge = refusal(spec("zone=a", cores: 5))
     #expect(
       tooLarge?.code == .exceedsLargestNode
-        && tooLarge?.message.contains("node with \"zone=a\" has (most: 4)") == true
+        && tooLarge?.message.contains("node with \"zone=a\" has 4") == true
     )
     #expect(refusal(spec("zone=b", cores: 5)) == nil)
   }
@@ -90,7 +90,7 @@ import Testing
     tell(2, "n2", zone: "b", .cores(8, memory: 64), state: .lost)
     #expect(refusal(spec("zone=b")) == nil)
     let why = explain("j")
-    #expect(why?.code == .constraints && why?.sentence.contains("not up") == true)
+    #expect(why?.code == .constraints && why?.sentence.contains("isn't up") == true)
   }
 
   @Test mutating func `explain counts the matching nodes`() {
@@ -105,7 +105,9 @@ import Testing
     large.mayWaitForNodes = true
     master.submit(large)
     why = explain("large")
-    #expect(why?.code == .tooLarge && why?.sentence.contains("none of 1 nodes with \"zone=a\"") == true)
+    #expect(
+      why?.code == .tooLarge && why?.sentence.contains("No node with \"zone=a\" is large enough") == true
+    )
     #expect(why?.racks.map(\.nodes) == [2] && why?.racks.map(\.matching) == [1])
   }
 

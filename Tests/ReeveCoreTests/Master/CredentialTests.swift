@@ -77,7 +77,7 @@ import Testing
   @Test mutating func `expired and revoked invitations, and tokens, admit no machine`() {
     invite(1)
     master.time = 100_000
-    #expect(problem(join("a")).contains("has expired."))
+    #expect(problem(join("a")).hasSuffix("has expired"))
     ask(.revoke(1))
     #expect(problem(join("a")).contains("revoked"))
     ask(.create(CredentialRecord(id: 1, token.purpose)))

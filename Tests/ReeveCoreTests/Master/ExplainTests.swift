@@ -55,7 +55,7 @@ import Testing
     spec.mayWaitForNodes = false
     master.submit(spec)
     guard case .submitted(_, .failure(let refusal)) = master.sent.first else { return }
-    #expect(refusal.code == .exceedsLargestNode && refusal.message.contains("--allow-pending"))
+    #expect(refusal.code == .exceedsLargestNode && refusal.hint.contains("--allow-pending"))
   }
 
   @Test mutating func `all dependencies are counted, and the first 20 are named`() {

@@ -22,7 +22,7 @@ import Testing
         == #"Role "batch" is limited to 2 CPUs and uses 2 CPUs. Change the limit with `reeve roles set batch --limit`."#
     )
     cluster.start([array("larger", 1, cores: 3)], for: [.seconds(60)])
-    #expect(cluster.explain(5)?.sentence.contains("may have 2 cpus in all") == true)
+    #expect(cluster.explain(5)?.sentence.contains("but role \"batch\" is limited to 2 CPUs") == true)
   }
 
   @Test func `the rest of a role's limit is reserved for the first task`() {

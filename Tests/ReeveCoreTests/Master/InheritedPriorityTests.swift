@@ -47,7 +47,7 @@ import Testing
     #expect(queue == ["low/t0", "middle/t0"])
     let why = explain("low")
     #expect(why?.prioritySource == TaskView.PrioritySource(priority: 100, task: "urgent/t0"))
-    #expect(why?.sentence.contains("urgent/t0 waits for it") == true)
+    #expect(why?.sentence.contains("from urgent/t0, which depends on it") == true)
     #expect(why?.terms.map(\.value) == [100])
     #expect(explain("middle")?.prioritySource == nil)
     master.offer(.cores(1))

@@ -108,7 +108,9 @@ import Testing
     }
     master.report { $0.ends = ends }
     offer()
-    #expect(master.referred[1_001]?.map(\.problem).joined().contains("more than the 2097152") == true)
+    #expect(
+      master.referred[1_001]?.map(\.problem).joined().contains("the limit for arguments is 2097152") == true
+    )
   }
 
   @Test mutating func `only referenced values are kept, as long as the job may need them`() {

@@ -21,7 +21,7 @@ beat 2 2
 @ 2000
 # Node 1 is with another rack scheduler now, and runs 1.7.
 master 2 generation=1.3 nodes=1,2
-> refuse 2 node 2: another had the rack meanwhile: the node must state itself anew
+> refuse 2 node 2: another rack scheduler served the rack meanwhile, so the node must register again
 
 @ 2100
 node 3 2 cpus=8
