@@ -15,6 +15,7 @@ struct Prose {
   /// Describes each limit that the page misses. Pages with fewer than 300 words have no limits.
   ///
   /// - Parameter isGuide: The page must also speak to the reader.
+  /// - Returns: One line for each missed limit, with the measured value.
   func missedLimits(isGuide: Bool) -> [String] {
     guard wordCount >= 300 else { return [] }
     let tokens = sentences.joined().flatMap(Self.tokens).map { $0.lowercased() }
