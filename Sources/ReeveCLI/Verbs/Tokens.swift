@@ -40,7 +40,8 @@ struct PrintToken: Verb {
     guard let token = try await connection.cluster().credentials.userToken() else {
       throw Refusal(.denied, "you have no token", hint: "log in with `reeve login FILE`")
     }
-    print(header ? "Authorization: Bearer \(token)" : token)
+    StandardOutput.write((header ? "Authorization: Bearer " : "") + token + "\n")
+    StandardOutput.flush()
     return ExitStatus.done
   }
 }

@@ -11,7 +11,7 @@ import ReeveRuntime
 ///     defer { client.close() }
 ///     let job = try await client.submit(.with { $0.tasks = [.with { $0.command = ["echo", "hello"] }] })
 ///     try await client.wait(for: job.jobID)
-///     print(try await client.output(of: "0", in: job.jobID))
+///     let output = try await client.output(of: "0", in: job.jobID)
 ///
 /// The messages are those of `proto/reeve/api/v1`, whose comments give units and defaults. Calls survive a restart or
 /// fail-over of the master. Each method throws a `ClusterError` if the cluster rejects the call or stays unreachable.
