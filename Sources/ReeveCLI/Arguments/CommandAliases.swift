@@ -19,7 +19,9 @@ enum CommandAliases {
 
   /// Whether a word is neither an option nor the value of one.
   private static func namesJob(_ words: ArraySlice<String>) -> Bool {
-    let optionsWithValue = ["--cluster", "--connect-timeout", "-o"]
+    let optionsWithValue = [
+      "--cluster", "--connect-timeout", "--limit", "--node", "--output", "--state", "--user", "-o", "-u",
+    ]
     return zip([""] + words, words).contains { $1.first != "-" && !optionsWithValue.contains($0) }
   }
 
