@@ -13,6 +13,7 @@ struct HelpText {
   private static let widths = 60...100
   /// A longer label gets a line of its own.
   private static let labelMax = 26
+  private static let closers: [Character: Character] = ["`": "`", "(": ")", "[": "]"]
 
   init(_ path: CommandPath, isShort: Bool = false) {
     page = CommandPage(path)
@@ -100,13 +101,28 @@ struct HelpText {
     }
   }
 
+  /// Splits a text into words. A phrase of up to four words in backticks or brackets stays together.
+  private static func units(of text: String) -> [String] {
+    var rest = text.split(separator: " ")[...]
+    var units: [String] = []
+    while let first = rest.first {
+      let closer = first.first.flatMap { closers[$0] }
+      let isOpen = closer.map { !first.dropFirst().contains($0) } ?? false
+      let end = isOpen ? rest.dropFirst().prefix(3).firstIndex { $0.contains { $0 == closer } } : nil
+      let words = rest[...(end ?? rest.startIndex)]
+      units.append(words.joined(separator: " "))
+      rest = rest.dropFirst(words.count)
+    }
+    return units
+  }
+
   private func wrap(_ text: String, width: Int) -> [String] {
     var lines: [String] = []
-    for word in text.split(separator: " ") {
+    for word in Self.units(of: text) {
       if let last = lines.last, last.count + 1 + word.count <= width {
         lines[lines.count - 1] += " \(word)"
       } else {
-        lines.append(String(word))
+        lines.append(word)
       }
     }
     return lines

@@ -7,10 +7,8 @@ struct UploadOptions: ParsableArguments {
     defaultAsFlag: ".",
     parsing: .next,
     help: ArgumentHelp(
-      "Start in a copy of this directory (default: the current one)",
-      discussion: """
-        You can leave out <dir>. Files that Git ignores aren't copied, and the limit is 100MiB.
-        """,
+      "Start in a copy of a directory (default for <dir>: the current one)",
+      discussion: "Files that Git ignores aren't copied, and the limit is 100MiB.",
       valueName: "dir"
     ),
     completion: .directory

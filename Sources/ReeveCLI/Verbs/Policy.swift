@@ -30,7 +30,7 @@ struct Policy: Verb {
       """
   )
 
-  @Argument(help: ArgumentHelp("Change the policy instead of showing it", valueName: "set")) var verb: String?
+  @Argument(help: .hidden) var verb: String?
 
   @Argument(help: "One of: \(QueueOrder.words)")
   var policy: String?

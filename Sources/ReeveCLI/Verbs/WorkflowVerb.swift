@@ -55,7 +55,7 @@ struct WorkflowRun: Verb {
   @Option(help: "Job ID (default: a number)")
   var id: String?
 
-  @Flag(inversion: .prefixedNo, help: "Wait for the end and show the progress")
+  @Flag(inversion: .prefixedNo, help: "Choose whether to wait for the end (default: --wait)")
   var wait = true
 
   @Flag(name: .shortAndLong, help: "Print only the job's ID, and no progress")

@@ -1,0 +1,141 @@
+import Glibc
+import ReeveJobFile
+import ReeveModel
+
+extension TaskOptions {
+  /// Creates a job with one entry from the command line. The job isn't validated yet.
+  func job(command: [String]) throws -> JobSpec {
+    guard let program = command.first else {
+      throw UsageError("missing command", hint: "write it after --, such as `reeve submit -- echo hello`")
+    }
+    return try job(command: command, called: Self.lastPart(of: program))
+  }
+
+  /// Creates a job with one entry. `base` names its task, and also the job if there is no `--name`.
+  func job(
+    command: [String],
+    called base: String,
+    inheriting variables: VariableChoice = .usual
+  ) throws -> JobSpec {
+    // A whole script in one word is too long for a name, or has several lines.
+    let isLine =
+      base.utf8.count <= Limits.nameBytes && base.unicodeScalars.allSatisfy { $0.isPrintable || $0 == " " }
+    let ownName = name ?? (isLine ? base : "task")
+    var job = JobSpec(id: try jobID(), name: ownName, labels: try jobLabels())
+    job.templates = [try template(command, in: try submitterContext(variables))]
+    job.append(
+      name: TaskName.isValid(base) ? base : "task",
+      template: 0,
+      arguments: EmptyCollection<String>(),
+      after: EmptyCollection<UInt32>()
+    )
+    job.isHeld = hold
+    job.mayWaitForNodes = allowPending
+    job.externalDependencies = try after.map { try Self.outerDependency($0) }
+    return job
+  }
+
+  static func lastPart(of path: String) -> String { path.split(separator: "/").last.map(String.init) ?? path }
+
+  func jobLabels() throws -> [TaskTemplate.Variable] {
+    Self.sorted(
+      try labels.map { text in
+        guard let label = TaskTemplate.Variable(parsing: text) else {
+          throw UsageError(
+            "invalid label \(text.quoted) for --label",
+            hint: "write NAME=VALUE, such as team=imaging"
+          )
+        }
+        return label
+      }
+    )
+  }
+
+  private func template(_ command: [String], in context: SubmitterContext) throws -> TaskTemplate {
+    var resources = TaskTemplate.defaultResources
+    if let cpus { resources.cpuMillis = cpus }
+    if let memory { resources.memory = memory }
+    if let disk { resources.disk = disk }
+    if memory == nil, memoryMax != nil {
+      throw UsageError(
+        "--memory-max needs --memory",
+        hint: "add the memory that the task starts with, such as --memory 1GiB"
+      )
+    }
+    var template = TaskTemplate(
+      command: command,
+      environment: try variables(),
+      inheritedEnvironment: context.environment,
+      standardInput: .empty,
+      resources: resources,
+      // The default memory is no limit, because the user hasn't chosen it.
+      memoryLimit: memory.flatMap { $0 > 0 ? $0 : nil },
+      memoryMax: memoryMax,
+      constraints: try constraints.map { text throws(Refusal) in
+        try AttributeConstraint(parsing: text, field: "--constraint")
+      },
+      placement: PlacementRequest(
+        rule: placement,
+        units: try UnitOptions.units(units),
+        isExclusive: exclusive,
+        antiAffinity: apart ?? "",
+        antiAffinityDomain: apartBy ?? .node
+      ),
+      timeLimit: time,
+      deadline: deadline,
+      beginTime: begin,
+      grace: grace ?? TaskTemplate.defaultGrace,
+      priority: priority ?? 0,
+      onNodeLoss: onNodeLoss ?? .requeue,
+      directory: directory,
+      outputFiles: OutputFiles(stdout: stdout, stderr: stderr, appends: appendOutput),
+      retry: try retryRule(),
+      warning: try warn.map { text throws(Refusal) in try TimeWarning.parse(text, field: "--warn") },
+      // The labels of the command line are the job's.
+      labels: [],
+      inputs: inputs,
+      outputs: outputs,
+      checkpoint: try checkpointRule()
+    )
+    template.directory = context.directory(of: template)
+    return template
+  }
+
+  private func variables() throws -> [TaskTemplate.Variable] {
+    Self.sorted(
+      try environment.map { text in
+        if let variable = TaskTemplate.Variable(parsing: text) { return variable }
+        guard let value = try ProcessEnvironment.value(of: text) else {
+          throw UsageError(
+            "--env: the variable \(text.quoted) isn't set in this shell",
+            hint: "write NAME=VALUE, or export the variable first"
+          )
+        }
+        return TaskTemplate.Variable(name: text, value: value)
+      }
+    )
+  }
+
+  /// Sorts variables by name. The last value of a name counts.
+  private static func sorted(_ variables: [TaskTemplate.Variable]) -> [TaskTemplate.Variable] {
+    var byName: [String: String] = [:]
+    for variable in variables { byName[variable.name] = variable.value }
+    return byName.map { TaskTemplate.Variable(name: $0.key, value: $0.value) }.sorted {
+      $0.name < $1.name
+    }
+  }
+
+  /// The name of the user who runs this process. The master, not the client, chooses the owner of a job.
+  static var localUser: String {
+    guard let entry = getpwuid(getuid()) else { return "\(getuid())" }
+    return String(cString: entry.pointee.pw_name)
+  }
+}
+
+extension TaskTemplate.Variable {
+  /// Parses `NAME=VALUE`. `nil`: the text has no equals sign.
+  init?(parsing text: String) {
+    guard let equals = text.firstIndex(of: "=") else { return nil }
+    self.init(name: String(text[..<equals]), value: String(text[text.index(after: equals)...]))
+  }
+}
