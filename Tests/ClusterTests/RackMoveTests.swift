@@ -90,7 +90,7 @@ extension ClusterTests {
         let all = Set(try await byHand.rows("racks", "address").map { $0[0] })
         if let other = all.first(where: { $0 != here }) {
           let given = try await byHand.reeve("racks", "move", "east", other)
-          #expect(given.stdout == "rack east goes to \(other)\n", "\(given)")
+          #expect(given.stdout == "moving rack east to \(other)\n", "\(given)")
           try await waitUntil("it is scheduled there", within: .seconds(30)) {
             try await byHand.rows("racks", "name", "state", "address").contains(["east", "connected", other])
           }
