@@ -20,13 +20,13 @@ extension ClusterTests.ParallelTests {
         }
         #expect(
           try await cluster.reeve("logs", "grow").stdout
-            == "2 cpus, 256MiB memory, 0B disk\n100000000\n1 cpus, 32MiB memory, 0B disk\n"
+            == "2 CPUs, 256MiB memory, 0B disk\n100000000\n1 CPU, 32MiB memory, 0B disk\n"
         )
         // Another task can use the CPU that was returned.
         #expect(try await cluster.reeve("run", "--cpus", "1", "--", "true").status == 0)
 
         let more = try await cluster.reeve("resize", "grow/bash", "--cpus", "+1")
-        #expect(more.status == 0 && more.stdout == "2 cpus, 32MiB memory, 0B disk\n", "\(more)")
+        #expect(more.status == 0 && more.stdout == "2 CPUs, 32MiB memory, 0B disk\n", "\(more)")
         let tooMuch = try await cluster.reeve("resize", "grow/bash", "--cpus", "+1")
         #expect(tooMuch.status == 6 && tooMuch.stderr.contains("0 cpus"), "\(tooMuch)")
         #expect(try await cluster.reeve("resize", "grow/bash").status == 2)

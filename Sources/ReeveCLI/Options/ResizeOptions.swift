@@ -1,5 +1,6 @@
 import ArgumentParser
 import ReeveModel
+import ReeveOutput
 
 /// Options for the new resources of a running task.
 struct ResizeOptions: ParsableArguments {
@@ -40,7 +41,7 @@ struct ResizeOptions: ParsableArguments {
 extension Resources {
   /// The resources as a line of text.
   var line: String {
-    "\(Quantity.text(cpuMillis: cpuMillis)) CPUs,  \(Quantity.text(bytes: memory)) memory, "
+    "\(Amounts.cpuCount(cpuMillis)),  \(Quantity.text(bytes: memory)) memory, "
       + "\(Quantity.text(bytes: disk)) disk\n"
   }
 }
