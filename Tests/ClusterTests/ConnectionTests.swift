@@ -8,7 +8,7 @@ extension ClusterTests {
     private static let commands = [
       ("nodes -o name", "node-0"), ("ps --all -o name", "before"), ("ps before", "completed"),
       ("show before", "completed"), ("logs before", "hello"), ("wait before", ""),
-      ("explain before/echo", "before/echo"), ("policy", ""), ("top --once", "up of"), ("roles -o name", ""),
+      ("explain before/echo", "before/echo"), ("policy", ""), ("top --once", "in use"), ("roles -o name", ""),
       ("masters", "leading"), ("run -- echo ran", "ran"), ("submit --wait -q --id late -- true", "late"),
       ("submit -- true", "submitted job"), ("cancel before", "nothing to cancel"), ("ui --print", "http://"),
       ("racks", ""),
@@ -19,7 +19,7 @@ extension ClusterTests {
         #expect(try await cluster.reeve("run", "--id", "before", "--", "echo", "hello").status == 0)
         let follower = try cluster.begin("top")
         defer { follower.endNow() }
-        try await follower.says("up of")
+        try await follower.says("in use")
         let pause = try cluster.pauseMaster()
         defer { pause.end() }
         let started = ContinuousClock.now
@@ -99,7 +99,7 @@ extension ClusterTests {
           "REEVE_ADDRESS": "127.0.0.1:1", "REEVE_TOKEN_FILE": token, "REEVE_CONNECT_TIMEOUT": "0",
         ]
         let ended = try await cluster.reeve("nodes", environment: nowhere)
-        #expect(ended.status == 6 && ended.stderr.split(separator: "\n").count == 1, "\(ended)")
+        #expect(ended.status == 6 && ended.stderr.split(separator: "\n").count == 2, "\(ended)")
         let json = try await cluster.reeve(
           "nodes",
           "--json",
@@ -112,7 +112,10 @@ extension ClusterTests {
           "\(json)"
         )
         let wrong = try await cluster.reeve("nodes", environment: ["REEVE_CONNECT_TIMEOUT": "soon"])
-        #expect(wrong.status == 3 && wrong.stderr.contains("REEVE_CONNECT_TIMEOUT: \"soon\""), "\(wrong)")
+        #expect(
+          wrong.status == 3 && wrong.stderr.contains("REEVE_CONNECT_TIMEOUT: invalid duration \"soon\""),
+          "\(wrong)"
+        )
       }
     }
 
@@ -147,7 +150,7 @@ extension ClusterTests {
         try await cluster.stop()
         let (ended, time) = try await nodes()
         #expect(ended.status == 6 && ended.stderr.contains("reeve up"), "\(ended)")
-        #expect(time < .seconds(1) && ended.stderr.split(separator: "\n").count == 1, "\(ended)")
+        #expect(time < .seconds(1) && ended.stderr.split(separator: "\n").count == 2, "\(ended)")
         // The command waits for a cluster that is starting.
         let early = try await cluster.shell(
           """

@@ -57,7 +57,7 @@ extension ClusterTests {
         #expect(up.status == 6 && up.stderr.contains("restore the latest files"), "\(up)")
         #expect(up.stderr.contains("reeve store reset --data \(cluster.data)"), "\(up)")
         let reset = try await cluster.reeve("store", "reset", "--yes", "--data", cluster.data)
-        #expect(reset.status == 0 && reset.stdout.contains("1 task ended"), "\(reset)")
+        #expect(reset.status == 0 && reset.stdout.contains("stopped 1 task"), "\(reset)")
 
         try await cluster.start()
         #expect(try await cluster.reeve("ps", "--all", "--json").stdout == "[]\n")

@@ -29,7 +29,7 @@ extension ClusterTests.ParallelTests {
         let limited = "ulimit -f 64; trap '' XFSZ; reeve get big --to full; echo $?; ls -A full"
         let got = try await cluster.shell(limited)
         #expect(got.stdout == "125\na\n" && got.stderr.contains("can't write \"full/b\""), "\(got)")
-        #expect(got.stderr.contains("try again"))
+        #expect(got.stderr.contains("repeat the command"))
       }
     }
 
