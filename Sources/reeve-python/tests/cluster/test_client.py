@@ -127,7 +127,7 @@ def test_a_graph_passes_results_on(client: Client) -> None:
             TaskSpec("alarm", ["true"], after=After("one", "failed")),
         ]
     )
-    later = client.submit(["echo", "%{index}"], array=range(10, 15, 2), max_parallel=1, after=job.id)
+    later = client.submit(["echo", "%{index}"], array=range(10, 15, 2), max_parallel=1, after=After(job.id, "ended"))
     assert [task.index for task in client.events(later, state="completed")] == [10, 12, 14]
     assert client.results(f"{job}/square") == {"square.0": {"n": "9"}, "square.1": {"n": "16"}}
     assert client.logs(f"{job}/sum") == "1 2\n"
