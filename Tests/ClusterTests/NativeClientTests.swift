@@ -63,7 +63,7 @@ extension ClusterTests.ParallelTests {
       #expect(output == "part 3 C\n\(FileManager.default.currentDirectoryPath)\n")
       try await client.retry(id)
       try await client.wait(for: id)
-      #expect(try await client.task(failed.taskID, in: id).attemptCount == 2)
+      #expect(try await client.task(failed.taskID, in: id).attemptID != failed.attemptID)
       #expect(try await client.explain(failed.taskID, in: id).code == .ended)
     }
 

@@ -19,11 +19,11 @@ const loads = {
 const signs = { draining: 'D', drained: 'D', unhealthy: '!', failing: '!', lost: '×' };
 
 const columns = [
-  ['Node', 'minmax(6em, 1.2fr)', (node) => link(node.name, 'nodes', node.name)],
+  ['Node', 'minmax(4em, 1.2fr)', (node) => link(node.name, 'nodes', node.name)],
   ['State', '6em', (node) => nodeState(node)],
   ['++Rack', 'minmax(4em, 1fr)', (node) => named(node.rack ?? '–')],
-  ['#Tasks', '4em', runningCell],
-  ['#CPUs', '7em', (node) => `${decimal(node.cpus - node.cpusFree)} of ${decimal(node.cpus)}`],
+  ['#Tasks', '3.5em', runningCell],
+  ['#CPUs', '6em', (node) => `${decimal(node.cpus - node.cpusFree)} of ${decimal(node.cpus)}`],
   ['+#Memory', '10em', (node) => `${size(node.memory - node.memoryFree)} of ${size(node.memory)}`],
   ['+Problem', 'minmax(4em, 2fr)', (node) => named(node.problem ?? '–')],
 ];

@@ -7,7 +7,7 @@ export function pulse(cluster) {
   const used = percent(cluster.cpus - cluster.cpusFree, cluster.cpus);
   draw(
     document.getElementById('pulse'),
-    h('a', { href: '/nodes' }, h('b', used), ' of cpus'),
+    h('a', { href: '/nodes' }, h('b', used), ' of CPUs'),
     h('a', { href: '/tasks?state=running' }, h('b', count(cluster.running)), ' running'),
     h('a', { href: '/queue' }, h('b', count(cluster.pending)), ' pending'),
   );

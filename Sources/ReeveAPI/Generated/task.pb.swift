@@ -424,7 +424,7 @@ public nonisolated struct Reeve_Api_V1_Task: @unchecked Sendable {
     set {_uniqueStorage()._attemptID = newValue}
   }
 
-  /// The number of attempts, including the current one.
+  /// The number of attempts, including the current one. RetryJob and RetryTasks reset it.
   public var attemptCount: Int32 {
     get {_storage._attemptCount}
     set {_uniqueStorage()._attemptCount = newValue}

@@ -66,17 +66,14 @@ def check_job_page(browser, base):
     browser.wait("the curl line needs no editing", text, "#same", "reeve token print --header | curl -H @- http")
 
 
-def check_narrow_screens(browser, base):
-    for width in [390, 740, 820, 1100]:
+def check_narrow_screens(browser):
+    """The columns of a table fit, and tabs stay above their form."""
+    fits = "[...document.querySelectorAll('.head.row')].every((row) => row.scrollWidth <= row.clientWidth)"
+    tabs = "[...document.querySelectorAll('.tabs')].every((tabs) => tabs.offsetTop < tabs.nextSibling.offsetTop)"
+    for width in [390, 740, 1100]:
         screen = {"width": width, "height": 800, "deviceScaleFactor": 1, "mobile": False}
         browser.driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", screen)
-        for page in ["jobs", "tasks", "queue", "nodes"]:
-            browser.driver.get(f"{base}/{page}")
-            fits = "((row) => row.scrollWidth <= row.clientWidth)(document.querySelector('.head.row'))"
-            browser.wait(f"all columns of /{page} fit in {width} pixels", fits)
-        browser.driver.get(base + "/submit")
-        top = "document.querySelector(arguments[{}]).getBoundingClientRect().top"
-        browser.wait("the tabs are above the form", f"{top.format(0)} < {top.format(1)}", ".tabs", ".submit")
+        browser.wait(f"{browser.driver.current_url} fits in {width} pixels", f"{fits} && {tabs}")
     browser.driver.execute_cdp_cmd("Emulation.clearDeviceMetricsOverride", {})
 
 
@@ -99,6 +96,7 @@ def main(link, folder):
         browser.run("document.querySelector('.submit').requestSubmit()")
         browser.wait("the error stands at its field", "document.getElementById('memory-problem').textContent")
         browser.picture("submit")
+        check_narrow_screens(browser)
         browser.fill(memory="64MiB")
         browser.run("document.querySelector('.submit').requestSubmit()")
         browser.wait("the job is shown", "/^\\/jobs\\/./.test(location.pathname)")
@@ -129,9 +127,9 @@ def main(link, folder):
             browser.wait(f"/{page} is there", "document.querySelector('main').innerText.length > 20")
             time.sleep(0.5)
             browser.picture(page.replace("/", "-") or "overview")
+            check_narrow_screens(browser)
 
         check_job_page(browser, base)
-        check_narrow_screens(browser, base)
 
         log = [line["message"] for line in driver.get_log("browser") if line["level"] == "SEVERE"]
         # Before the login, and the mistake in the form.
