@@ -47,7 +47,7 @@ extension Simulate: Verb {
         + "time: \(summary.failures.count) with findings"
     )
     StandardOutput.line(
-      "events:  " + CoverageMark.allCases.map { "\($0.name) \(tally[$0])" }.joined(separator: ", ")
+      "events: " + CoverageMark.allCases.map { "\($0.name) \(tally[$0])" }.joined(separator: ", ")
     )
     StandardOutput.line("faults: " + Fault.allCases.map { "\($0.name) \(tally[$0])" }.joined(separator: ", "))
   }

@@ -28,7 +28,7 @@ extension ClusterTests.ParallelTests {
         let more = try await cluster.reeve("resize", "grow/bash", "--cpus", "+1")
         #expect(more.status == 0 && more.stdout == "2 CPUs, 32MiB memory, 0B disk\n", "\(more)")
         let tooMuch = try await cluster.reeve("resize", "grow/bash", "--cpus", "+1")
-        #expect(tooMuch.status == 6 && tooMuch.stderr.contains("0 cpus"), "\(tooMuch)")
+        #expect(tooMuch.status == 6 && tooMuch.stderr.contains("0 CPUs"), "\(tooMuch)")
         #expect(try await cluster.reeve("resize", "grow/bash").status == 2)
         // A task that doesn't fit on the node waits, because the rack knows the new size.
         #expect(try await cluster.reeve("submit", "--id", "next", "--", "true").status == 0)

@@ -41,7 +41,7 @@ struct ResizeOptions: ParsableArguments {
 extension Resources {
   /// The resources as a line of text.
   var line: String {
-    "\(Amounts.cpuCount(cpuMillis)),  \(Quantity.text(bytes: memory)) memory, "
+    "\(Amounts.cpuCount(cpuMillis)), \(Quantity.text(bytes: memory)) memory, "
       + "\(Quantity.text(bytes: disk)) disk\n"
   }
 }
