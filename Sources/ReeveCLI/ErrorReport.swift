@@ -92,10 +92,17 @@ struct ErrorReport {
       ]
       StandardError.write(JSON.line(.object(fields)) + "\n")
     } else {
-      let prefix = field.isEmpty || message.hasPrefix(field) ? "" : "\(field): "
+      let prefix = showsField ? "\(field): " : ""
       StandardError.notice(Self.shown(prefix + message), hint: Self.shown(hint))
     }
     return status
+  }
+
+  /// Whether the field tells the user anything. Some fields only name an argument that the message quotes.
+  private var showsField: Bool {
+    guard !field.isEmpty, !message.hasPrefix(field) else { return false }
+    let isArgument = field == "task" || field == "data" || field.hasPrefix("nodes[") && field.hasSuffix("]")
+    return !(isArgument && message.contains("\""))
   }
 
   /// Escapes control characters, because messages may repeat words as they were typed. Otherwise they could

@@ -27,7 +27,7 @@ extension ClusterTests.ParallelTests {
           return jobs == ["running", "running"]
         }
         let unknown = try await cluster.reeve("nodes", "drain", first, "nowhere")
-        #expect(unknown.status == 4 && unknown.stderr.contains("nodes[1]"), "\(unknown)")
+        #expect(unknown.status == 4 && unknown.stderr.contains("reeve: node \"nowhere\""), "\(unknown)")
         #expect(try await state(first) == "up")
 
         let drained = try await cluster.reeve("nodes", "drain", first, "--deadline", "1s")

@@ -61,6 +61,11 @@ extension ClusterTests.ParallelTests {
           explained.stdout.contains("The task was not run: prepare failed (exit code 3)."),
           "\(explained)"
         )
+        let whole = try await cluster.reeve("explain", "study")
+        #expect(
+          whole.stdout.hasPrefix("study/prepare ") && whole.stderr.contains("2 other tasks"),
+          "\(whole)"
+        )
       }
     }
 
@@ -72,6 +77,31 @@ extension ClusterTests.ParallelTests {
         let shown = try await cluster.reeve("show", "lines.1", "--json").stdout
         #expect(shown.contains(#""value": "c""#) && shown.contains(#"test \"c\" != c # "#), "\(shown)")
         #expect(!shown.contains("%{"), "\(shown)")
+        #expect(!waited.stderr.contains("isn't replaced"), "\(waited)")
+        #expect(try await cluster.reeve("explain", "lines").stdout.hasPrefix("lines/sh.1 "))
+      }
+    }
+
+    @Test func `likely mistakes get a warning, and explain finds the pending task of a job`() async throws {
+      try await TemporaryCluster.run(nodes: 1) { cluster in
+        let script = try cluster.write("#!/bin/sh\n", to: "job.sh")
+        for (words, warning) in [
+          ("--each-line - -- echo {}", "{} isn't replaced"),
+          ("--each-line - -- echo %{job} %{file}", "%{file} isn't replaced"),
+          ("-- echo %{value}", "%{value} isn't replaced"), ("-- echo %{index}", "%{index} isn't replaced"),
+          ("'\(script)' --time 5m", "--time is passed to the script"),
+        ] {
+          let ended = try await cluster.shell("echo a | reeve submit --hold " + words)
+          #expect(ended.status == 0 && ended.stderr.contains(warning), "\(ended)")
+        }
+        try await cluster.submit(
+          JobFile([.init(id: "a", command: "sleep 600"), .init(id: "b", command: "true", after: ["a"])]),
+          id: "two"
+        )
+        try await waitUntil("the first task runs") { try await cluster.task("two/a").phase == "running" }
+        #expect(try await cluster.reeve("explain", "two").stdout.hasPrefix("two/b is pending"))
+        #expect(try await cluster.reeve("cancel", "two").status == 0)
+        #expect(try await cluster.reeve("explain", "two").stdout.hasPrefix("two/a "))
       }
     }
 

@@ -98,7 +98,7 @@ extension ClusterTests {
         let refused = try await byHand.reeve("racks", "move", "east", "127.0.0.1:1")
         #expect(refused.status == 4 && refused.stderr.contains("127.0.0.1:1"), "\(refused)")
         let unknown = try await byHand.reeve("nodes", "move", "n1", "n3", "--rack", "east")
-        #expect(unknown.status == 4 && unknown.stderr.contains("nodes[1]"), "\(unknown)")
+        #expect(unknown.status == 4 && unknown.stderr.contains("\" not found"), "\(unknown)")
 
         // The rack also gets new tasks.
         let more = try await byHand.reeve(

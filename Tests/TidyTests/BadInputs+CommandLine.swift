@@ -2,10 +2,40 @@ extension BadInput {
   private static func submit(_ option: String...) -> [String] { ["submit"] + option + ["--", "true"] }
   private static let long = String(repeating: "a", count: 5_000)
 
+  private var withJobFile: BadInput {
+    var input = self
+    input.file = ("w.yaml", Array("tasks: [{command: x}]".utf8))
+    return input
+  }
+
   static let onTheCommandLine: [BadInput] = [
     BadInput(["sbumit"], 2, "unknown command \"sbumit\"", "`reeve submit`"),
     BadInput(["squeue"], 2, "unknown command \"squeue\"", "`reeve ps`"),
     BadInput(["drain", "n1"], 2, "unknown command \"drain\"", "`reeve nodes drain`"),
+    BadInput(["rerun", "a"], 2, "unknown command \"rerun\"", "`reeve retry`"),
+    BadInput(["why", "a"], 2, "unknown command \"why\"", "`reeve explain`"),
+    BadInput(["apply", "-f", "w.yaml"], 2, "unknown command \"apply\"", "`reeve submit -f FILE`"),
+    BadInput(["down"], 2, "unknown command \"down\"", "Ctrl-C"),
+    BadInput(["nodes", "add"], 2, "unknown command \"add\"", "`reeve nodes invite`"),
+    BadInput(["nodes", "undrain", "n"], 2, "unknown command \"undrain\"", "`reeve nodes resume`"),
+    BadInput(["clusters", "add"], 2, "unknown command \"add\"", "`reeve login FILE`"),
+    BadInput(["run", "echo hi | wc"], 2, "reeve run -- sh -c 'echo hi | wc'"),
+    BadInput(["run", "-it", "--", "bash"], 2, "unknown option \"-it\"", "no interactive terminal"),
+    BadInput(["run", "-d", "--", "true"], 2, "unknown option \"-d\"", "`reeve submit`"),
+    BadInput(["run", "-f", "w.yaml"], 2, "unknown option \"-f\"", "reeve submit --wait -f"),
+    BadInput(["ps", "--failed"], 2, "unknown option \"--failed\"", "--state failed"),
+    BadInput(["ps", "--state", "skipped"], 2, "\"skipped\"", "--state failed"),
+    BadInput(["ps", "--context", "prod"], 2, "unknown option \"--context\"", "--cluster NAME"),
+    BadInput(["retry", "a", "--wait"], 2, "unknown option \"--wait\"", "reeve wait JOB"),
+    BadInput(["retry", "a", "--memory=1GiB"], 2, "unknown option \"--memory\"", "submit the job again"),
+    BadInput(["cancel", "--all"], 2, "unknown option \"--all\"", "reeve ps -o name"),
+    BadInput(["agent", "invitation"], 2, "unexpected argument", "--join"),
+    BadInput(["login", "127.0.0.1:7070"], 2, "not an address", "reeve token create"),
+    BadInput(submit("--each-line", "/"), 2, "\"/\" is a directory", "| reeve submit --each-line -"),
+    BadInput(submit("--each-line", "a.gz", "/dev/null"), 2, "takes one file", "| reeve submit --each-line -"),
+    .job("#!/bin/sh\necho hello\n", 3, "is a script", "`reeve submit job`"),
+    BadInput(["submit", "w.yaml"], 2, "isn't a script", "`reeve submit -f w.yaml`").withJobFile,
+    BadInput(["workflow", "run", "w.yaml"], 3, "WfFormat", "`reeve submit -f w.yaml`").withJobFile,
     BadInput(["submit", "python3", "calc.py", "1"], 2, "\"python3\"", "reeve submit -- python3 calc.py 1"),
     BadInput(["run", "python3", "-c", "1"], 2, "reeve run -- python3 -c 1"),
     BadInput(["run", "--mem=4G", "--", "true"], 2, "unknown option \"--mem\"", "--memory 4GiB"),

@@ -7,7 +7,34 @@ enum ForeignWords {
     "sbatch": "reeve submit", "srun": "reeve run", "squeue": "reeve ps", "sacct": "reeve ps --all",
     "scancel": "reeve cancel", "sinfo": "reeve nodes", "exec": "reeve run", "cat": "reeve logs",
     "rm": "reeve delete", "start": "reeve up", "workers": "reeve nodes", "dashboard": "reeve ui",
+    "rerun": "reeve retry", "why": "reeve explain", "apply": "reeve submit -f FILE",
+    "join": "reeve nodes invite", "nodes add": "reeve nodes invite", "nodes cordon": "reeve nodes drain",
+    "nodes uncordon": "reeve nodes resume", "nodes undrain": "reeve nodes resume",
+    "clusters add": "reeve login FILE",
   ]
+
+  /// The next step for a command of another program, such as `nodes cordon`. `nil`: the command isn't known.
+  static func hint(forCommand words: String) -> String? {
+    if words == "down" { return "to stop the cluster, press Ctrl-C in the terminal of `reeve up`" }
+    return commands[words].map { "use `\($0)`" }
+  }
+
+  /// The next step for an option that users expect a command to have. `nil`: the option isn't one of these.
+  private static func hint(forOption name: String, of verb: String) -> String? {
+    switch (verb, name) {
+    case ("run", "-it"), ("run", "-ti"), ("run", "-i"), ("run", "--pty"), ("run", "--interactive"):
+      "leave it out: tasks get your standard input, but no interactive terminal"
+    case ("run", "-d"), ("run", "--detach"):
+      "use `reeve submit` to run in the background, or --after JOB to wait for a job"
+    case ("run", "-f"), ("run", "--file"): "use `reeve submit --wait -f FILE`"
+    case ("ps", "--failed"), ("ps", "--pending"), ("ps", "--running"): "use --state \(name.dropFirst(2))"
+    case ("retry", "--wait"): "run `reeve wait JOB` after `reeve retry JOB`"
+    case ("retry", "--memory"), ("retry", "--cpus"), ("retry", "--time"):
+      "a retry keeps its request; to change it, submit the job again with \(name)"
+    case ("cancel", "--all"): "name the jobs, which `reeve ps -o name` lists"
+    default: nil
+    }
+  }
 
   /// Options of other programs, with an example of the task option here.
   private static let options = [
@@ -25,13 +52,19 @@ enum ForeignWords {
   ]
 
   /// Checks a command line that the parser hasn't accepted.
-  /// - Throws: `UsageError` if `reeve run` has no `--` before its command.
+  /// - Throws: `UsageError` if `reeve run` has no `--` before its command, or for an option of another program.
   static func check(_ words: [String]) throws(UsageError) {
     let rest = Array(words.dropFirst())
-    guard words.first == "run", !rest.contains("--"), let first = rest.first, first.first != "-" else {
-      return
+    guard let verb = words.first else { return }
+    if verb == "run", !rest.contains("--"), let first = rest.first, first.first != "-" {
+      throw UsageError("missing -- before the command", hint: "use `\(line("run", rest))`")
     }
-    throw UsageError("missing -- before the command", hint: "use `\(line("run", rest))`")
+    for word in rest.prefix(while: { $0 != "--" }) where word.first == "-" {
+      let name = String(word.prefix { $0 != "=" })
+      if let hint = hint(forOption: name, of: verb) {
+        throw UsageError("unknown option \(name.quoted)", hint: hint)
+      }
+    }
   }
 
   /// The error for an option that a command doesn't have, with the option that the user probably meant.
@@ -45,6 +78,8 @@ enum ForeignWords {
     var hint = path.helpHint
     if ["run", "submit"].contains(path.names.last), let foreign {
       hint = "use \(foreign)"
+    } else if ["--context", "-M"].contains(name), path.isRoot || known.contains("cluster") {
+      hint = "use --cluster NAME"
     } else if let near = likelyWord(for: bare, among: known) {
       hint = "did you mean --\(near)?"
     }
@@ -53,7 +88,9 @@ enum ForeignWords {
 
   /// The command line that runs a command.
   static func line(_ verb: String, _ command: [String]) -> String {
-    let words = command.map(\.shellWord).joined(separator: " ")
+    // A single word with spaces is a shell command.
+    let needsShell = command.count == 1 && command[0].contains(" ")
+    let words = (needsShell ? ["sh", "-c"] + command : command).map(\.shellWord).joined(separator: " ")
     // A long command would hide the message.
     return "reeve \(verb) -- \(words.utf8.count <= 200 ? words : "COMMAND")"
   }

@@ -32,6 +32,12 @@ extension UsageError {
 
   /// All values that have neither a list nor a parser of their own are numbers.
   private static func invalid(_ value: String, for label: String, in path: CommandPath) -> UsageError {
+    if label == "--state", value == "skipped" {
+      return UsageError(
+        "invalid value \(value.quoted) for \(label)",
+        hint: "skipped tasks are failed or cancelled; try --state failed, and look for dependency-failed"
+      )
+    }
     let values = CommandPage(path).values(of: label)
     return UsageError(
       "invalid value \(value.quoted) for \(label)",
@@ -55,7 +61,8 @@ extension UsageError {
       return UsageError("\(name) takes no value", hint: "write only \(name)")
     }
     if text.hasPrefix("Unexpected argument") || text.first?.isNumber == true {
-      return UsageError("unexpected argument \(String(subject).quoted)", hint: usage)
+      let hint = path.names.last == "agent" ? "to use an invitation, write --join before it" : usage
+      return UsageError("unexpected argument \(String(subject).quoted)", hint: hint)
     }
     let line = text.prefix { $0 != "\n" }.prefix(200)
     return UsageError(line.prefix(1).lowercased() + line.dropFirst(), hint: path.helpHint)

@@ -49,10 +49,10 @@ struct CommandPath {
     let deeper = shown.filter { $0.names.last == word }
     if deeper.count == 1 {
       hint = "did you mean `\(deeper[0].name)`?"
+    } else if let other = ForeignWords.hint(forCommand: (names.dropFirst() + [word]).joined(separator: " ")) {
+      hint = other
     } else if let near = likelyWord(for: word, among: own) {
       hint = "did you mean `\(name) \(near)`?"
-    } else if isRoot, let other = ForeignWords.commands[word] {
-      hint = "use `\(other)`"
     }
     throw UsageError("unknown command \(word.quoted)" + (isRoot ? "" : " for `\(name)`"), hint: hint)
   }

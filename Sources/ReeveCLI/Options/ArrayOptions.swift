@@ -1,4 +1,5 @@
 import ArgumentParser
+import Glibc
 import ReeveJobFile
 import ReeveModel
 
@@ -80,7 +81,17 @@ struct ArrayOptions: ParsableArguments {
     job.arrays = [made]
   }
 
+  static let filesHint =
+    "for a task per file, use `ls FILES | reeve submit --each-line - -- COMMAND %{value}`"
+
   private func values() throws -> PackedStrings? {
+    var found = stat()
+    if let eachLine, eachLine != "-", stat(eachLine, &found) == 0, found.st_mode & S_IFMT == S_IFDIR {
+      throw UsageError(
+        "--each-line takes a file, but \(eachLine.quoted) is a directory",
+        hint: Self.filesHint
+      )
+    }
     if let eachLine { return try PackedStrings(lines: try readFile(eachLine), of: eachLine) }
     return try fromJson.map { try readJSONList(try readFile($0), field: "--from-json") }
   }

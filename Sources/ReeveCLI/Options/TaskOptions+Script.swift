@@ -22,9 +22,19 @@ extension SubmitOptions {
       throw UsageError(error.message, hint: "to run a command, use `\(command)`")
     }
     guard Script.isScript(bytes) else {
+      // The shell has expanded a pattern, and its second file looks like a script.
+      if many.eachLine != nil, arguments.contains("--") {
+        throw UsageError(
+          "--each-line takes one file, but \(path.quoted) follows it",
+          hint: ArrayOptions.filesHint
+        )
+      }
+      let isJobFile = [".yaml", ".yml", ".json"].contains { path.hasSuffix($0) }
       throw UsageError(
         "\(path.quoted) isn't a script: its first line must start with #!",
-        hint: "to run a command, use `\(command)`; for a job file, use -f"
+        hint: isJobFile
+          ? "for a job file, use `reeve submit -f \(path.shellWord)`"
+          : "to run a command, use `\(command)`; for a job file, use -f"
       )
     }
     let script = try Script.read(bytes)

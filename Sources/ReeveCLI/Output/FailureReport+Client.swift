@@ -20,7 +20,7 @@ extension FailureReport {
   }
 
   /// The names of the first tasks that failed by themselves, or of the first skipped ones if there are none.
-  private static func names(
+  static func names(
     _ limit: Int,
     of job: JobProgress,
     _ client: ReeveClient

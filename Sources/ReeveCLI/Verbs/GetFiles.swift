@@ -58,7 +58,14 @@ struct GetFiles: Verb {
         outagePolicy: try connection.outagePolicy
       )
       let selector = try await what.resolve(client)
-      let first = try await client.firstTasks(2, of: selector)
+      let first: [TaskView]
+      do { first = try await client.firstTasks(2, of: selector) } catch var refusal as Refusal {
+        if refusal.code == .notFound, ["nodes", "jobs", "pods"].contains(what.text) {
+          refusal.hint =
+            "`reeve get` copies files; for a list, use `reeve \(what.text == "nodes" ? "nodes" : "ps")`"
+        }
+        throw refusal
+      }
       if first.count == 1 {
         try await fetch.fetch(first[0], into: to)
       } else {

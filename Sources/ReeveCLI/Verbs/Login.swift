@@ -46,6 +46,8 @@ struct InstallLogin: Verb {
       try await $0.racks()
     }
     let (store, name) = (try LoginStore(), name ?? LoginStore.usualName(of: login))
+    let hasLocal = DataDirectory.isHeld(ClusterAddress.dataDirectory())
+    let previous = store.defaultName ?? (hasLocal ? ClusterAddress.localName : name)
     try store.store(login, as: name)
     try store.setDefault(name)
     let caller = UserToken(unverified: login.token)?.caller
@@ -58,15 +60,29 @@ struct InstallLogin: Verb {
       ],
       line: "logged in to cluster \(name) (\(login.addresses.list)) as \(user) with access level \(access)"
     )
+    if !output.json, previous != name, StandardError.isTerminal {
+      StandardOutput.flush()
+      StandardError.notice(
+        "the default cluster is now \(name)",
+        hint: "go back with `reeve clusters use \(previous)`"
+      )
+    }
     if !output.json { warnIfOverridden(name) }
     return ExitStatus.done
   }
 
   private func read() throws -> String {
     let descriptor = file == "-" ? STDIN_FILENO : open(file, O_RDONLY | O_CLOEXEC)
+    if descriptor < 0 {
+      var error = UsageError.unreadable(file.quoted)
+      if file.contains(":") {
+        error.hint = "use a login file, not an address; an operator makes it with `reeve token create`"
+      }
+      throw error
+    }
     var (text, buffer) = ([UInt8](), [UInt8](repeating: 0, count: 4_096))
     while text.count < Self.bytesMax {
-      let count = descriptor < 0 ? -1 : Foundation.read(descriptor, &buffer, buffer.count)
+      let count = Foundation.read(descriptor, &buffer, buffer.count)
       guard count >= 0 else { throw UsageError.unreadable(file.quoted) }
       if count == 0 { break }
       text += buffer[..<count]

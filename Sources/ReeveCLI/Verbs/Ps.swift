@@ -104,12 +104,18 @@ struct Ps: Verb {
       ?? TaskSelector(job: "", state: state?.rawValue, user: user)
     let labels = LabelsByJob()
     let output = ListOutput<TaskRow>(list.format)
+    let pending = Mutex<String?>(nil)
     try await client.tasks(Query.TaskFilter(what: what, node: node, limit: Self.page)) { tasks in
       for job in Set(tasks.map(\.job)) { try await labels.look(up: job, client) }
       let known = labels.known
       output.page(tasks.map { TaskRow($0, labels: known[$0.job] ?? []) })
+      pending.withLock { $0 = $0 ?? tasks.first { $0.state.shown == ShownState.pending.rawValue }?.fullName }
     }
     output.end()
+    if !watch, list.format == .table, StandardOutput.isTerminal, let name = pending.withLock({ $0 }) {
+      StandardOutput.flush()
+      StandardError.write("hint: see why a task is pending with `reeve explain \(name.shellWord)`\n")
+    }
   }
 
   /// Tasks per page. A page has some hundred KiB.

@@ -59,6 +59,10 @@ struct Submit: Verb {
         [Field("valid", .flag(true)), Field("tasks", .integer(job.count))],
         line: "valid: \(Amounts.count(job.count, "task"))"
       )
+      if !output.json, !options.quiet, StandardError.isTerminal {
+        StandardOutput.flush()
+        StandardError.notice("--dry-run doesn't check whether a node can run the tasks")
+      }
       return ExitStatus.done
     }
     return try await options.connection.with { [job] client in
@@ -103,12 +107,23 @@ struct Submit: Verb {
           hint: "to use its #SBATCH or #REEVE lines, run `reeve submit \(script.shellWord)`"
         )
       }
-      return try whole(job, addition)
+      job = try whole(job, addition)
+      if !output.json { LikelyMistake.placeholder(in: rest, many)?.report() }
+      return job
     }
     let (scripted, notices) = try options.job(fromScript: first, arguments: rest)
     var job = scripted
     try options.readStandardInput(into: &job)
-    if !output.json { for notice in notices { StandardError.write("reeve: \(notice)\n") } }
+    if !output.json {
+      for notice in notices {
+        let isPartition = notice.contains(": -p is ignored") || notice.contains(": --partition is ignored")
+        StandardError.notice(
+          notice,
+          hint: isPartition ? "choose nodes with --constraint, such as gpu=a100" : ""
+        )
+      }
+      LikelyMistake.option(in: rest)?.report()
+    }
     return try whole(job, addition)
   }
 
@@ -155,13 +170,27 @@ struct Submit: Verb {
         hint: "set it in the file, for a task or under `defaults`"
       )
     }
-    var job = try readJobFile(
-      try readFile(file),
-      id: addition?.job ?? task.id.map { JobID($0) },
-      addition: addition?.name ?? "",
-      user: "",
-      submitter: try task.submitterContext()
-    )
+    let (bytes, submitter) = (try readFile(file), try task.submitterContext())
+    var job: JobSpec
+    do {
+      job = try readJobFile(
+        bytes,
+        id: addition?.job ?? task.id.map { JobID($0) },
+        addition: addition?.name ?? "",
+        user: "",
+        submitter: submitter
+      )
+    } catch {
+      // A job file can start with #!, too.
+      guard Script.isScript(bytes), !String(decoding: bytes, as: UTF8.self).contains("tasks:") else {
+        throw error
+      }
+      throw Refusal(
+        .invalid,
+        "\(file.quoted) is a script, not a job file",
+        hint: "leave out -f: `reeve submit \(file.shellWord)`"
+      )
+    }
     if let name = task.name { job.name = name }
     if task.hold { job.isHeld = true }
     if options.opening.open { job.isOpen = true }

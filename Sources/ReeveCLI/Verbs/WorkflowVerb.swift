@@ -80,7 +80,15 @@ struct WorkflowRun: Verb {
   }
 
   private func makeJob() throws -> JobSpec {
-    let workflow = try readWorkflow(try readFile(file))
+    let bytes = try readFile(file)
+    if file.hasSuffix(".yaml") || file.hasSuffix(".yml"), (try? readWorkflow(bytes)) == nil {
+      throw Refusal(
+        .invalid,
+        "\(file.quoted) isn't a recorded workflow in WfFormat",
+        hint: "for a job file, use `reeve submit -f \(file.shellWord)`"
+      )
+    }
+    let workflow = try readWorkflow(bytes)
     let options = WorkflowOptions(
       timeScale: timeScale,
       dataScale: dataScale,

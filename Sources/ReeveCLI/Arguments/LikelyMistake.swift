@@ -1,0 +1,51 @@
+/// A valid submission that probably doesn't do what its user wants.
+struct LikelyMistake {
+  let message: String
+  let hint: String
+
+  /// Options of `reeve submit` that scripts rarely have themselves, unlike `--name` or `--output`.
+  private static let submitOptions: Set = [
+    "--after", "--array", "--constraint", "--cpus", "--dry-run", "--each-line", "--from-json", "--hold",
+    "--id",
+    "--memory", "--priority", "--resource", "--retries", "--time", "--upload", "--wait",
+  ]
+
+  /// Finds an option of `reeve submit` among the arguments of a script.
+  static func option(in arguments: [String]) -> LikelyMistake? {
+    let names = arguments.prefix { $0 != "--" }.lazy.map { String($0.prefix { $0 != "=" }) }
+    guard let name = names.first(where: { submitOptions.contains($0) }) else { return nil }
+    return LikelyMistake(
+      message: "\(name) is passed to the script, because it comes after the script's name",
+      hint: "if the option is for Reeve, write it before the script"
+    )
+  }
+
+  /// Finds a placeholder that won't be replaced in a command.
+  static func placeholder(in command: [String], _ many: ArrayOptions) -> LikelyMistake? {
+    let words = command.filter { $0.utf8.contains(UInt8(ascii: "{")) }
+    func has(_ text: String) -> Bool { words.contains { $0.contains(text) } }
+    guard many.eachLine != nil || many.fromJson != nil else {
+      if has("%{value}") {
+        return LikelyMistake(
+          message: "%{value} isn't replaced, because the job has no values",
+          hint: "add --each-line FILE, or --each-line - for the lines of standard input"
+        )
+      }
+      guard many.array == nil, has("%{index}") else { return nil }
+      return LikelyMistake(
+        message: "%{index} isn't replaced, because the job isn't an array",
+        hint: "add indices, such as --array 1-10"
+      )
+    }
+    guard !has("%{value}"), !command.contains(where: { $0.contains("REEVE_ARRAY_VALUE") }) else { return nil }
+    let known = ["%{index}", "%{job}", "%{task}", "%{attempt}", "%{node}"]
+    let found = words.flatMap { $0.matches(of: /%\{\w{1,32}\}|\{\}/).map { String($0.output) } }
+    guard let other = found.first(where: { !known.contains($0) }) else { return nil }
+    return LikelyMistake(
+      message: "\(other) isn't replaced",
+      hint: "write %{value} for the value of each task"
+    )
+  }
+
+  func report() { StandardError.notice(message, hint: hint) }
+}
