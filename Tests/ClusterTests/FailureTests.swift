@@ -22,7 +22,7 @@ extension ClusterTests.ParallelTests {
           """
         )
         let expected = """
-          nothing to run again: no selected task has failed by itself
+          nothing to retry: no selected task has failed
 
           running again: 3 tasks
           j/a.1 j/b.1 j/c
