@@ -58,9 +58,10 @@ package struct ExplanationSheet: Sendable {
   }
 
   package var text: String {
-    var lines = [
-      "\(selector) is \(explanation.task.state.shown): \(explanation.code.rawValue)", explanation.sentence,
-    ]
+    let state = explanation.task.state.shown
+    let headline =
+      explanation.code == .ended ? "has ended: \(state)" : "is \(state): \(explanation.code.rawValue)"
+    var lines = ["\(selector) \(headline)", explanation.sentence]
     if let most = explanation.task.memoryMax {
       let memory = explanation.task.resources.memory
       lines.append(

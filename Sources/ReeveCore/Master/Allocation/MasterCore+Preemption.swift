@@ -114,6 +114,9 @@ extension MasterCore {
 extension MasterCore {
   /// Explains why a preempted task waits again.
   func preempted(_ retryState: RetryState) -> String {
+    guard retryState.preemptions > 0 else {
+      return "The task was stopped and requeued, for example because its node was drained."
+    }
     let times =
       retryState.preemptions == 1 ? "" : " (\(retryState.preemptions) preemptions in total)"
     guard cluster.state.jobs.number(of: retryState.preemptor) != nil else {
