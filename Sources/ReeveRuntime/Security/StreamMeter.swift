@@ -77,9 +77,9 @@ final class StreamMeter: ChannelDuplexHandler {
     for (name, value) in error.metadata { headers.add(name: name, value: value.encoded()) }
     isRejected = true
     let status = HTTP2Frame.FramePayload.headers(.init(headers: headers, endStream: true))
-    context.writeAndFlush(wrapOutboundOut(status)).whenComplete { [channel = context.channel] _ in
-      channel.close(promise: nil)
-    }
+    context.write(wrapOutboundOut(status), promise: nil)
+    // This stops the client's upload (RFC 9113, 8.1). With another code, clients would discard the status.
+    context.writeAndFlush(wrapOutboundOut(.rstStream(.noError)), promise: nil)
   }
 
   func handlerRemoved(context: ChannelHandlerContext) { claim = nil }
