@@ -56,7 +56,7 @@ package struct GuardedCluster: Sendable {
       }
       return try await cluster.order(
         command,
-        try await restrict(selectors, for: command.action),
+        try await restrict(try Self.bounded(selectors), for: command.action),
         by: caller.user
       )
     }

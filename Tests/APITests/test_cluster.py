@@ -41,6 +41,8 @@ WRONG = [
     ("SetPolicy", {"policy": {**RANKED, "terms": [{**AGE, "label": "a"}]}}, INVALID, "policy.terms[0].label"),
     ("SetPolicy", {"policy": {**RANKED, "terms": [{"factor": 6}]}}, INVALID, "policy.terms[0].label"),
     ("SetPolicy", {"policy": {**RANKED, "user_shares": {"per": -1}}}, INVALID, "policy.user_shares.per"),
+    ("SetPolicy", {"policy": {**RANKED, "user_shares": {"": 1}}}, INVALID, "policy.user_shares"),
+    ("SetPolicy", {"policy": {**RANKED, "terms": [{"factor": 6, "label": "a\0"}]}}, INVALID, "policy.terms[0].label"),
     ("UpdateRole", {"role": "a"}, INVALID, "role"),
     ("UpdateRole", {"role": "a", "weight": 0}, INVALID, "weight"),
     ("UpdateRole", {"role": "a", "weight": "NaN"}, INVALID, "weight"),
@@ -113,6 +115,8 @@ class ClusterTests(unittest.TestCase):
         token = api.ListNodes(page_size=1)["next_page_token"]
         for method, more in [("ListNodes", {"order_by": "name desc"}), ("ListNodes", {"rack": "a"}), ("ListRacks", {})]:
             self.assertEqual(api.failure(method, page_token=token, **more), (*INVALID, "page_token"))
+        for damaged in [token[:-4], token + "AAAA"]:
+            self.assertEqual(api.failure("ListNodes", page_token=damaged), (*INVALID, "page_token"))
 
     def test_a_drained_node_loses_its_tasks_at_the_deadline(self):
         self.submit("drained", constraints=[{"attribute": "node", "values": ["node-0"]}])

@@ -129,6 +129,7 @@ class FrameworkTests(unittest.TestCase):
             (accept(command=[]), "invalid", "accept.tasks[0].command"),
             (accept(task_id="a/b"), "invalid", "accept.tasks[0].task_id"),
             (accept(cpus=2), "too-large", "accept.tasks[0]"),
+            (accept(begin_time="1970-01-01T00:00:00Z"), "invalid", "accept.tasks"),
             (accept(begin_time=time.strftime("%FT%TZ", time.gmtime(time.time() + 86_400))), "invalid", "accept.tasks"),
             ({"decline": {}}, "invalid", "decline.offer_ids"),
             ({"kill": {}}, "invalid", "kill.task_ids"),
@@ -142,6 +143,7 @@ class FrameworkTests(unittest.TestCase):
         session.send(kill={})
         self.assertEqual(list(session.next("reply")), ["error"])
         self.assertEqual(listed("clumsy")["task_counts"], {})
+        self.assertEqual(api.HoldJob(job_id="clumsy")["job_id"], "clumsy")
 
     def test_a_wrong_subscription_ends_the_session(self):
         for fields, field in [

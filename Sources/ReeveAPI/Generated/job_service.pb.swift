@@ -40,12 +40,13 @@ public nonisolated struct Reeve_Api_V1_CreateJobRequest: Sendable {
   public var jobFile: String = String()
 
   /// An ID of your choice: 1 to 64 letters, digits, "-", "_" and ".", but no number. If a job has this ID already,
-  /// it is returned if it has the same spec, and otherwise you get ALREADY_EXISTS. Default: the ID in the job file, or
-  /// else Reeve assigns a number.
+  /// it is returned if it has the same spec, and otherwise you get ALREADY_EXISTS. If that job belongs to another
+  /// user, you get PERMISSION_DENIED. Default: the ID in the job file, or else Reeve assigns a number.
   public var jobID: String = String()
 
   /// A unique text of at most 128 bytes, such as a UUID. If you repeat the call with it, you get the job of the first
-  /// call, also after a restart of the master. Default: each call without a `job_id` creates a job.
+  /// call, also after a restart of the master. This applies to jobs without a chosen ID. A chosen ID identifies the
+  /// job by itself, so a call with another ID creates another job. Default: each call without an ID creates a job.
   public var requestID: String = String()
 
   /// Only with `job_file`: the directory and variables that tasks take over, as with `reeve submit`. Default: none.

@@ -361,7 +361,8 @@ extension Reeve_Api_V1_TaskService {
         /// > Source IDL Documentation:
         /// >
         /// > Changes the resources of a running task, if its node has them free. The next attempt starts with the original
-        /// > request again.
+        /// > request again. You get UNAVAILABLE if the node has too little free now, and FAILED_PRECONDITION if the task
+        /// > would be larger than the whole node.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_ResizeTaskRequest` message.
@@ -724,7 +725,8 @@ extension Reeve_Api_V1_TaskService {
         /// > Source IDL Documentation:
         /// >
         /// > Changes the resources of a running task, if its node has them free. The next attempt starts with the original
-        /// > request again.
+        /// > request again. You get UNAVAILABLE if the node has too little free now, and FAILED_PRECONDITION if the task
+        /// > would be larger than the whole node.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_ResizeTaskRequest` message.
@@ -1104,7 +1106,8 @@ extension Reeve_Api_V1_TaskService.ClientProtocol {
     /// > Source IDL Documentation:
     /// >
     /// > Changes the resources of a running task, if its node has them free. The next attempt starts with the original
-    /// > request again.
+    /// > request again. You get UNAVAILABLE if the node has too little free now, and FAILED_PRECONDITION if the task
+    /// > would be larger than the whole node.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Reeve_Api_V1_ResizeTaskRequest` message.
@@ -1477,7 +1480,8 @@ extension Reeve_Api_V1_TaskService.ClientProtocol {
     /// > Source IDL Documentation:
     /// >
     /// > Changes the resources of a running task, if its node has them free. The next attempt starts with the original
-    /// > request again.
+    /// > request again. You get UNAVAILABLE if the node has too little free now, and FAILED_PRECONDITION if the task
+    /// > would be larger than the whole node.
     ///
     /// - Parameters:
     ///   - message: request message to send.

@@ -416,7 +416,8 @@ public nonisolated struct Reeve_Api_V1_CancelTasksRequest: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// Required. The command applies to the tasks that match any of these. At most 100,000.
+  /// Required. The command applies to the tasks that match any of these. At most 100,000. At most 64 of them may
+  /// have no `job_id`, or apply a further filter to the same job, task or array.
   public var selectors: [Reeve_Api_V1_TaskSelector] = []
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -430,7 +431,8 @@ public nonisolated struct Reeve_Api_V1_RetryTasksRequest: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// Required. The command applies to the tasks that match any of these. At most 100,000.
+  /// Required. The command applies to the tasks that match any of these. At most 100,000. At most 64 of them may
+  /// have no `job_id`, or apply a further filter to the same job, task or array.
   public var selectors: [Reeve_Api_V1_TaskSelector] = []
 
   /// If true, cancelled tasks run again, too.
@@ -450,7 +452,8 @@ public nonisolated struct Reeve_Api_V1_HoldTasksRequest: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// Required. The command applies to the tasks that match any of these. At most 100,000.
+  /// Required. The command applies to the tasks that match any of these. At most 100,000. At most 64 of them may
+  /// have no `job_id`, or apply a further filter to the same job, task or array.
   public var selectors: [Reeve_Api_V1_TaskSelector] = []
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -464,7 +467,8 @@ public nonisolated struct Reeve_Api_V1_ReleaseTasksRequest: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// Required. The command applies to the tasks that match any of these. At most 100,000.
+  /// Required. The command applies to the tasks that match any of these. At most 100,000. At most 64 of them may
+  /// have no `job_id`, or apply a further filter to the same job, task or array.
   public var selectors: [Reeve_Api_V1_TaskSelector] = []
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -478,7 +482,8 @@ public nonisolated struct Reeve_Api_V1_UpdateTasksRequest: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// Required. The command applies to the tasks that match any of these. At most 100,000.
+  /// Required. The command applies to the tasks that match any of these. At most 100,000. At most 64 of them may
+  /// have no `job_id`, or apply a further filter to the same job, task or array.
   public var selectors: [Reeve_Api_V1_TaskSelector] = []
 
   /// Required. The new priority, -1,000,000 to 1,000,000. Larger is more urgent under the priority policy.

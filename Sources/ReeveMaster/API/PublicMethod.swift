@@ -76,9 +76,11 @@ struct PublicMethod: Sendable {
     RPCAsyncSequence(wrapping: requests.map { bytes throws -> Request in try APISchema.shared.decode(bytes) })
   }
 
-  /// Runs a handler, and turns the errors of conversions into refusals.
+  /// Runs a handler, turns the errors of conversions into refusals, and shortens their texts.
   static func refusing<Result>(_ body: () async throws -> Result) async throws -> Result {
-    do { return try await body() } catch let error as WireError { throw Refusal(ofRequest: error) }
+    do { return try await body() } catch let error as WireError {
+      throw Refusal(ofRequest: error).shortened
+    } catch let refusal as Refusal { throw refusal.shortened }
   }
 }
 

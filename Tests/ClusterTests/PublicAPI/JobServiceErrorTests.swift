@@ -1,5 +1,7 @@
 import GRPCCore
 import ReeveAPI
+import ReeveModel
+import ReeveRuntime
 import SwiftProtobuf
 import Testing
 
@@ -18,6 +20,8 @@ extension ClusterTests.ParallelTests {
           try await checkLists(api)
           await checkTasks(api)
           await checkCommands(api)
+          try await checkManySelectors(api)
+          await checkLongKey(api)
           #expect(try await api.list("") == before)
           #expect(try await api.jobIDs("") == ["held"])
         }
@@ -55,6 +59,15 @@ extension ClusterTests.ParallelTests {
         ("", .invalidArgument, "spec"), ("'spec': {}", .invalidArgument, "spec.tasks"),
         ("'spec': {'tasks': [{}]}", .invalidArgument, "spec.tasks[0].command"),
         ("'spec': {'defaults': {'command': ['a']}}", .invalidArgument, "spec.defaults.command"),
+        (
+          "'spec': {'defaults': {'cpus': 0}, 'tasks': [{'command': ['a'], 'cpus': 1}]}", .invalidArgument,
+          "spec.defaults.cpus"
+        ),
+        (
+          "'spec': {'defaults': {'inheritedEnv': {'A=': 'b'}}, 'tasks': [{'command': ['a']}]}",
+          .invalidArgument,
+          "spec.defaults.inherited_env"
+        ),
         ("\(spec), 'jobFile': 'a'", .invalidArgument, "job_file"),
         ("'jobFile': 'tasks: [{command: a, cpu: 1}]'", .invalidArgument, "job_file.tasks[0].cpu"),
         ("\(spec), 'jobId': '12'", .invalidArgument, "job_id"),
@@ -160,6 +173,34 @@ extension ClusterTests.ParallelTests {
       await JobAPI.expect(.invalidArgument, "cpus") { try await api.tasks.resizeTask(JobAPI.request(task)) }
       await JobAPI.expect(.notFound, "task_id") { try await api.watch("'jobId': 'held', 'taskId': 'none'") }
       await JobAPI.expect(.notFound, "job_id") { try await api.wait("none") }
+    }
+
+    private func checkManySelectors(_ api: JobAPI) async throws {
+      func hold(_ selectors: [String]) async throws -> Reeve_Api_V1_ChangeTasksResponse {
+        try await api.tasks.holdTasks(JobAPI.request("'selectors': [\(selectors.joined(separator: ","))]"))
+      }
+      _ = try await hold(Array(repeating: "{'jobId': 'held'}", count: 1_000))
+      let labels = (0..<100).map { "'label': 'team=\($0)'" }
+      await JobAPI.expect(.resourceExhausted, "selectors") { try await hold(labels.map { "{\($0)}" }) }
+      await JobAPI.expect(.resourceExhausted, "selectors") {
+        try await hold(labels.map { "{'jobId': 'held', \($0)}" })
+      }
+      // Duplicates, and one filter for many names, pass the limit and reach the core.
+      await JobAPI.expect(.notFound, "selectors") {
+        try await hold(Array(repeating: "{'label': 'team=none'}", count: 1_000))
+      }
+      await JobAPI.expect(.notFound, "selectors") {
+        try await hold((0..<100).map { "{'jobId': 'held', 'taskId': 't.\($0)', 'label': 'team=none'}" })
+      }
+    }
+
+    private func checkLongKey(_ api: JobAPI) async {
+      let key = String(repeating: "x", count: 20_000)
+      let error = await #expect(throws: RPCError.self) {
+        _ = try await api.create("'spec': {'tasks': [{'command': ['a'], 'customResources': {'\(key)': 1}}]}")
+      }
+      let size = error.flatMap { Refusal(status: $0) }?.description.utf8.count
+      #expect((size ?? .max) < 2_000)
     }
 
     private func checkCommands(_ api: JobAPI) async {

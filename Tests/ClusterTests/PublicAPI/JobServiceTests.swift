@@ -136,6 +136,9 @@ extension ClusterTests.ParallelTests {
       #expect(try await api.list("'node': '\(node)'").map(\.jobID) == ["busy"])
       let resized = try await api.tasks.resizeTask(JobAPI.request("\(task), 'cpus': 0.5, 'relative': true"))
       #expect(resized.resources.cpus == 1.5)
+      await JobAPI.expect(.failedPrecondition, "cpus") {
+        try await api.tasks.resizeTask(JobAPI.request("\(task), 'cpus': 999"))
+      }
       _ = try await api.jobs.cancelJob(JobAPI.request("'jobId': 'busy'"))
       #expect(try await followed == "up\n")
       #expect(try await api.wait("busy").state == .cancelled)

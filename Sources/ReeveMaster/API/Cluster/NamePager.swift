@@ -1,16 +1,19 @@
 import Foundation
 import ReeveModel
 import ReeveOutput
+import ReeveRuntime
 
 /// Cuts one page out of a list that is ordered by unique names.
 ///
-/// A token contains the last name of its page, so it stays valid while items come and go.
+/// A token contains the last name of its page, so it stays valid while items come and go. Its checksum
+/// detects tokens that are damaged or belong to another list.
 struct NamePager {
   private static let defaultSize = 1_000
   private static let sizeMax = 10_000
+  private static let checksumBytes = 12
 
   private let size: Int
-  private let prefix: String
+  private let list: String
   /// The last name of the previous page. `nil`: this is the first page.
   private let after: String?
 
@@ -18,11 +21,11 @@ struct NamePager {
   ///   - list: Describes the list with its filters and its order. Tokens of other lists are rejected.
   ///   - size: The request's `page_size`.
   ///   - token: The request's `page_token`.
-  /// - Throws: `invalid` for a negative size or a token of another list.
+  /// - Throws: `invalid` for a negative size or a damaged token or a token of another list.
   init(_ list: String, size: Int32, token: String) throws(Refusal) {
     let size = Int(try Refusal.check(size, in: 0 ... .max, field: "page_size"))
     self.size = size == 0 ? Self.defaultSize : min(size, Self.sizeMax)
-    prefix = list + "\n"
+    self.list = list
     guard !token.isEmpty else {
       after = nil
       return
@@ -30,7 +33,8 @@ struct NamePager {
     // Tokens use the alphabet of base64 for URLs, without padding.
     let padding = String(repeating: "=", count: (4 - token.utf8.count % 4) % 4)
     let bytes = Data(base64Encoded: token.replacing("-", with: "+").replacing("_", with: "/") + padding)
-    guard let bytes, bytes.starts(with: prefix.utf8) else {
+    let name = String(decoding: (bytes ?? Data()).dropFirst(Self.checksumBytes), as: UTF8.self)
+    guard token == Self.token(after: name, in: list) else {
       throw Refusal(
         .invalid,
         field: "page_token",
@@ -38,7 +42,13 @@ struct NamePager {
         hint: "keep the filters and the order of the previous page, or start without a token"
       )
     }
-    after = String(decoding: bytes.dropFirst(prefix.utf8.count), as: UTF8.self)
+    after = name
+  }
+
+  private static func token(after name: String, in list: String) -> String {
+    let checksum = DataChecksum.sha256(of: Array("\(list)\n\(name)".utf8)).description.prefix(checksumBytes)
+    let text = Data("\(checksum)\(name)".utf8).base64EncodedString()
+    return text.replacing("+", with: "-").replacing("/", with: "_").filter { $0 != "=" }
   }
 
   /// Sorts the items by name, and returns the page with the token of the next one.
@@ -55,7 +65,6 @@ struct NamePager {
       .sorted { precedes($0.name, $1.name) }
     let page = rest.prefix(size).map(\.item)
     guard rest.count > size else { return (page, "") }
-    let token = Data((prefix + rest[size - 1].name).utf8).base64EncodedString()
-    return (page, token.replacing("+", with: "-").replacing("/", with: "_").filter { $0 != "=" })
+    return (page, Self.token(after: rest[size - 1].name, in: list))
   }
 }

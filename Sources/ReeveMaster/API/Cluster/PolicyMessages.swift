@@ -29,6 +29,9 @@ extension OperatorCommand {
         throw error.below("terms[\(i)]")
       }
     }
+    for user in policy.userShares.keys where user.isEmpty || user.utf8.contains(0) {
+      throw Refusal(.invalid, field: "user_shares", "invalid user name \(user.quoted)", hint: "name a user")
+    }
     let criteria = PriorityCriteria(
       terms: terms.isEmpty ? PriorityCriteria.plain.terms : terms,
       shares: policy.userShares.sorted { $0.key < $1.key }.map {
@@ -119,6 +122,10 @@ extension PriorityCriteria.Term {
         "\(field) needs the factor PRIORITY_FACTOR_LABEL",
         hint: "leave it out"
       )
+    }
+    for (field, texts) in [("label", [term.label]), ("label_values", table.map(\.word))] {
+      guard texts.contains(where: { $0.utf8.contains(0) }) else { continue }
+      throw Refusal(.invalid, field: field, "\(field) contains a NUL byte", hint: "remove it")
     }
     self.init(factor, weight: term.hasWeight ? term.weight : 1, per: term.hasUnit ? term.unit : nil)
   }

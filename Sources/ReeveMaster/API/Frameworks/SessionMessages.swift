@@ -63,6 +63,11 @@ extension ShapeDemand {
 extension JobSpec {
   fileprivate init(_ accept: Reeve_Api_V1_AcceptOffers, of info: FrameworkInfo) throws(Refusal) {
     guard !accept.tasks.isEmpty else { throw .missing("tasks", hint: "decline offers that you don't need") }
+    // The core doesn't see times up to 1970, because the conversion drops them.
+    guard !accept.tasks.contains(where: \.hasBeginTime) else {
+      let hint = "the tasks of an accept start at once, so send only tasks that are ready"
+      throw Refusal(.invalid, field: "tasks", "a task has a begin time", hint: hint)
+    }
     let addition = accept.requestID.isEmpty ? UUID().uuidString : accept.requestID
     try JobID(addition).validate(field: "request_id")
     self = try JobSpecBuilder(.with { $0.tasks = accept.tasks }, addition: addition).finish()

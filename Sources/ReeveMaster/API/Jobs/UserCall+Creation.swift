@@ -139,7 +139,9 @@ extension UserCall {
     do throws(Refusal) { return try await submit(spec).value.get().id } catch {
       switch error.field {
       case "id" where spec.id.text.isEmpty && error.code == .conflict, "addition": throw .reusedRequestID
-      case "id", "job": throw error.at("job_id")
+      case "id", "job": throw (spec.addition.isEmpty ? error : error.forExistingJob).at("job_id")
+      // The message names the input, but the core doesn't report its task.
+      case "inputs": throw locate(error.at("tasks"))
       // These errors concern the master or the whole request.
       case "disk", "": throw error.at("")
       default: throw locate(error)

@@ -75,7 +75,11 @@ extension UserCall {
     _ = try await job(id)
     do throws(Refusal) {
       _ = try await apply(command, to: [TaskSelector(job: id)], requestID: requestID)
-    } catch { throw error.field == "task" ? error.at("job_id") : error.withRequestField }
+    } catch {
+      // The job exists, so this error means that it has no tasks to change.
+      if error.code == .notFound, error.field == "task" { return try await job(id) }
+      throw error.field == "task" ? error.at("job_id") : error.forExistingJob.withRequestField
+    }
     return try await job(id)
   }
 

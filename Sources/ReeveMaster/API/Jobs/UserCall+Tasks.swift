@@ -33,7 +33,7 @@ extension UserCall {
     var response = Reeve_Api_V1_ChangeTasksResponse()
     do throws(Refusal) {
       response.changedCount = Int32(clamping: try await apply(command, to: selectors, requestID: requestID))
-    } catch { throw ["job", "task", "user"].contains(error.field) ? error.at("selectors") : error }
+    } catch { throw ["job", "task", "user", "what"].contains(error.field) ? error.at("selectors") : error }
     return response
   }
 
@@ -55,11 +55,34 @@ extension UserCall {
     )
     let reply: Reeve_V1_ResizeReply
     do throws(Refusal) { reply = try await resize(wire) } catch {
+      // The node only reports that it has too little free. Trying again can't help if it is too small.
+      if error.code == .unavailable { try await check(change, of: task) }
       throw error.field == "attempt" ? error.at("task_id") : error.withRequestField
     }
     var response = Reeve_Api_V1_ResizeTaskResponse()
     response.resources = Reeve_Api_V1_Resources(try Resources(wire: reply.resources))
     return response
+  }
+
+  /// Rejects a change after which the task would be larger than its whole node.
+  private func check(_ change: ResourceChange, of task: TaskView) async throws(Refusal) {
+    guard case .nodes(let nodes) = await cluster.answer(.nodes),
+      let total = nodes.first(where: { $0.status.name == task.node })?.status.total
+    else { return }
+    let new = change.applied(to: task.resources)
+    let excesses = [
+      ("cpus", new.cpuMillis > total.cpuMillis, "\(Quantity.text(cpuMillis: total.cpuMillis)) CPUs"),
+      ("memory_bytes", new.memory > total.memory, "\(Quantity.text(bytes: total.memory)) of memory"),
+      ("disk_bytes", new.disk > total.disk, "\(Quantity.text(bytes: total.disk)) of disk space"),
+    ]
+    for (field, isExceeded, amount) in excesses where isExceeded {
+      throw Refusal(
+        .conflict,
+        field: field,
+        "node \(task.node.quoted) has only \(amount) in total",
+        hint: "request less, or submit the task again with the larger request"
+      )
+    }
   }
 
   func streamLogs(
@@ -116,7 +139,10 @@ extension TaskSelector {
       label: try TaskTemplate.Variable.label(parsing: message.label),
       user: message.user.isEmpty ? nil : message.user
     )
-    try validateNamed()
+    guard self != TaskSelector(job: "") else {
+      throw Refusal(.invalid, field: "job", "the selector is empty", hint: "set job_id, state, label or user")
+    }
+    try validate()
   }
 }
 

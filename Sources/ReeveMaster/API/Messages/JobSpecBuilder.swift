@@ -81,6 +81,23 @@ package struct JobSpecBuilder: Sendable {
       throw Refusal(.invalid, field: field, "\(field) can't have a default", hint: "set it in each task")
     }
     try defaults.apply(spec)
+    if spec != Reeve_Api_V1_TaskSpec() { try validateDefaults() }
+  }
+
+  /// Validates the defaults that don't depend on other settings. The rest is validated with each task.
+  private func validateDefaults() throws(Refusal) {
+    let path = "tasks[0]"
+    var blank = TaskTemplate()
+    blank.command = ["true"]
+    var own = blank
+    (own.resources, own.priority, own.retry) = (defaults.resources, defaults.priority, defaults.retry)
+    (own.environment, own.labels) = (defaults.environment, defaults.labels)
+    (own.directory, own.constraints) = (defaults.directory, defaults.constraints)
+    do throws(Refusal) { try own.validate(at: path) } catch {
+      throw error.at(String(error.withSpecField.field.dropFirst(path.count + 1)))
+    }
+    blank.inheritedEnvironment = defaults.inheritedEnvironment
+    do throws(Refusal) { try blank.validate(at: path) } catch { throw error.at("inherited_env") }
   }
 
   private mutating func append(_ task: Reeve_Api_V1_TaskSpec, as entry: Int) throws(Refusal) {

@@ -36,6 +36,21 @@ extension Refusal {
     )
   }
 
+  /// The refusal with texts of limited length. They can repeat input, and gRPC clients accept 8 KB of metadata.
+  var shortened: Refusal {
+    func cut(_ text: String, bytes: Int) -> String {
+      guard text.utf8.count > bytes else { return text }
+      return String(decoding: text.utf8.prefix(bytes), as: UTF8.self) + "..."
+    }
+    return Refusal(code, field: cut(field, bytes: 200), cut(message, bytes: 600), hint: cut(hint, bytes: 500))
+  }
+
+  /// Replaces the advice to choose another ID, which only helps those who create a job.
+  var forExistingJob: Refusal {
+    guard hint.hasPrefix("choose another ID") else { return self }
+    return Refusal(code, field: field, message, hint: "name a job that you have created")
+  }
+
   /// Returns the refusal with another field.
   func at(_ path: String) -> Refusal {
     var refusal = self
