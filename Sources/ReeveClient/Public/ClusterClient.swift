@@ -78,7 +78,8 @@ public final class ClusterClient: Sendable {
   }
 
   /// Reads a stream, and opens it again after an outage.
-  /// - Parameter body: Calls its second argument for each message. Returns `nil` if the stream ended too early.
+  ///
+  /// `body` calls its second argument for each message. It returns `nil` if the stream ended too early.
   @concurrent func stream<Result: Sendable>(
     _ body: @escaping @Sendable (Services, _ heard: @escaping @Sendable () -> Void) async throws -> Result?
   ) async throws -> Result {
