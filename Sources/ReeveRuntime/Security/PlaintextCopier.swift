@@ -3,8 +3,8 @@ import NIOSSL
 
 /// Copies small reads out of the TLS handler's buffer.
 ///
-/// That buffer has 32 KiB, and the HTTP/2 parser adopts it. Messages are slices of the parser's buffer. While one
-/// of them exists, the next read copies the whole capacity, even for a message of 100 bytes.
+/// That buffer has 32 KiB, and the HTTP/2 parser adopts it. Messages are slices of the parser's buffer.
+/// While a slice exists, the next read copies the whole capacity, even for a message of 100 bytes.
 final class PlaintextCopier: ChannelInboundHandler {
   typealias InboundIn = ByteBuffer
   typealias InboundOut = ByteBuffer

@@ -43,10 +43,9 @@ final class StreamMeter: ChannelDuplexHandler {
     case .headers(var frame):
       // This also removes any value that the client has sent.
       frame.headers.replaceOrAdd(name: ConnectionTable.header, value: "\(connection)")
-      if let path = frame.headers.first(name: ":path"), Self.anonymousPaths.contains(where: path.hasSuffix) {
-        isAnonymous = true
-      }
-      isPublic = frame.headers.first(name: ":path")?.hasPrefix("/reeve.api.") ?? false
+      let path = frame.headers.first(name: ":path") ?? ""
+      if Self.anonymousPaths.contains(where: path.hasSuffix) { isAnonymous = true }
+      isPublic = path.hasPrefix("/reeve.api.")
       return context.fireChannelRead(wrapInboundOut(.headers(frame)))
     case .data(let frame):
       if case .byteBuffer(let bytes) = frame.data, !admit(bytes) { return context.close(promise: nil) }

@@ -8,8 +8,6 @@ import ReeveRuntime
 /// A token contains the last name of its page, so it stays valid while items come and go. Its checksum
 /// detects tokens that are damaged or belong to another list.
 struct NamePager {
-  private static let defaultSize = 1_000
-  private static let sizeMax = 10_000
   private static let checksumBytes = 12
 
   private let size: Int
@@ -23,8 +21,7 @@ struct NamePager {
   ///   - token: The request's `page_token`.
   /// - Throws: `invalid` for a negative size or a damaged token or a token of another list.
   init(_ list: String, size: Int32, token: String) throws(Refusal) {
-    let size = Int(try Refusal.check(size, in: 0 ... .max, field: "page_size"))
-    self.size = size == 0 ? Self.defaultSize : min(size, Self.sizeMax)
+    self.size = try ListLimits.pageSize(size)
     self.list = list
     guard !token.isEmpty else {
       after = nil
