@@ -23,7 +23,10 @@ extension ClusterTests.ParallelTests {
         #expect(try await cluster.reeve("submit", "--id", "long", "--", "sh", "-c", script).status == 0)
         try await waitUntil("it runs") { try await cluster.job("long").running == 1 }
         let refusal = try await fill(cluster)
-        #expect(refusal.status == 6 && refusal.stderr.contains("disk is nearly full"), "\(refusal)")
+        #expect(
+          refusal.status == 6 && refusal.stderr.contains("disk or its etcd is nearly full"),
+          "\(refusal)"
+        )
         // Results are written to the free half of the segment, and shown.
         _ = try cluster.write("", to: "go")
         #expect(try await cluster.reeve("wait", "long").status == 0)

@@ -91,7 +91,7 @@ extension ClusterTests.ParallelTests {
     @Test func `operators can list and change roles`() async throws {
       try await TemporaryCluster.run(nodes: 1, cpus: 2) { cluster in
         let set = try await cluster.reeve("roles", "set", "research", "--weight", "2.5", "--limit", "cpus=1")
-        #expect(set.stdout == "role research is set\n")
+        #expect(set.stdout == "updated role research\n")
         let roles = try await cluster.reeve("roles", "-o", "jsonl").stdout
         #expect(
           roles.contains(

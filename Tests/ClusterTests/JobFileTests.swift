@@ -65,7 +65,10 @@ extension ClusterTests.ParallelTests {
           .init(id: "small", command: "true"), .init(id: "large", command: "true", cpus: 3),
         ])
         let ended = try await cluster.run(job, id: "mixed")
-        #expect(ended.status == 3 && ended.stderr.contains("tasks[1].cpus") && ended.stderr.contains(#""3""#))
+        #expect(
+          ended.status == 3 && ended.stderr.contains("tasks[1].cpus")
+            && ended.stderr.contains("requested 3 CPUs")
+        )
         #expect(try await cluster.reeve("ps", "--all", "--json").stdout == "[]\n")
       }
     }

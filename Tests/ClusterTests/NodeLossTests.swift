@@ -26,7 +26,7 @@ extension ClusterTests.ParallelTests {
           try await cluster.task("patient/sh").phase == "waiting for its node"
         }
         let files = try await cluster.reeve("get", "patient")
-        #expect(files.status == 6 && files.stderr.contains(#"the lost node "far""#), "\(files)")
+        #expect(files.status == 6 && files.stderr.contains(#"node "far", which is lost"#), "\(files)")
         let second = try cluster.begin(own)
         try await waitUntil("it goes on") { try await cluster.task("patient/sh").phase == "running" }
         #expect(try await cluster.task("patient/sh").attempts == 1)

@@ -34,7 +34,7 @@ import Testing
     await expect(.unwritable, "rejected the user", of: wrong)
     let elsewhere = try etcd.store(prefix: "other", user: "reeve:s3:cret@", options: etcd.security)
     await expect(.unwritable, "rejected the user", of: elsewhere)
-    await expect(.unreachable, "answers", of: try etcd.store())
+    await expect(.unreachable, "doesn't answer", of: try etcd.store())
   }
 
   private func expect(_ code: JournalError.Code, _ words: String, of store: EtcdStore) async {
