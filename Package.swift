@@ -70,6 +70,7 @@ let package = Package(
   products: [
     .executable(name: "reeve", targets: ["ReeveProgram"]),
     .executable(name: "reeve-spawn", targets: ["ReeveSpawn"]),
+    .executable(name: "reeve-driver", targets: ["ReeveDriver"]),
     .executable(name: "reeve-lab", targets: ["ReeveLab"]),
     .library(name: "ReeveAPI", targets: ["ReeveAPI"]),
     .library(name: "ReeveClient", targets: ["ReeveClient", "ReeveAPI"]),
@@ -197,6 +198,12 @@ let package = Package(
       name: "ReeveSpawn",
       cSettings: [.unsafeFlags(["-Wall", "-Wextra"])],
       // The start files of Swift would need its whole runtime.
+      linkerSettings: [.unsafeFlags(["-static-executable", "-nostartfiles"])]
+    ),
+    // It is static, so that it also runs inside each container.
+    .executableTarget(
+      name: "ReeveDriver",
+      cSettings: [.unsafeFlags(["-Wall", "-Wextra"])],
       linkerSettings: [.unsafeFlags(["-static-executable", "-nostartfiles"])]
     ),
 

@@ -33,9 +33,10 @@ import Testing
     #expect(newer.isEmpty, "bind these to an older version in CStartup, or build on Debian 12: \(newer)")
   }
 
-  @Test func `reeve-spawn needs no library at all`() throws {
-    let headers = try readelf("--program-headers", "reeve-spawn")
+  @Test(arguments: ["reeve-spawn", "reeve-driver"])
+  func `a program in C needs no library at all`(program: String) throws {
+    let headers = try readelf("--program-headers", program)
     #expect(headers.contains("LOAD") && !headers.contains("INTERP"), "\(headers)")
-    #expect(try !readelf("--dynamic", "reeve-spawn").contains("Shared library"))
+    #expect(try !readelf("--dynamic", program).contains("Shared library"))
   }
 }

@@ -1,0 +1,45 @@
+#define _GNU_SOURCE
+#include "failure.h"
+
+#include <fcntl.h>
+#include <stdarg.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+// Engines put whole stack traces into some errors.
+#define MESSAGE_MAX 2048
+
+static int error_file = -1;
+static void (*undo_work)(void);
+
+void failure_prepare(void) {
+  const char *path = getenv("REEVE_DRIVER_ERROR");
+  if (error_file >= 0 || path == NULL) return;
+  // The driver may be root, and the directory the user's. So links aren't followed, and a pipe isn't waited for.
+  error_file = open(path, O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0644);
+}
+
+void failure_undo_with(void (*undo)(void)) { undo_work = undo; }
+
+noreturn void fail(const char *reason, const char *format, ...) {
+  static bool has_failed;
+  if (has_failed) _exit(EXIT_DRIVER_FAILED);
+  has_failed = true;
+  char message[MESSAGE_MAX];
+  va_list arguments;
+  va_start(arguments, format);
+  vsnprintf(message, sizeof message, format, arguments);
+  va_end(arguments);
+  // The agent takes the last line as the message.
+  for (char *at = message; *at != 0; at++) {
+    if (*at == '\n' || *at == '\r') *at = ' ';
+  }
+  fflush(stdout);
+  dprintf(STDERR_FILENO, "%s\n", message);
+  failure_prepare();
+  if (error_file >= 0) dprintf(error_file, "%s %s\n", reason, message);
+  if (undo_work != NULL) undo_work();
+  _exit(EXIT_DRIVER_FAILED);
+}

@@ -1,0 +1,24 @@
+// How a driver reports that it can't do its work.
+#pragma once
+
+#include <stdnoreturn.h>
+
+#define EXIT_NOT_SUPPORTED 64
+#define EXIT_DRIVER_FAILED 125
+#define EXIT_NOT_EXECUTABLE 126
+#define EXIT_NOT_FOUND 127
+
+// The reasons that a task can end with.
+#define REASON_DRIVER "driver-failed"
+#define REASON_IMAGE "image-missing"
+
+/// Opens the file of `REEVE_DRIVER_ERROR` now, so that `fail` also works after the process has changed its user or root.
+void failure_prepare(void);
+
+/// Has `fail` call `undo` before it exits. A failure within `undo` only exits.
+void failure_undo_with(void (*undo)(void));
+
+/// Writes the message to standard error, and `REASON message` to the file of `REEVE_DRIVER_ERROR`. Exits with 125.
+///
+/// Write the message in lower case, with the value and the next step.
+noreturn void fail(const char *reason, const char *format, ...) __attribute__((format(printf, 2, 3)));
