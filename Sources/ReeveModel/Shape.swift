@@ -17,5 +17,5 @@ package struct Shape: Hashable, Sendable {
 }
 
 extension TaskTemplate {
-  package var shape: Shape { Shape(resources, constraints, placement) }
+  package var shape: Shape { Shape(resources, nodeConstraints, placement) }
 }

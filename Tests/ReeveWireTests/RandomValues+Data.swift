@@ -80,7 +80,28 @@ extension RandomValues {
     data.dropped = list { $0.dataName() }
     data.wanted = list { $0.dataName() }
     data.figures = some { $0.dataFigures() }
+    data.images = some { $0.list { $0.nodeImage() } }
     return data
+  }
+
+  mutating func nodeImage() -> NodeImage {
+    NodeImage(
+      name: word(),
+      driver: word(),
+      digest: word(),
+      bytes: Int64(bits(40)),
+      lastUsed: WallTime(microseconds: amount())
+    )
+  }
+
+  mutating func container() -> ContainerSpec {
+    ContainerSpec(
+      image: word(),
+      driver: some { $0.name() },
+      mounts: list { ContainerMount(source: $0.word(), target: $0.word(), isReadOnly: $0.bool()) },
+      network: one(of: ContainerNetwork.allCases),
+      pull: one(of: PullPolicy.allCases)
+    )
   }
 
   mutating func nodeDataOrders() -> NodeDataCommands {

@@ -106,7 +106,8 @@ extension RandomValues {
       labels: list { $0.variable() },
       inputs: list { $0.word() },
       outputs: list { $0.word() },
-      checkpoint: some { $0.checkpointRule() }
+      checkpoint: some { $0.checkpointRule() },
+      container: some { $0.container() }
     )
   }
 
@@ -297,6 +298,7 @@ extension RandomValues {
     )
     status.data = some { $0.dataFigures() } ?? DataFigures()
     status.use = some { $0.nodeUse() }
+    status.images = some { $0.list { $0.nodeImage() } }
     return status
   }
 

@@ -95,7 +95,8 @@ extension TaskOptions {
       labels: [],
       inputs: inputs,
       outputs: outputs,
-      checkpoint: try checkpointRule()
+      checkpoint: try checkpointRule(),
+      container: nil
     )
     template.directory = context.directory(of: template)
     return template

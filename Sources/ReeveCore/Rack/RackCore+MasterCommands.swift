@@ -125,7 +125,7 @@ extension RackCore {
     var batch = arrived
     for template in batch.takeTemplates() {
       let constraints = nodes.constraints.number(
-        of: template.template.constraints,
+        of: template.template.nodeConstraints,
         template.template.placement
       )
       outbox.redefine(launches.templates.admit(template, constraints))

@@ -7,11 +7,13 @@ package struct NodeData: Hashable, Sendable {
   package var wanted: [DataName] = []
   /// `nil`: unchanged.
   package var figures: DataFigures?
+  /// All images on the node, at most `Limits.nodeImages`. `nil`: unchanged. A session starts with none.
+  package var images: [NodeImage]?
 
   package init() {}
 
   package var isEmpty: Bool {
-    stored.isEmpty && dropped.isEmpty && wanted.isEmpty && figures == nil
+    stored.isEmpty && dropped.isEmpty && wanted.isEmpty && figures == nil && images == nil
   }
 }
 

@@ -191,6 +191,6 @@ extension TaskTemplate {
       + constraints.wireBytesMax + placement.units.wireBytesMax + (directory?.utf8.count ?? 0)
       + standardInput.count + (checkpoint?.directory.utf8.count ?? 0) + 2
       * retry.exitCodes.count + 2
-      * retry.reasons.count
+      * retry.reasons.count + (container?.wireBytesMax ?? 0)
   }
 }

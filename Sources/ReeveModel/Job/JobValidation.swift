@@ -142,6 +142,7 @@ extension JobSpec {
     let hasProgram = templates.map { !$0.command.isEmpty }
     for task in 0..<entryCount where !hasProgram[Int(taskTemplates[task])] {
       let own = arguments.range(task)
+      if own.isEmpty, templates[Int(taskTemplates[task])].hasImage { continue }
       if own.isEmpty || arguments.strings.range(own.lowerBound).isEmpty {
         throw emptyProgram(at: "tasks[\(task)]")
       }

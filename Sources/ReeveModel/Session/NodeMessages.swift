@@ -9,7 +9,7 @@ package struct NodeRegistration: Hashable, Sendable {
   /// Address of the agent's file service, as `host:port`.
   package var address: String
   package var total: Resources
-  /// Attributes for constraints, besides node and rack. Sorted by name, without repeats.
+  /// Attributes for constraints, besides node and rack. Sorted by name, which repeats for several values.
   package var attributes: [TaskTemplate.Variable]
   /// Custom resources of the node. Sorted by name, without repeats.
   package var units: [CustomResourceAmount]

@@ -218,9 +218,11 @@ package struct NodeStatus: Hashable, Sendable {
   package var running: Int
   /// Address of the agent's file service, as `host:port`.
   package var address: String
-  /// Attributes reported by the agent. Sorted by name, without repeats.
+  /// Attributes reported by the agent. Sorted by name, which repeats for several values.
   package var attributes: [TaskTemplate.Variable]
   package var data = DataFigures()
+  /// The images on the node. `nil`: unchanged since the last report, or not asked for.
+  package var images: [NodeImage]?
   /// The last reported usage. `nil`: never measured.
   package var use: NodeUse?
   /// The last reported health.

@@ -18,10 +18,12 @@ package struct AttributeConstraint: Hashable, Comparable, Sendable {
     return a.values.lexicographicallyPrecedes(b.values)
   }
 
-  package func isMet(by node: NodeAttributes) -> Bool {
-    guard let value = node[attribute] else { return isNegated }
+  /// Whether one of the node's values is among the required ones, or none is among the forbidden ones.
+  package func isMet(by node: NodeAttributes) -> Bool { node.has(attribute, where: lists) != isNegated }
+
+  private func lists(_ value: String) -> Bool {
     let index = values.partitioningIndex { $0 >= value }
-    return (index < values.count && values[index] == value) != isNegated
+    return index < values.count && values[index] == value
   }
 
   /// The constraint in the format that `init(parsing:field:)` reads.
@@ -96,7 +98,7 @@ extension [AttributeConstraint] {
 package struct NodeAttributes: Hashable, Sendable {
   package var node: String
   package var rack: String
-  /// Attributes reported by the agent. Sorted by name, without repeats.
+  /// Attributes reported by the agent. Sorted by name. A name appears once for each of its values.
   package var own: [TaskTemplate.Variable]
 
   package init(node: String, rack: String, own: [TaskTemplate.Variable] = []) {
@@ -105,11 +107,21 @@ package struct NodeAttributes: Hashable, Sendable {
     self.own = own
   }
 
-  package subscript(name: String) -> String? {
+  /// All values of an attribute. Empty: the node doesn't have it.
+  package func values(of name: String) -> [String] {
     switch name {
-    case "node": node
-    case "rack": rack
-    default: own.first { $0.name == name }?.value
+    case "node": [node]
+    case "rack": [rack]
+    default: own.filter { $0.name == name }.map(\.value)
+    }
+  }
+
+  /// Whether any value of an attribute passes a test. Unlike `values(of:)`, it allocates nothing.
+  fileprivate func has(_ name: String, where passes: (String) -> Bool) -> Bool {
+    switch name {
+    case "node": passes(node)
+    case "rack": passes(rack)
+    default: own.contains { $0.name == name && passes($0.value) }
     }
   }
 
@@ -142,7 +154,28 @@ extension [TaskTemplate.Variable] {
       }
       try validateAttributeValue(attribute.value, of: attribute.name, field: field)
     }
-    try validateOrder(what: "attribute", field: field)
+    var seen: Set<Element> = []
+    if let repeated = first(where: { !seen.insert($0).inserted }) {
+      throw Refusal(
+        .duplicate,
+        field: field,
+        "duplicate attribute \("\(repeated.name)=\(repeated.value)".quoted)",
+        hint: "remove one of them"
+      )
+    }
+    let firsts = indices.filter { $0 == 0 || self[$0 - 1].name != self[$0].name }.map { self[$0] }
+    try firsts.validateOrder(what: "attribute", field: field)
+  }
+
+  /// The attributes sorted by name and value, without repeated pairs.
+  package var normalisedAttributes: Self { Set(self).sorted { ($0.name, $0.value) < ($1.name, $1.value) } }
+
+  /// One attribute for each name, with its values comma-separated, as users see them.
+  package var joinedByName: Self {
+    reduce(into: []) { joined, attribute in
+      guard joined.last?.name == attribute.name else { return joined.append(attribute) }
+      joined[joined.count - 1].value += ",\(attribute.value)"
+    }
   }
 }
 

@@ -17,6 +17,13 @@ package enum Limits {
   /// Constraints per task, and values per constraint.
   package static let constraints = 16
   package static let constraintValues = 1_000
+  /// Length of the name of an image, and of a driver.
+  package static let imageBytes = 1_024
+  package static let driverBytes = 64
+  /// Mounts per task. Drivers get all of them in one variable.
+  package static let mounts = 64
+  /// Images that a node reports. It reports the most recently used ones.
+  package static let nodeImages = 256
   /// Inputs per task, and outputs per task.
   package static let dataNames = 10_000
   /// Total size of a task's output values with their keys.

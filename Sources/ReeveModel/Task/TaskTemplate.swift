@@ -4,7 +4,7 @@
 package struct TaskTemplate: Hashable, Sendable {
   /// The program and its first arguments. A program without a slash is looked up in the task's `PATH`.
   ///
-  /// The command with the task's own arguments is never empty.
+  /// The command with the task's own arguments is never empty, unless the task has an image.
   package var command: [String] = []
   /// Variables besides those that every task gets. Sorted by name, without repeats.
   package var environment: [Variable] = []
@@ -49,6 +49,8 @@ package struct TaskTemplate: Hashable, Sendable {
 
   /// Saves the state for the next attempt. `nil`: each attempt starts from the beginning.
   package var checkpoint: CheckpointRule?
+  /// The container that the command runs in. `nil`: it runs directly on the node.
+  package var container: ContainerSpec?
 
   package struct Variable: Hashable, Sendable {
     package var name: String
@@ -103,7 +105,8 @@ package struct TaskTemplate: Hashable, Sendable {
     labels: [Variable],
     inputs: [String],
     outputs: [String],
-    checkpoint: CheckpointRule?
+    checkpoint: CheckpointRule?,
+    container: ContainerSpec?
   ) {
     self.command = command
     self.environment = environment
@@ -128,6 +131,7 @@ package struct TaskTemplate: Hashable, Sendable {
     self.inputs = inputs
     self.outputs = outputs
     self.checkpoint = checkpoint
+    self.container = container
   }
 }
 
@@ -157,6 +161,7 @@ extension TaskTemplate {
     try validateInputs(field: "\(path).inputs")
     try validateOutputs(field: "\(path).outputs")
     try checkpoint?.validate(field: "\(path).checkpoint")
+    try container?.validate(at: path)
     for word in command { try validateWord(word, what: "argument", field: "\(path).command") }
     if command.first == "" { throw emptyProgram(at: path) }
   }

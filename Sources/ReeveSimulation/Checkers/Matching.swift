@@ -14,7 +14,7 @@ struct Matching: Checker {
     case .stated(let agent, let said):
       nodes[agent] = NodeAttributes(node: said.name, rack: "", own: said.attributes)
     case .spawned(let agent, let spawn, _, _, _):
-      guard let constraints = ledger.task(spawn.task)?.template.constraints, let node = nodes[agent],
+      guard let constraints = ledger.task(spawn.task)?.template.nodeConstraints, let node = nodes[agent],
         !constraints.areMet(by: node)
       else { break }
       return ["\(spawn.attempt) with \(constraints.map(\.text)) on \(node.node), which has \(node.own)"]

@@ -18,6 +18,7 @@ extension Reeve_V1_NodeView {
     unitsFree = node.status.unitsFree.map { Reeve_V1_Units($0) }
     if let drain = node.drain { self.drain = Reeve_V1_Drain(drain) }
     if node.status.data != DataFigures() { data = Reeve_V1_DataFigures(node.status.data) }
+    if let all = node.status.images { images = Reeve_V1_NodeImages(all) }
     if let found = node.status.use { use = Reeve_V1_NodeUse(found) }
   }
 }
@@ -39,6 +40,7 @@ extension NodeView {
       unitsFree: try parts("units_free", wire.unitsFree, CustomResourceAmount.init(wire:))
     )
     if wire.hasData { status.data = try DataFigures("data", wire: wire.data) }
+    if wire.hasImages { status.images = try [NodeImage]("images", wire: wire.images) }
     if wire.hasUse { status.use = NodeUse(wire: wire.use) }
     let drain =
       wire.hasDrain ? try part("drain") { () throws(WireError) in try Drain(wire: wire.drain) } : nil

@@ -7,6 +7,7 @@ extension Reeve_V1_NodeData {
     if !data.dropped.isEmpty { dropped = Reeve_V1_PackedStrings(data.dropped) }
     if !data.wanted.isEmpty { wanted = Reeve_V1_PackedStrings(data.wanted) }
     if let changed = data.figures { figures = Reeve_V1_DataFigures(changed) }
+    if let changed = data.images { images = Reeve_V1_NodeImages(changed) }
   }
 }
 
@@ -18,6 +19,7 @@ extension NodeData {
       data.dropped = try [DataName]("dropped", wire: wire.dropped)
       data.wanted = try [DataName]("wanted", wire: wire.wanted)
       if wire.hasFigures { data.figures = try DataFigures("figures", wire: wire.figures) }
+      if wire.hasImages { data.images = try [NodeImage]("images", wire: wire.images) }
       return data
     }
   }

@@ -115,6 +115,7 @@ extension Reeve_V1_NodeState {
     address = status.address
     attributes = status.attributes.map { Reeve_V1_Variable($0) }
     if status.data != DataFigures() { data = Reeve_V1_DataFigures(status.data) }
+    if let changed = status.images { images = Reeve_V1_NodeImages(changed) }
     if let found = status.use { use = Reeve_V1_NodeUse(found) }
     problem = status.health.problem
     doubt = status.doubt
@@ -140,6 +141,7 @@ extension NodeStatus {
       unitsFree: try parts("units_free", wire.unitsFree, CustomResourceAmount.init(wire:))
     )
     if wire.hasData { data = try DataFigures("data", wire: wire.data) }
+    if wire.hasImages { images = try [NodeImage]("images", wire: wire.images) }
     if wire.hasUse { use = NodeUse(wire: wire.use) }
   }
 }

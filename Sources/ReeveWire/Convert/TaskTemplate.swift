@@ -84,6 +84,7 @@ extension Reeve_V1_TaskTemplate {
     outputs = template.outputs
     if template.retry != RetryRule() { retry = Reeve_V1_RetryRule(template.retry) }
     if let warning = template.warning { self.warning = Reeve_V1_TimeWarning(warning) }
+    if let container = template.container { self.container = Reeve_V1_ContainerSpec(container) }
     guard let checkpoint = template.checkpoint else { return }
     self.checkpoint.directory = checkpoint.directory
     self.checkpoint.intervalMicros = checkpoint.interval.microseconds
@@ -172,7 +173,8 @@ extension TaskTemplate {
       inputs: wire.inputs,
       outputs: wire.outputs,
       checkpoint: wire.hasCheckpoint
-        ? try part("checkpoint") { () throws(WireError) in try CheckpointRule(wire: wire.checkpoint) } : nil
+        ? try part("checkpoint") { () throws(WireError) in try CheckpointRule(wire: wire.checkpoint) } : nil,
+      container: wire.hasContainer ? try ContainerSpec("container", wire: wire.container) : nil
     )
   }
 }

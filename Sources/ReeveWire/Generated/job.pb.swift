@@ -387,11 +387,99 @@ package nonisolated struct Reeve_V1_TaskTemplate: @unchecked Sendable {
     set {_uniqueStorage()._beginMicros = newValue}
   }
 
+  /// absent: the command runs directly on the node
+  package var container: Reeve_V1_ContainerSpec {
+    get {_storage._container ?? Reeve_V1_ContainerSpec()}
+    set {_uniqueStorage()._container = newValue}
+  }
+  /// Returns true if `container` has been explicitly set.
+  package var hasContainer: Bool {_storage._container != nil}
+  /// Clears the value of `container`. Subsequent reads from it will return its default value.
+  package mutating func clearContainer() {_uniqueStorage()._container = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// The container of a task.
+package nonisolated struct Reeve_V1_ContainerSpec: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// empty: none
+  package var image: String = String()
+
+  /// empty: any driver that takes images
+  package var driver: String = String()
+
+  package var mounts: [Reeve_V1_ContainerMount] = []
+
+  /// 0 host, 1 none
+  package var network: UInt32 = 0
+
+  /// 0 missing, 1 always, 2 never
+  package var pull: UInt32 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_ContainerMount: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// on the node
+  package var source: String = String()
+
+  /// in the container
+  package var target: String = String()
+
+  package var readOnly: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+/// All images on a node.
+package nonisolated struct Reeve_V1_NodeImages: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var images: [Reeve_V1_NodeImage] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_NodeImage: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var name: String = String()
+
+  package var driver: String = String()
+
+  /// empty: unknown
+  package var digest: String = String()
+
+  /// 0: unknown
+  package var bytes: Int64 = 0
+
+  package var lastUsedMicros: Int64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 /// Files on the node that a task writes its output to. Empty: its node keeps the output.
@@ -1163,7 +1251,7 @@ nonisolated extension Reeve_V1_PlacementRequest: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".TaskTemplate"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}command\0\u{1}environment\0\u{1}resources\0\u{3}time_limit_micros\0\u{3}grace_micros\0\u{1}priority\0\u{1}directory\0\u{3}on_node_loss\0\u{1}retry\0\u{1}warning\0\u{1}labels\0\u{1}inputs\0\u{1}outputs\0\u{3}deadline_micros\0\u{1}constraints\0\u{1}placement\0\u{3}memory_limit\0\u{1}checkpoint\0\u{3}memory_max\0\u{4}\u{7}output_files\0\u{4}\u{4}inherited_environment\0\u{3}inherits_alike\0\u{3}standard_input\0\u{3}streams_input\0\u{4}M\u{1}begin_micros\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}command\0\u{1}environment\0\u{1}resources\0\u{3}time_limit_micros\0\u{3}grace_micros\0\u{1}priority\0\u{1}directory\0\u{3}on_node_loss\0\u{1}retry\0\u{1}warning\0\u{1}labels\0\u{1}inputs\0\u{1}outputs\0\u{3}deadline_micros\0\u{1}constraints\0\u{1}placement\0\u{3}memory_limit\0\u{1}checkpoint\0\u{3}memory_max\0\u{4}\u{7}output_files\0\u{4}\u{4}inherited_environment\0\u{3}inherits_alike\0\u{3}standard_input\0\u{3}streams_input\0\u{1}container\0\u{4}L\u{1}begin_micros\0")
 
   fileprivate class _StorageClass {
     var _command: [String] = []
@@ -1191,6 +1279,7 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
     var _standardInput: Data = Data()
     var _streamsInput: Bool = false
     var _beginMicros: Int64 = 0
+    var _container: Reeve_V1_ContainerSpec? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1226,6 +1315,7 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
       _standardInput = source._standardInput
       _streamsInput = source._streamsInput
       _beginMicros = source._beginMicros
+      _container = source._container
     }
   }
 
@@ -1268,6 +1358,7 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
         case 31: try { try decoder.decodeSingularBoolField(value: &_storage._inheritsAlike) }()
         case 32: try { try decoder.decodeSingularBytesField(value: &_storage._standardInput) }()
         case 33: try { try decoder.decodeSingularBoolField(value: &_storage._streamsInput) }()
+        case 34: try { try decoder.decodeSingularMessageField(value: &_storage._container) }()
         case 110: try { try decoder.decodeSingularInt64Field(value: &_storage._beginMicros) }()
         default: break
         }
@@ -1353,6 +1444,9 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
       if _storage._streamsInput != false {
         try visitor.visitSingularBoolField(value: _storage._streamsInput, fieldNumber: 33)
       }
+      try { if let v = _storage._container {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 34)
+      } }()
       if _storage._beginMicros != 0 {
         try visitor.visitSingularInt64Field(value: _storage._beginMicros, fieldNumber: 110)
       }
@@ -1390,10 +1484,181 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
         if _storage._standardInput != rhs_storage._standardInput {return false}
         if _storage._streamsInput != rhs_storage._streamsInput {return false}
         if _storage._beginMicros != rhs_storage._beginMicros {return false}
+        if _storage._container != rhs_storage._container {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_ContainerSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ContainerSpec"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.image) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.driver) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.mounts) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.network) }()
+      case 5: try { try decoder.decodeSingularUInt32Field(value: &self.pull) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.image.isEmpty {
+      try visitor.visitSingularStringField(value: self.image, fieldNumber: 1)
+    }
+    if !self.driver.isEmpty {
+      try visitor.visitSingularStringField(value: self.driver, fieldNumber: 2)
+    }
+    if !self.mounts.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.mounts, fieldNumber: 3)
+    }
+    if self.network != 0 {
+      try visitor.visitSingularUInt32Field(value: self.network, fieldNumber: 4)
+    }
+    if self.pull != 0 {
+      try visitor.visitSingularUInt32Field(value: self.pull, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_ContainerSpec, rhs: Reeve_V1_ContainerSpec) -> Bool {
+    if lhs.image != rhs.image {return false}
+    if lhs.driver != rhs.driver {return false}
+    if lhs.mounts != rhs.mounts {return false}
+    if lhs.network != rhs.network {return false}
+    if lhs.pull != rhs.pull {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_ContainerMount: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ContainerMount"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}source\0\u{1}target\0\u{3}read_only\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.source) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.target) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.readOnly) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.source.isEmpty {
+      try visitor.visitSingularStringField(value: self.source, fieldNumber: 1)
+    }
+    if !self.target.isEmpty {
+      try visitor.visitSingularStringField(value: self.target, fieldNumber: 2)
+    }
+    if self.readOnly != false {
+      try visitor.visitSingularBoolField(value: self.readOnly, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_ContainerMount, rhs: Reeve_V1_ContainerMount) -> Bool {
+    if lhs.source != rhs.source {return false}
+    if lhs.target != rhs.target {return false}
+    if lhs.readOnly != rhs.readOnly {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_NodeImages: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".NodeImages"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}images\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.images) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.images.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.images, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_NodeImages, rhs: Reeve_V1_NodeImages) -> Bool {
+    if lhs.images != rhs.images {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_NodeImage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".NodeImage"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}driver\0\u{1}digest\0\u{1}bytes\0\u{3}last_used_micros\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.driver) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.digest) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.bytes) }()
+      case 5: try { try decoder.decodeSingularInt64Field(value: &self.lastUsedMicros) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if !self.driver.isEmpty {
+      try visitor.visitSingularStringField(value: self.driver, fieldNumber: 2)
+    }
+    if !self.digest.isEmpty {
+      try visitor.visitSingularStringField(value: self.digest, fieldNumber: 3)
+    }
+    if self.bytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.bytes, fieldNumber: 4)
+    }
+    if self.lastUsedMicros != 0 {
+      try visitor.visitSingularInt64Field(value: self.lastUsedMicros, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_NodeImage, rhs: Reeve_V1_NodeImage) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.driver != rhs.driver {return false}
+    if lhs.digest != rhs.digest {return false}
+    if lhs.bytes != rhs.bytes {return false}
+    if lhs.lastUsedMicros != rhs.lastUsedMicros {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

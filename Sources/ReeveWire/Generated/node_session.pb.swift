@@ -422,6 +422,16 @@ package nonisolated struct Reeve_V1_NodeData: @unchecked Sendable {
   /// Clears the value of `figures`. Subsequent reads from it will return its default value.
   package mutating func clearFigures() {_uniqueStorage()._figures = nil}
 
+  /// only if they have changed; a session starts with none
+  package var images: Reeve_V1_NodeImages {
+    get {_storage._images ?? Reeve_V1_NodeImages()}
+    set {_uniqueStorage()._images = newValue}
+  }
+  /// Returns true if `images` has been explicitly set.
+  package var hasImages: Bool {_storage._images != nil}
+  /// Clears the value of `images`. Subsequent reads from it will return its default value.
+  package mutating func clearImages() {_uniqueStorage()._images = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1459,13 +1469,14 @@ nonisolated extension Reeve_V1_NodeHealth: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_V1_NodeData: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeData"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stored\0\u{1}dropped\0\u{1}wanted\0\u{1}figures\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stored\0\u{1}dropped\0\u{1}wanted\0\u{1}figures\0\u{1}images\0")
 
   fileprivate class _StorageClass {
     var _stored: Reeve_V1_DataColumns? = nil
     var _dropped: Reeve_V1_PackedStrings? = nil
     var _wanted: Reeve_V1_PackedStrings? = nil
     var _figures: Reeve_V1_DataFigures? = nil
+    var _images: Reeve_V1_NodeImages? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1480,6 +1491,7 @@ nonisolated extension Reeve_V1_NodeData: SwiftProtobuf.Message, SwiftProtobuf._M
       _dropped = source._dropped
       _wanted = source._wanted
       _figures = source._figures
+      _images = source._images
     }
   }
 
@@ -1502,6 +1514,7 @@ nonisolated extension Reeve_V1_NodeData: SwiftProtobuf.Message, SwiftProtobuf._M
         case 2: try { try decoder.decodeSingularMessageField(value: &_storage._dropped) }()
         case 3: try { try decoder.decodeSingularMessageField(value: &_storage._wanted) }()
         case 4: try { try decoder.decodeSingularMessageField(value: &_storage._figures) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._images) }()
         default: break
         }
       }
@@ -1526,6 +1539,9 @@ nonisolated extension Reeve_V1_NodeData: SwiftProtobuf.Message, SwiftProtobuf._M
       try { if let v = _storage._figures {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
       } }()
+      try { if let v = _storage._images {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1539,6 +1555,7 @@ nonisolated extension Reeve_V1_NodeData: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._dropped != rhs_storage._dropped {return false}
         if _storage._wanted != rhs_storage._wanted {return false}
         if _storage._figures != rhs_storage._figures {return false}
+        if _storage._images != rhs_storage._images {return false}
         return true
       }
       if !storagesAreEqual {return false}

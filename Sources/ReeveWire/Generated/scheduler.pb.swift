@@ -2518,6 +2518,16 @@ package nonisolated struct Reeve_V1_NodeView: @unchecked Sendable {
   /// Clears the value of `use`. Subsequent reads from it will return its default value.
   package mutating func clearUse() {_uniqueStorage()._use = nil}
 
+  /// only in the answer to a query for images
+  package var images: Reeve_V1_NodeImages {
+    get {_storage._images ?? Reeve_V1_NodeImages()}
+    set {_uniqueStorage()._images = newValue}
+  }
+  /// Returns true if `images` has been explicitly set.
+  package var hasImages: Bool {_storage._images != nil}
+  /// Clears the value of `images`. Subsequent reads from it will return its default value.
+  package mutating func clearImages() {_uniqueStorage()._images = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -7067,7 +7077,7 @@ nonisolated extension Reeve_V1_AttemptView: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_NodeView: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeView"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}name\0\u{1}rack\0\u{1}state\0\u{1}total\0\u{1}free\0\u{1}running\0\u{1}address\0\u{1}attributes\0\u{1}drain\0\u{1}units\0\u{3}units_free\0\u{2}\u{8}data\0\u{2}\u{14}problem\0\u{1}doubt\0\u{1}use\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}name\0\u{1}rack\0\u{1}state\0\u{1}total\0\u{1}free\0\u{1}running\0\u{1}address\0\u{1}attributes\0\u{1}drain\0\u{1}units\0\u{3}units_free\0\u{2}\u{8}data\0\u{2}\u{b}images\0\u{2}\u{9}problem\0\u{1}doubt\0\u{1}use\0")
 
   fileprivate class _StorageClass {
     var _number: UInt32 = 0
@@ -7086,6 +7096,7 @@ nonisolated extension Reeve_V1_NodeView: SwiftProtobuf.Message, SwiftProtobuf._M
     var _problem: String = String()
     var _doubt: String = String()
     var _use: Reeve_V1_NodeUse? = nil
+    var _images: Reeve_V1_NodeImages? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -7112,6 +7123,7 @@ nonisolated extension Reeve_V1_NodeView: SwiftProtobuf.Message, SwiftProtobuf._M
       _problem = source._problem
       _doubt = source._doubt
       _use = source._use
+      _images = source._images
     }
   }
 
@@ -7143,6 +7155,7 @@ nonisolated extension Reeve_V1_NodeView: SwiftProtobuf.Message, SwiftProtobuf._M
         case 11: try { try decoder.decodeRepeatedMessageField(value: &_storage._units) }()
         case 12: try { try decoder.decodeRepeatedMessageField(value: &_storage._unitsFree) }()
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._data) }()
+        case 31: try { try decoder.decodeSingularMessageField(value: &_storage._images) }()
         case 40: try { try decoder.decodeSingularStringField(value: &_storage._problem) }()
         case 41: try { try decoder.decodeSingularStringField(value: &_storage._doubt) }()
         case 42: try { try decoder.decodeSingularMessageField(value: &_storage._use) }()
@@ -7197,6 +7210,9 @@ nonisolated extension Reeve_V1_NodeView: SwiftProtobuf.Message, SwiftProtobuf._M
       try { if let v = _storage._data {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
       } }()
+      try { if let v = _storage._images {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 31)
+      } }()
       if !_storage._problem.isEmpty {
         try visitor.visitSingularStringField(value: _storage._problem, fieldNumber: 40)
       }
@@ -7231,6 +7247,7 @@ nonisolated extension Reeve_V1_NodeView: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._problem != rhs_storage._problem {return false}
         if _storage._doubt != rhs_storage._doubt {return false}
         if _storage._use != rhs_storage._use {return false}
+        if _storage._images != rhs_storage._images {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -169,7 +169,7 @@ extension MasterCore {
     var view = TaskView(number: TaskNumber(0), name: "", job: job.spec.id, state: .blocked)
     view.resources = shared.resources
     view.memoryMax = shared.memoryMax
-    view.constraints = shared.constraints
+    view.constraints = shared.nodeConstraints
     view.placement = shared.placement
     view.timeLimit = shared.timeLimit
     view.beginTime = shared.beginTime

@@ -75,7 +75,7 @@ struct NodeFeasibility: Sendable {
         hint: listed
       )
     }
-    let values = Set(nodes.compactMap { $0[first.attribute] }).sorted()
+    let values = Set(nodes.flatMap { $0.values(of: first.attribute) }).sorted()
     let there =
       values.isEmpty
       ? "known attributes: \(Self.list(Set(nodes.flatMap(\.names)).sorted()))"

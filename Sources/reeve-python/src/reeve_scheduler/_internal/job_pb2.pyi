@@ -32,6 +32,30 @@ class CheckpointRule(_message.Message):
     warning: TimeWarning
     def __init__(self, directory: _Optional[str] = ..., interval_micros: _Optional[int] = ..., warning: _Optional[_Union[TimeWarning, _Mapping]] = ...) -> None: ...
 
+class ContainerMount(_message.Message):
+    __slots__ = ["read_only", "source", "target"]
+    READ_ONLY_FIELD_NUMBER: _ClassVar[int]
+    SOURCE_FIELD_NUMBER: _ClassVar[int]
+    TARGET_FIELD_NUMBER: _ClassVar[int]
+    read_only: bool
+    source: str
+    target: str
+    def __init__(self, source: _Optional[str] = ..., target: _Optional[str] = ..., read_only: bool = ...) -> None: ...
+
+class ContainerSpec(_message.Message):
+    __slots__ = ["driver", "image", "mounts", "network", "pull"]
+    DRIVER_FIELD_NUMBER: _ClassVar[int]
+    IMAGE_FIELD_NUMBER: _ClassVar[int]
+    MOUNTS_FIELD_NUMBER: _ClassVar[int]
+    NETWORK_FIELD_NUMBER: _ClassVar[int]
+    PULL_FIELD_NUMBER: _ClassVar[int]
+    driver: str
+    image: str
+    mounts: _containers.RepeatedCompositeFieldContainer[ContainerMount]
+    network: int
+    pull: int
+    def __init__(self, image: _Optional[str] = ..., driver: _Optional[str] = ..., mounts: _Optional[_Iterable[_Union[ContainerMount, _Mapping]]] = ..., network: _Optional[int] = ..., pull: _Optional[int] = ...) -> None: ...
+
 class Drain(_message.Message):
     __slots__ = ["ends_micros"]
     ENDS_MICROS_FIELD_NUMBER: _ClassVar[int]
@@ -75,6 +99,26 @@ class LabelValue(_message.Message):
     value: float
     word: str
     def __init__(self, word: _Optional[str] = ..., value: _Optional[float] = ...) -> None: ...
+
+class NodeImage(_message.Message):
+    __slots__ = ["bytes", "digest", "driver", "last_used_micros", "name"]
+    BYTES_FIELD_NUMBER: _ClassVar[int]
+    DIGEST_FIELD_NUMBER: _ClassVar[int]
+    DRIVER_FIELD_NUMBER: _ClassVar[int]
+    LAST_USED_MICROS_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    bytes: int
+    digest: str
+    driver: str
+    last_used_micros: int
+    name: str
+    def __init__(self, name: _Optional[str] = ..., driver: _Optional[str] = ..., digest: _Optional[str] = ..., bytes: _Optional[int] = ..., last_used_micros: _Optional[int] = ...) -> None: ...
+
+class NodeImages(_message.Message):
+    __slots__ = ["images"]
+    IMAGES_FIELD_NUMBER: _ClassVar[int]
+    images: _containers.RepeatedCompositeFieldContainer[NodeImage]
+    def __init__(self, images: _Optional[_Iterable[_Union[NodeImage, _Mapping]]] = ...) -> None: ...
 
 class OuterDependency(_message.Message):
     __slots__ = ["entry", "job", "kind", "task"]
@@ -231,11 +275,12 @@ class TaskColumns(_message.Message):
     def __init__(self, names: _Optional[_Union[PackedStrings, _Mapping]] = ..., templates: _Optional[_Iterable[int]] = ..., arguments: _Optional[_Union[PackedLists, _Mapping]] = ..., dependency_ends: _Optional[_Iterable[int]] = ..., dependencies: _Optional[_Iterable[int]] = ..., dependency_kinds: _Optional[bytes] = ..., arrays: _Optional[_Iterable[_Union[TaskArray, _Mapping]]] = ...) -> None: ...
 
 class TaskTemplate(_message.Message):
-    __slots__ = ["begin_micros", "checkpoint", "command", "constraints", "deadline_micros", "directory", "environment", "grace_micros", "inherited_environment", "inherits_alike", "inputs", "labels", "memory_limit", "memory_max", "on_node_loss", "output_files", "outputs", "placement", "priority", "resources", "retry", "standard_input", "streams_input", "time_limit_micros", "warning"]
+    __slots__ = ["begin_micros", "checkpoint", "command", "constraints", "container", "deadline_micros", "directory", "environment", "grace_micros", "inherited_environment", "inherits_alike", "inputs", "labels", "memory_limit", "memory_max", "on_node_loss", "output_files", "outputs", "placement", "priority", "resources", "retry", "standard_input", "streams_input", "time_limit_micros", "warning"]
     BEGIN_MICROS_FIELD_NUMBER: _ClassVar[int]
     CHECKPOINT_FIELD_NUMBER: _ClassVar[int]
     COMMAND_FIELD_NUMBER: _ClassVar[int]
     CONSTRAINTS_FIELD_NUMBER: _ClassVar[int]
+    CONTAINER_FIELD_NUMBER: _ClassVar[int]
     DEADLINE_MICROS_FIELD_NUMBER: _ClassVar[int]
     DIRECTORY_FIELD_NUMBER: _ClassVar[int]
     ENVIRONMENT_FIELD_NUMBER: _ClassVar[int]
@@ -261,6 +306,7 @@ class TaskTemplate(_message.Message):
     checkpoint: CheckpointRule
     command: _containers.RepeatedScalarFieldContainer[str]
     constraints: _containers.RepeatedCompositeFieldContainer[AttributeConstraint]
+    container: ContainerSpec
     deadline_micros: int
     directory: str
     environment: _containers.RepeatedCompositeFieldContainer[Variable]
@@ -282,7 +328,7 @@ class TaskTemplate(_message.Message):
     streams_input: bool
     time_limit_micros: int
     warning: TimeWarning
-    def __init__(self, command: _Optional[_Iterable[str]] = ..., environment: _Optional[_Iterable[_Union[Variable, _Mapping]]] = ..., resources: _Optional[_Union[Resources, _Mapping]] = ..., time_limit_micros: _Optional[int] = ..., grace_micros: _Optional[int] = ..., priority: _Optional[int] = ..., directory: _Optional[str] = ..., on_node_loss: _Optional[int] = ..., retry: _Optional[_Union[RetryRule, _Mapping]] = ..., warning: _Optional[_Union[TimeWarning, _Mapping]] = ..., labels: _Optional[_Iterable[_Union[Variable, _Mapping]]] = ..., inputs: _Optional[_Iterable[str]] = ..., outputs: _Optional[_Iterable[str]] = ..., deadline_micros: _Optional[int] = ..., constraints: _Optional[_Iterable[_Union[AttributeConstraint, _Mapping]]] = ..., placement: _Optional[_Union[PlacementRequest, _Mapping]] = ..., memory_limit: _Optional[int] = ..., checkpoint: _Optional[_Union[CheckpointRule, _Mapping]] = ..., memory_max: _Optional[int] = ..., output_files: _Optional[_Union[OutputFiles, _Mapping]] = ..., inherited_environment: _Optional[_Iterable[_Union[Variable, _Mapping]]] = ..., inherits_alike: bool = ..., standard_input: _Optional[bytes] = ..., streams_input: bool = ..., begin_micros: _Optional[int] = ...) -> None: ...
+    def __init__(self, command: _Optional[_Iterable[str]] = ..., environment: _Optional[_Iterable[_Union[Variable, _Mapping]]] = ..., resources: _Optional[_Union[Resources, _Mapping]] = ..., time_limit_micros: _Optional[int] = ..., grace_micros: _Optional[int] = ..., priority: _Optional[int] = ..., directory: _Optional[str] = ..., on_node_loss: _Optional[int] = ..., retry: _Optional[_Union[RetryRule, _Mapping]] = ..., warning: _Optional[_Union[TimeWarning, _Mapping]] = ..., labels: _Optional[_Iterable[_Union[Variable, _Mapping]]] = ..., inputs: _Optional[_Iterable[str]] = ..., outputs: _Optional[_Iterable[str]] = ..., deadline_micros: _Optional[int] = ..., constraints: _Optional[_Iterable[_Union[AttributeConstraint, _Mapping]]] = ..., placement: _Optional[_Union[PlacementRequest, _Mapping]] = ..., memory_limit: _Optional[int] = ..., checkpoint: _Optional[_Union[CheckpointRule, _Mapping]] = ..., memory_max: _Optional[int] = ..., output_files: _Optional[_Union[OutputFiles, _Mapping]] = ..., inherited_environment: _Optional[_Iterable[_Union[Variable, _Mapping]]] = ..., inherits_alike: bool = ..., standard_input: _Optional[bytes] = ..., streams_input: bool = ..., begin_micros: _Optional[int] = ..., container: _Optional[_Union[ContainerSpec, _Mapping]] = ...) -> None: ...
 
 class TimeWarning(_message.Message):
     __slots__ = ["before_micros", "signal"]
