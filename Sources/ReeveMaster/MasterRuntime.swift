@@ -316,6 +316,7 @@ final class MasterRuntime: Sendable {
       refused.increment()
       racks[session]?.post(.refused(reason))
     case .located(let request, let location): locations.remove(request)?.give(location)
+    case .provider: break
     case .holdersFound(let request, let found): holders.remove(request)?.give(found)
     case .submitted(let request, let result): answer(request, result)
     case .obeyed(let request, let result): commands.remove(request)?.give(result)

@@ -53,6 +53,7 @@ package enum JournalEntry: Hashable, Sendable {
   case nodeForgotten(NodeNumber)
   case accessChanged(AccessChange)
   case commanded(CommandRecord)
+  indirect case poolChanged(PoolChange)
 }
 
 extension JournalEntry {

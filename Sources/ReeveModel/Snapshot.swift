@@ -19,6 +19,8 @@ package enum SnapshotPart: Hashable, Sendable {
   case outputs([NumberedTask<TaskOutputs>])
   /// Cancelled tasks with their users, in the order of their numbers.
   case cancellations([CommandRecord])
+  /// Pools with their machines. A cluster that never had a pool or a limit lacks this part.
+  case pools(PoolSnapshot)
 }
 
 /// A value that belongs to one task.

@@ -144,6 +144,7 @@ extension World {
       master.sessions.removeAll { $0.session == session }
       send(.rackRefused, on: id, from: .master)
       close(id, by: .master)
+    case .provider: break
     case .welcomed(let session, let welcome): tell(session, .welcome(welcome))
     case .offered(let session, let offers): tell(session, .offers(offers))
     case .rescinded(let session, let offers, _): tell(session, .rescinded(offers))

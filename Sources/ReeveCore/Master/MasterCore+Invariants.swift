@@ -23,6 +23,9 @@ extension MasterCore {
         found.append("task \(task) is \(state.map { "\($0)" } ?? "unknown") with attempt \(attempt.attempt)")
       }
     }
+    if leadership.isLeading, membership.scaler.table != cluster.state.pools.table {
+      found.append("the scaler's pools differ from the journaled ones")
+    }
     var counts = TaskCounts()
     for job in cluster.state.jobs.jobs {
       counts += job.counts

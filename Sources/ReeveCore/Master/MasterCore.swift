@@ -137,6 +137,7 @@ package struct MasterCore: Core {
       handle(request, number, on: session, at: now, into: &effects)
     case .frameworkDisconnected(let session): disconnectFramework(session, at: now.boot, into: &effects)
     case .diskChanged(let isLow): leadership.isDiskLow = isLow
+    case .providerReplied(let reply): tellScaler(.replied(reply), at: now, into: &effects)
     case .closed(let request): subscriptions.close(request)
     }
   }
@@ -152,6 +153,7 @@ package struct MasterCore: Core {
     enqueueReadyTasks(at: now)
     // Allocation waits until all ready tasks are queued. Otherwise tasks of lower rank could start first.
     if !leadership.isDiskLow, queue.pending.isEmpty { allocate(at: now, into: &effects) }
+    scale(at: now, into: &effects)
     if usage.isSampleDue(at: now.boot) {
       usage.sample(cluster, frameworks, fairShares: fairDivision().roles, at: now.boot)
     }
@@ -168,7 +170,7 @@ package struct MasterCore: Core {
       queue.beginTimes.nextDeadline, (nextReassignment?.due).map(leadership.clock.step), frameworkDeadline,
       allocator.reservationsDeadline(after: leadership.decidedAt, preempts: cluster.state.policy.preempts),
       membership.nextEviction, membership.nextLookupDeadline, data.deadline(after: leadership.decidedAt),
-      queue.pending.isEmpty ? nil : leadership.decidedAt + .microseconds(1),
+      membership.scaler.nextDeadline, queue.pending.isEmpty ? nil : leadership.decidedAt + .microseconds(1),
     ].compactMap { $0 }.filter { $0 > leadership.decidedAt }.min()
   }
 
@@ -191,6 +193,7 @@ package struct MasterCore: Core {
     commit(.termBegan(term), into: &effects)
     if isNewCluster { commit(.policySet(.ofNewCluster), into: &effects) }
     leadership.begin()
+    tellScaler(.leading(term, cluster.state.pools.table), at: now, into: &effects)
     cluster.racks.grow(
       to: cluster.state.registry.racks.count,
       disconnectedSince: now.boot + settings.takeOverGrace

@@ -44,6 +44,8 @@ package enum MasterEvent: Sendable {
   /// The disk of the journal is nearly full, or has enough space again. Results can be journaled in both
   /// cases.
   case diskChanged(isLow: Bool)
+  /// The result of an effect `provider`.
+  indirect case providerReplied(ProviderReply)
   /// The client of a watch or follow has gone.
   case closed(RequestNumber)
 }
@@ -79,6 +81,8 @@ package enum MasterEffect: Equatable, Sendable {
   case watchEnded(RequestNumber, Refusal?)
   indirect case followed(RequestNumber, TaskView, nodeAddress: String)
   case followRefused(RequestNumber, Refusal)
+  /// Calls the provider of a pool, without waiting for it.
+  indirect case provider(ProviderCall)
 }
 
 /// The rack of a node and its rack scheduler.

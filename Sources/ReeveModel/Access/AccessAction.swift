@@ -8,7 +8,7 @@ package enum AccessAction: String, CaseIterable, Sendable {
   case submit
   /// Changes a job, or writes to its standard input.
   case manageJob = "manage-job"
-  /// Changes nodes, racks, masters, roles or the policy.
+  /// Changes nodes, racks, masters, roles, pools or the policy.
   case manageCluster = "manage-cluster"
   /// Creates, lists and revokes tokens, invitations and certificates of nodes.
   case manageAccess = "manage-access"
@@ -87,6 +87,8 @@ extension Query {
     switch self {
     // Answers about tasks are redacted for other users.
     case .tasks, .queue, .explain: .view
+    // Settings that may contain secrets are redacted for all but operators.
+    case .pools: .view
     case .jobs, .nodes, .racks, .policy, .frameworks, .offers, .roles, .users, .overview, .fileNeeds: .view
     }
   }
@@ -96,7 +98,8 @@ extension OperatorCommand {
   package var action: AccessAction {
     switch self {
     case .cancel, .hold, .release, .priority, .retry, .close, .deleteFiles, .removeFramework: .manageJob
-    case .policy, .placement, .role, .forgetRole, .drain, .resume, .moveRack, .moveNodes: .manageCluster
+    case .policy, .placement, .role, .forgetRole, .drain, .resume, .moveRack, .moveNodes, .pools:
+      .manageCluster
     case .removeNode: .manageAccess
     }
   }
@@ -122,6 +125,9 @@ extension OperatorCommand {
     case .moveRack(let rack, _): ("move-rack", rack)
     case .moveNodes(let nodes, _): ("move-nodes", Self.list(nodes))
     case .removeNode(let node): ("remove-node", node)
+    case .pools(.set(let pools)): ("set-pools", Self.list(pools.map(\.name)))
+    case .pools(.remove(let name)): ("remove-pool", name)
+    case .pools(.limit): ("limit-pools", "")
     }
   }
 

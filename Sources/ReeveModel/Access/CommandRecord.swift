@@ -33,6 +33,9 @@ extension OperatorCommand {
     case .moveRack: "racks move"
     case .moveNodes: "nodes move"
     case .removeNode: "nodes remove"
+    case .pools(.set): "pools set"
+    case .pools(.remove): "pools remove"
+    case .pools(.limit): "pools limit"
     }
   }
 }

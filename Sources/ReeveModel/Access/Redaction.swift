@@ -47,7 +47,7 @@ extension Answer {
     case .tasks(let views, _): Set(views.lazy.map(\.job))
     case .explained(let explanation): [explanation.task.job]
     case .jobs, .nodes, .racks, .policy, .frameworks, .offers, .roles, .users, .overview, .fileNeeds,
-      .refused:
+      .pools, .refused:
       []
     }
   }
@@ -62,6 +62,10 @@ extension Answer {
     case .explained(var explanation):
       if isPrivate(explanation.task.job) { explanation.redact() }
       return .explained(explanation)
+    case .pools(var view):
+      guard !caller.may(.manageCluster, owner: "") else { return self }
+      for i in view.pools.indices { view.pools[i].pool.redact() }
+      return .pools(view)
     case .jobs, .nodes, .racks, .policy, .frameworks, .offers, .roles, .users, .overview, .fileNeeds,
       .refused:
       return self

@@ -33,7 +33,7 @@ extension DataName {
   }
 
   /// Whether a name has the form of an upload's data set.
-  static func isUploadSet(_ name: String) -> Bool {
+  package static func isUploadSet(_ name: String) -> Bool {
     name.utf8.count == uploadSet.utf8.count + 16 && name.hasPrefix(uploadSet)
       && name.dropFirst(uploadSet.count).allSatisfy(\.isHexDigit)
   }

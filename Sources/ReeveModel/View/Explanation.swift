@@ -20,6 +20,8 @@ package struct Explanation: Hashable, Sendable {
     case backOff = "back-off"
     /// The array has reached its limit of tasks at the same time.
     case arrayLimit = "array-limit"
+    /// No node can run the task, but a machine of a pool could.
+    case awaitsMachine = "awaits-machine"
     /// No rack can accept tasks.
     case noRack = "no-rack"
     /// No node that is up meets the constraints.

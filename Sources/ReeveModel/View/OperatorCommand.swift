@@ -33,12 +33,13 @@ package enum OperatorCommand: Hashable, Sendable {
   case moveNodes([String], to: String?)
   /// Removes a node in any state, revokes its certificate and blocks its name. Its tasks are requeued.
   case removeNode(String)
+  case pools(PoolCommand)
 
   /// Whether the command applies to the whole cluster and selects no tasks.
   package var isOfCluster: Bool {
     switch self {
     case .policy, .placement, .role, .forgetRole, .removeFramework, .drain, .resume, .moveRack, .moveNodes,
-      .removeNode:
+      .removeNode, .pools:
       true
     case .cancel, .hold, .release, .priority, .retry, .close, .deleteFiles: false
     }

@@ -18,6 +18,7 @@ package enum Query: Hashable, Sendable {
   case overview
   /// Which of these jobs still need their files. With `withInputs`, their data counts, too.
   case fileNeeds([JobID], withInputs: Bool)
+  case pools
 
   package struct JobFilter: Hashable, Sendable {
     package var job: JobID?
@@ -90,5 +91,6 @@ package enum Answer: Hashable, Sendable {
   case users([UserView])
   case overview(ClusterOverview)
   case fileNeeds(FileNeeds)
+  case pools(PoolsView)
   case refused(Refusal)
 }

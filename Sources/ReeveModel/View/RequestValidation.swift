@@ -56,7 +56,7 @@ extension Query {
     case .explain(let what): try what.validateNamed()
     case .fileNeeds(let jobs, withInputs: _):
       for job in jobs { try job.validate(field: "jobs") }
-    case .queue, .nodes, .racks, .policy, .frameworks, .offers, .roles, .users, .overview: break
+    case .queue, .nodes, .racks, .policy, .frameworks, .offers, .roles, .users, .overview, .pools: break
     }
   }
 }
@@ -126,6 +126,7 @@ extension OperatorCommand {
         }
         if let rack { try TaskName.validate(rack, of: "rack", field: "rack") }
       }
+      if case .pools(let command) = self { try command.validate() }
       if case .removeNode(let node) = self { try TaskName.validate(node, of: "node", field: "node") }
       if case .moveRack(let rack, _) = self { try TaskName.validate(rack, of: "rack", field: "rack") }
       return

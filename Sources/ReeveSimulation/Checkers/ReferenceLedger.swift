@@ -222,7 +222,7 @@ struct ReferenceLedger: Sendable {
       add(framework.openJob(before: TaskNumber(UInt64(tasks.count)), TemplateNumber(0)))
     case .nodeMarked, .nodeAwaited, .nodeReturned, .nodeDrained, .nodeResumed, .nodeKept, .nodeForgotten,
       .frameworkRemoved, .endsAcknowledged,
-      .roleSet, .roleForgotten, .accessChanged, .commanded:
+      .roleSet, .roleForgotten, .accessChanged, .commanded, .poolChanged:
       break
     }
   }

@@ -125,7 +125,7 @@ extension InvariantChecks {
       tally[.inherited] += tasks.count { urgencies[$0.index - 1] > ledger.tasks[$0.index - 1].priority }
     case .termBegan, .started, .nodePlaced, .nodeMarked, .nodeResumed, .nodeKept, .nodeForgotten,
       .frameworkSubscribed,
-      .frameworkRemoved, .endsAcknowledged, .roleForgotten, .accessChanged, .commanded:
+      .frameworkRemoved, .endsAcknowledged, .roleForgotten, .accessChanged, .commanded, .poolChanged:
       break
     case .roleSet: tally[.roleSet] += 1
     }

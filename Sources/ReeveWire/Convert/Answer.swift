@@ -20,6 +20,7 @@ extension Reeve_V1_Answer {
     case .users(let users): self.users = users.map { Reeve_V1_UserView($0) }
     case .overview(let overview): self.overview = Reeve_V1_ClusterOverview(overview)
     case .fileNeeds(let needs): fileNeeds = Reeve_V1_FileNeeds(needs)
+    case .pools(let view): pools = Reeve_V1_PoolsView(view)
     case .refused(let refusal): problem = Reeve_V1_Problem(refusal)
     }
   }
@@ -40,6 +41,7 @@ extension Reeve_V1_Answer {
     if !users.isEmpty { kinds.insert("users") }
     if hasOverview { kinds.insert("overview") }
     if hasFileNeeds { kinds.insert("file_needs") }
+    if hasPools { kinds.insert("pools") }
     return kinds
   }
 }
@@ -96,6 +98,9 @@ extension Answer {
       self = .overview(
         try part("overview") { () throws(WireError) in try ClusterOverview(wire: wire.overview) }
       )
+    case .pools:
+      try wire.expect(nothingBut: "pools")
+      self = .pools(try part("pools") { () throws(WireError) in try PoolsView(wire: wire.pools) })
     case .fileNeeds:
       try wire.expect(nothingBut: "file_needs")
       self = .fileNeeds(

@@ -58,6 +58,7 @@ extension Reeve_V1_Fact {
     case .nodeForgotten(let node): nodeForgotten.node = node.rawValue
     case .accessChanged(let change): accessChanged = Reeve_V1_AccessChange(change)
     case .commanded(let record): commanded = Reeve_V1_CommandRecord(record)
+    case .poolChanged(let change): poolChanged = Reeve_V1_PoolChange(change)
     }
   }
 }
@@ -124,6 +125,7 @@ extension JournalEntry {
     case .accessChanged(let change): self = .accessChanged(try AccessChange("access_changed", wire: change))
     case .commanded(let record):
       self = .commanded(try part("commanded") { () throws(WireError) in try CommandRecord(wire: record) })
+    case .poolChanged(let change): self = .poolChanged(try PoolChange("pool_changed", wire: change))
     case nil: throw WireError("fact", "missing, or unknown to this version")
     }
   }

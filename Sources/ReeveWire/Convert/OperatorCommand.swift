@@ -25,6 +25,7 @@ extension Reeve_V1_OrderRequest {
     case .moveNodes(let nodes, let rack): (moveNodes.nodes, moveNodes.rack) = (nodes, rack ?? "")
     case .moveRack(let rack, let address): (moveRack.rack, moveRack.address) = (rack, address)
     case .removeNode(let node): removeNode.node = node
+    case .pools(let command): pools = Reeve_V1_PoolOrder(command)
     }
   }
 }
@@ -70,6 +71,8 @@ extension OperatorCommand {
     case .moveNodes(let order): self = .moveNodes(order.nodes, to: order.rack.isEmpty ? nil : order.rack)
     case .moveRack(let order): self = .moveRack(order.rack, to: order.address)
     case .removeNode(let order): self = .removeNode(order.node)
+    case .pools(let order):
+      do { self = .pools(try PoolCommand(wire: order)) } catch { throw Refusal(ofRequest: error) }
     case nil:
       throw Refusal(.invalid, field: "order", "the command is missing, or unknown to this version")
     }

@@ -16,6 +16,7 @@ extension Reeve_V1_Query {
     case .roles: roles = Reeve_V1_RolesQuery()
     case .users: users = Reeve_V1_UsersQuery()
     case .overview: overview = Reeve_V1_OverviewQuery()
+    case .pools: pools = Reeve_V1_PoolsQuery()
     case .fileNeeds(let jobs, let withInputs):
       fileNeeds.jobs = jobs.map(\.text)
       fileNeeds.inputs = withInputs
@@ -41,6 +42,7 @@ extension Query {
     case .roles: self = .roles
     case .users: self = .users
     case .overview: self = .overview
+    case .pools: self = .pools
     case .fileNeeds(let query):
       self = .fileNeeds(query.jobs.map { JobID($0) }, withInputs: query.inputs)
     case nil: throw WireError("question", "missing, or unknown to this version")

@@ -27,6 +27,7 @@ extension Reeve_V1_SnapshotPart {
     case .unacknowledged(let rows): unacknowledged = Reeve_V1_SnapshotUnacknowledged(rows)
     case .outputs(let rows): outputs = Reeve_V1_SnapshotOutputs(rows)
     case .cancellations(let records): cancellations.records = records.map { Reeve_V1_CommandRecord($0) }
+    case .pools(let snapshot): pools = Reeve_V1_PoolSnapshot(snapshot)
     }
   }
 }
@@ -62,6 +63,8 @@ extension SnapshotPart {
       )
     case .cancellations(let rows):
       self = .cancellations(try parts("cancellations.records", rows.records, CommandRecord.init(wire:)))
+    case .pools(let pools):
+      self = .pools(try part("pools") { () throws(WireError) in try PoolSnapshot(wire: pools) })
     case nil: throw WireError("part", "missing, or unknown to this version")
     }
   }

@@ -438,6 +438,15 @@ package nonisolated struct Reeve_V1_OrderRequest: Sendable {
     set {order = .removeNode(newValue)}
   }
 
+  /// of the cluster
+  package var pools: Reeve_V1_PoolOrder {
+    get {
+      if case .pools(let v)? = order {return v}
+      return Reeve_V1_PoolOrder()
+    }
+    set {order = .pools(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Order: Equatable, Sendable {
@@ -464,6 +473,8 @@ package nonisolated struct Reeve_V1_OrderRequest: Sendable {
     case deleteFiles(Reeve_V1_DeleteFilesOrder)
     /// of the cluster
     case removeNode(Reeve_V1_RemoveNodeOrder)
+    /// of the cluster
+    case pools(Reeve_V1_PoolOrder)
 
   }
 
@@ -957,6 +968,14 @@ package nonisolated struct Reeve_V1_Query: Sendable {
     set {question = .fileNeeds(newValue)}
   }
 
+  package var pools: Reeve_V1_PoolsQuery {
+    get {
+      if case .pools(let v)? = question {return v}
+      return Reeve_V1_PoolsQuery()
+    }
+    set {question = .pools(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Question: Equatable, Sendable {
@@ -973,6 +992,7 @@ package nonisolated struct Reeve_V1_Query: Sendable {
     case users(Reeve_V1_UsersQuery)
     case overview(Reeve_V1_OverviewQuery)
     case fileNeeds(Reeve_V1_FileNeedsQuery)
+    case pools(Reeve_V1_PoolsQuery)
 
   }
 
@@ -1131,6 +1151,16 @@ package nonisolated struct Reeve_V1_OverviewQuery: Sendable {
   package init() {}
 }
 
+package nonisolated struct Reeve_V1_PoolsQuery: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
 /// Asked by agents that want to remove files of jobs.
 package nonisolated struct Reeve_V1_FileNeedsQuery: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
@@ -1260,6 +1290,15 @@ package nonisolated struct Reeve_V1_Answer: @unchecked Sendable {
   package var hasFileNeeds: Bool {_storage._fileNeeds != nil}
   /// Clears the value of `fileNeeds`. Subsequent reads from it will return its default value.
   package mutating func clearFileNeeds() {_uniqueStorage()._fileNeeds = nil}
+
+  package var pools: Reeve_V1_PoolsView {
+    get {_storage._pools ?? Reeve_V1_PoolsView()}
+    set {_uniqueStorage()._pools = newValue}
+  }
+  /// Returns true if `pools` has been explicitly set.
+  package var hasPools: Bool {_storage._pools != nil}
+  /// Clears the value of `pools`. Subsequent reads from it will return its default value.
+  package mutating func clearPools() {_uniqueStorage()._pools = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -3380,7 +3419,7 @@ nonisolated extension Reeve_V1_Problem: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension Reeve_V1_OrderRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OrderRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}what\0\u{1}cancel\0\u{1}hold\0\u{1}release\0\u{1}priority\0\u{1}retry\0\u{1}policy\0\u{1}close\0\u{2}\u{c}role\0\u{3}forget_role\0\u{3}remove_framework\0\u{1}drain\0\u{1}resume\0\u{3}move_rack\0\u{3}move_nodes\0\u{1}placement\0\u{4}5delete_files\0\u{4}\u{14}remove_node\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}what\0\u{1}cancel\0\u{1}hold\0\u{1}release\0\u{1}priority\0\u{1}retry\0\u{1}policy\0\u{1}close\0\u{2}\u{c}role\0\u{3}forget_role\0\u{3}remove_framework\0\u{1}drain\0\u{1}resume\0\u{3}move_rack\0\u{3}move_nodes\0\u{1}placement\0\u{4}5delete_files\0\u{4}\u{14}remove_node\0\u{2}\u{14}pools\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3610,6 +3649,19 @@ nonisolated extension Reeve_V1_OrderRequest: SwiftProtobuf.Message, SwiftProtobu
           self.order = .removeNode(v)
         }
       }()
+      case 120: try {
+        var v: Reeve_V1_PoolOrder?
+        var hadOneofValue = false
+        if let current = self.order {
+          hadOneofValue = true
+          if case .pools(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.order = .pools(v)
+        }
+      }()
       default: break
       }
     }
@@ -3691,6 +3743,10 @@ nonisolated extension Reeve_V1_OrderRequest: SwiftProtobuf.Message, SwiftProtobu
     case .removeNode?: try {
       guard case .removeNode(let v)? = self.order else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 100)
+    }()
+    case .pools?: try {
+      guard case .pools(let v)? = self.order else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 120)
     }()
     case nil: break
     }
@@ -4421,7 +4477,7 @@ nonisolated extension Reeve_V1_ForgetNodeReply: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Reeve_V1_Query: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Query"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jobs\0\u{1}tasks\0\u{1}nodes\0\u{1}racks\0\u{1}queue\0\u{1}policy\0\u{1}explain\0\u{2}\u{d}frameworks\0\u{1}offers\0\u{1}roles\0\u{1}users\0\u{1}overview\0\u{4}8file_needs\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jobs\0\u{1}tasks\0\u{1}nodes\0\u{1}racks\0\u{1}queue\0\u{1}policy\0\u{1}explain\0\u{2}\u{d}frameworks\0\u{1}offers\0\u{1}roles\0\u{1}users\0\u{1}overview\0\u{4}8file_needs\0\u{2}(pools\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4598,6 +4654,19 @@ nonisolated extension Reeve_V1_Query: SwiftProtobuf.Message, SwiftProtobuf._Mess
           self.question = .fileNeeds(v)
         }
       }()
+      case 120: try {
+        var v: Reeve_V1_PoolsQuery?
+        var hadOneofValue = false
+        if let current = self.question {
+          hadOneofValue = true
+          if case .pools(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.question = .pools(v)
+        }
+      }()
       default: break
       }
     }
@@ -4660,6 +4729,10 @@ nonisolated extension Reeve_V1_Query: SwiftProtobuf.Message, SwiftProtobuf._Mess
     case .fileNeeds?: try {
       guard case .fileNeeds(let v)? = self.question else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 80)
+    }()
+    case .pools?: try {
+      guard case .pools(let v)? = self.question else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 120)
     }()
     case nil: break
     }
@@ -4943,6 +5016,25 @@ nonisolated extension Reeve_V1_OverviewQuery: SwiftProtobuf.Message, SwiftProtob
   }
 }
 
+nonisolated extension Reeve_V1_PoolsQuery: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".PoolsQuery"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    // Load everything into unknown fields
+    while try decoder.nextFieldNumber() != nil {}
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_PoolsQuery, rhs: Reeve_V1_PoolsQuery) -> Bool {
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension Reeve_V1_FileNeedsQuery: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".FileNeedsQuery"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jobs\0\u{1}inputs\0")
@@ -5010,7 +5102,7 @@ nonisolated extension Reeve_V1_QueueQuery: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_V1_Answer: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Answer"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jobs\0\u{2}\u{2}next\0\u{1}nodes\0\u{1}racks\0\u{1}problem\0\u{2}\u{2}explanation\0\u{1}tasks\0\u{2}\u{b}frameworks\0\u{1}offers\0\u{1}roles\0\u{1}users\0\u{1}overview\0\u{2}\u{6}policy\0\u{4}2file_needs\0\u{c}\u{2}\u{1}\u{c}\u{7}\u{1}")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jobs\0\u{2}\u{2}next\0\u{1}nodes\0\u{1}racks\0\u{1}problem\0\u{2}\u{2}explanation\0\u{1}tasks\0\u{2}\u{b}frameworks\0\u{1}offers\0\u{1}roles\0\u{1}users\0\u{1}overview\0\u{2}\u{6}policy\0\u{4}2file_needs\0\u{2}(pools\0\u{c}\u{2}\u{1}\u{c}\u{7}\u{1}")
 
   fileprivate class _StorageClass {
     var _jobs: [Reeve_V1_JobProgress] = []
@@ -5027,6 +5119,7 @@ nonisolated extension Reeve_V1_Answer: SwiftProtobuf.Message, SwiftProtobuf._Mes
     var _users: [Reeve_V1_UserView] = []
     var _overview: Reeve_V1_ClusterOverview? = nil
     var _fileNeeds: Reeve_V1_FileNeeds? = nil
+    var _pools: Reeve_V1_PoolsView? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -5051,6 +5144,7 @@ nonisolated extension Reeve_V1_Answer: SwiftProtobuf.Message, SwiftProtobuf._Mes
       _users = source._users
       _overview = source._overview
       _fileNeeds = source._fileNeeds
+      _pools = source._pools
     }
   }
 
@@ -5083,6 +5177,7 @@ nonisolated extension Reeve_V1_Answer: SwiftProtobuf.Message, SwiftProtobuf._Mes
         case 24: try { try decoder.decodeSingularMessageField(value: &_storage._overview) }()
         case 30: try { try decoder.decodeSingularMessageField(value: &_storage._policy) }()
         case 80: try { try decoder.decodeSingularMessageField(value: &_storage._fileNeeds) }()
+        case 120: try { try decoder.decodeSingularMessageField(value: &_storage._pools) }()
         default: break
         }
       }
@@ -5137,6 +5232,9 @@ nonisolated extension Reeve_V1_Answer: SwiftProtobuf.Message, SwiftProtobuf._Mes
       try { if let v = _storage._fileNeeds {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 80)
       } }()
+      try { if let v = _storage._pools {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 120)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -5160,6 +5258,7 @@ nonisolated extension Reeve_V1_Answer: SwiftProtobuf.Message, SwiftProtobuf._Mes
         if _storage._users != rhs_storage._users {return false}
         if _storage._overview != rhs_storage._overview {return false}
         if _storage._fileNeeds != rhs_storage._fileNeeds {return false}
+        if _storage._pools != rhs_storage._pools {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -98,6 +98,15 @@ package nonisolated struct Reeve_V1_SnapshotPart: Sendable {
     set {part = .cancellations(newValue)}
   }
 
+  /// absent: the cluster never had a pool or a limit
+  package var pools: Reeve_V1_PoolSnapshot {
+    get {
+      if case .pools(let v)? = part {return v}
+      return Reeve_V1_PoolSnapshot()
+    }
+    set {part = .pools(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Part: Equatable, Sendable {
@@ -109,6 +118,8 @@ package nonisolated struct Reeve_V1_SnapshotPart: Sendable {
     case unacknowledged(Reeve_V1_SnapshotUnacknowledged)
     case outputs(Reeve_V1_SnapshotOutputs)
     case cancellations(Reeve_V1_SnapshotCancellations)
+    /// absent: the cluster never had a pool or a limit
+    case pools(Reeve_V1_PoolSnapshot)
 
   }
 
@@ -601,7 +612,7 @@ fileprivate nonisolated let _protobuf_package = "reeve.internal.v1"
 
 nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotPart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}jobs\0\u{1}active\0\u{1}setbacks\0\u{1}awaited\0\u{1}unacknowledged\0\u{1}outputs\0\u{1}cancellations\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}jobs\0\u{1}active\0\u{1}setbacks\0\u{1}awaited\0\u{1}unacknowledged\0\u{1}outputs\0\u{1}cancellations\0\u{1}pools\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -713,6 +724,19 @@ nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobu
           self.part = .cancellations(v)
         }
       }()
+      case 9: try {
+        var v: Reeve_V1_PoolSnapshot?
+        var hadOneofValue = false
+        if let current = self.part {
+          hadOneofValue = true
+          if case .pools(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.part = .pools(v)
+        }
+      }()
       default: break
       }
     }
@@ -755,6 +779,10 @@ nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobu
     case .cancellations?: try {
       guard case .cancellations(let v)? = self.part else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+    }()
+    case .pools?: try {
+      guard case .pools(let v)? = self.part else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
     }()
     case nil: break
     }

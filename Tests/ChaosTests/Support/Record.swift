@@ -104,7 +104,7 @@ struct Accounts {
       .nodeAwaited, .nodeReturned, .nodeDrained, .nodeResumed, .nodeKept, .nodeForgotten,
       .frameworkSubscribed,
       .frameworkRemoved, .endsAcknowledged,
-      .roleSet, .roleForgotten, .accessChanged, .commanded:
+      .roleSet, .roleForgotten, .accessChanged, .commanded, .poolChanged:
       break
     }
   }

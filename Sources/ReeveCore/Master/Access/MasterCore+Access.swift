@@ -159,7 +159,16 @@ extension MasterCore {
     if !cluster.state.credentials.blockedNames.contains(name) {
       commit(.accessChanged(.nameBlocked(name, true)), into: &effects)
     }
-    guard let node else { return 0 }
+    return expel(name, at: now, into: &effects)
+  }
+
+  /// Revokes the certificate of a node and takes it out of the registry, as far as it has either.
+  /// - Returns: the number of tasks that ran on the node.
+  mutating func expel(_ name: String, at now: Now, into effects: inout [MasterEffect]) -> Int {
+    if let record = cluster.state.credentials.record(ofNode: name) {
+      commit(.accessChanged(.dropped([record.id])), into: &effects)
+    }
+    guard let node = cluster.state.registry.node(named: name) else { return 0 }
     let attempts = cluster.state.active.filter { $0.value.node == node }.sorted { $0.key < $1.key }
       .map { LostAttempt(TaskAttempt(attempt: $0.value.attempt, task: $0.key), on: node) }
     unregister(node, at: now, into: &effects)

@@ -69,7 +69,7 @@ extension MasterCore {
   ///
   /// The latter are in other racks than the first node. So each agent finds a holder outside its own rack, if
   /// there is one.
-  private func rankedNodes(for task: TaskNumber) -> [NodeNumber] {
+  func rankedNodes(for task: TaskNumber) -> [NodeNumber] {
     var mixed = SeededRandom(task.rawValue)
     let seed = mixed.next()
     let nodes = cluster.state.registry.nodes.indices.lazy.map { NodeNumber(UInt32($0) + 1) }

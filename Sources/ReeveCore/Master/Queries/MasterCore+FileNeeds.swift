@@ -67,7 +67,7 @@ extension MasterCore {
   }
 
   /// The data sets that unfinished tasks read. `nil`: any, because some names aren't known before the start.
-  private func inputSets() -> Set<String>? {
+  func inputSets() -> Set<String>? {
     var sets: Set<String> = []
     var unfinished = cluster.state.jobs.counts.unfinished
     // Most unfinished jobs are the newest ones.

@@ -15,6 +15,7 @@ extension MasterCore {
     case .roles: .roles(roleViews(at: now.boot))
     case .users: .users(usage.userViews(in: cluster, at: now.boot))
     case .overview: .overview(overview(at: now.wall))
+    case .pools: .pools(membership.scaler.view(at: now))
     case .fileNeeds(let jobs, let withInputs):
       .fileNeeds(fileNeeds(of: jobs, withInputs: withInputs, at: now.wall))
     }

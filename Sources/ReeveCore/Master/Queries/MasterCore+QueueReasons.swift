@@ -13,6 +13,7 @@ extension MasterCore {
     let ahead = queue.ready.count(before: place, of: user)
     let funnels = cluster.state.registry.rackList.map { funnel(of: $0, for: view.shape) }
     var found = because(view, job, ahead: ahead, funnels, at: now.boot)
+    found = withPools(found, for: view.shape, at: now)
     switch cluster.state.retryStates[view.number] {
     case .some(let retryState) where retryState.reason == .preempted:
       found.sentence += " " + preempted(retryState)

@@ -208,6 +208,9 @@ package struct ReadyQueue: Sendable {
     }
   }
 
+  /// All tasks of a lane.
+  func tasks(at place: LanePlace) -> ReadyTasks { queues[place.queue].lanes[place.lane].ready }
+
   /// First ready tasks of each lane.
   package var runs: [Run] {
     queues.indices.flatMap { queue in

@@ -29,7 +29,9 @@ extension MasterCore {
     at now: Now,
     into effects: inout [MasterEffect]
   ) {
-    if let refusal = cluster.state.credentials.rejection(ofNode: name, credential: credential) {
+    if let refusal = cluster.state.credentials.rejection(ofNode: name, credential: credential)
+      ?? rejection(ofStopping: name)
+    {
       return effects.append(.located(request, .failure(refusal)))
     }
     let known = cluster.state.registry.node(named: name)

@@ -271,6 +271,7 @@ extension MasterCore {
       let freed = cluster.state.templates[last.template.index].resources
       cluster.racks[rack].counted(ends: counting.count, freeing: freed, at: now.boot)
     }
+    if !cluster.state.pools.table.isEmpty { membership.observer.note(counting) }
     finish(counting, at: now, into: &effects)
   }
 

@@ -1,7 +1,9 @@
 import ReeveModel
 
-/// Nodes that may change their rack, drained nodes, and lookups that wait for a rack scheduler.
+/// Nodes that come and go with pools, nodes that may change their rack, drained nodes, and pending lookups.
 struct Membership: Sendable {
+  var scaler = ScalerCore()
+  var observer = NodeObserver()
   /// Nodes that have asked this leader for their rack without naming one. The master may move them.
   private var unpinned: Set<NodeNumber> = []
   /// Whether nodes have changed since the racks were last found even. This avoids a check in each turn.
@@ -91,7 +93,10 @@ extension Membership {
 // Drained nodes.
 extension Membership {
   /// Starts a new deadline for a node that was drained again or resumed.
-  mutating func forgetEviction(of node: NodeNumber) { evicted.remove(node) }
+  mutating func forgetEviction(of node: NodeNumber) {
+    evicted.remove(node)
+    observer.forgetFence(of: node)
+  }
 
   /// Takes the nodes whose drain has reached its deadline since the last call.
   mutating func takeEvictions(_ drains: [NodeNumber: Drain], at now: Now) -> [NodeNumber] {
@@ -134,6 +139,9 @@ extension Membership {
     if evicted.contains(known.node) { return true }
     let template = cluster.state.templates[known.template.index]
     guard cluster.state.registry.drains[known.node] != nil, template.checkpoint != nil else { return false }
+    // The scaler resumes its node if a task has started there after all.
+    let name = cluster.state.registry[known.node].name
+    if cluster.state.pools.table.hasMachine(ofNode: name, in: .draining) { return false }
     if let known = movable[known.template] { return known }
     let canMove = cluster.mayRunInService(template.shape)
     movable[known.template] = canMove

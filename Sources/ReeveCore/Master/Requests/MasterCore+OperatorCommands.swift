@@ -56,6 +56,7 @@ extension MasterCore {
     case .moveNodes(let nodes, let rack): return try moveNodes(nodes, to: rack, at: now, into: &effects)
     case .moveRack(let rack, let address): return try moveRack(rack, to: address, at: now, into: &effects)
     case .removeNode(let node): return try removeNode(node, at: now, into: &effects)
+    case .pools(let command): return try apply(command, at: now, into: &effects)
     case .close:
       var heads: Set<JobNumber> = []
       for selector in what { heads.insert(try openJob(selector)) }
@@ -65,7 +66,10 @@ extension MasterCore {
       // Open jobs are also closed. Otherwise they would never end.
       for head in what.compactMap(openHead) { _ = close(head, .cancelled, at: now.wall, into: &effects) }
       return end(runs, .cancelled, at: now.wall, into: &effects)
-    case .deleteFiles: return try checkDeletion(of: what, at: now.wall)
+    case .deleteFiles:
+      let count = try checkDeletion(of: what, at: now.wall)
+      releaseFiles(of: what, into: &effects)
+      return count
     case .hold: return hold(try runs(what), into: &effects)
     case .release: return release(try runs(what), into: &effects)
     case .priority(let priority): return prioritise(try runs(what), priority, into: &effects)

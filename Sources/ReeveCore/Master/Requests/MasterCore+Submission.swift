@@ -189,12 +189,32 @@ extension MasterCore {
   /// Checks the shape of a template, and its maximum memory after retries.
   private func neverFits(_ template: TaskTemplate, field: String, _ nodes: inout NodeFeasibility) -> Refusal?
   {
-    if let refusal = nodes.neverFits(template.shape, field: field) { return refusal }
+    if let refusal = neverFits(template.shape, field: field, &nodes) { return refusal }
     guard let most = template.memoryMax else { return nil }
     var shape = template.shape
     shape.resources.memory = most
-    var refusal = nodes.neverFits(shape, field: field)
+    var refusal = neverFits(shape, field: field, &nodes)
     refusal?.field = "\(field).memory.max"
+    return refusal
+  }
+
+  /// Checks a shape against the nodes and the pools. If there are no nodes, the pools alone decide.
+  private func neverFits(_ shape: Shape, field: String, _ nodes: inout NodeFeasibility) -> Refusal? {
+    guard !cluster.state.pools.table.isEmpty else { return nodes.neverFits(shape, field: field) }
+    if cluster.state.pools.table.canRun(shape) { return nil }
+    guard cluster.state.registry.racks.contains(where: { $0.nodeCount > 0 }) else {
+      let units = shape.placement.units.map { ", \($0.words)" }.joined()
+      let constraints = shape.constraints.isEmpty ? "" : " on a node with \(shape.constraints.words)"
+      let isMet = cluster.state.pools.table.canRun(Shape(.zero, shape.constraints))
+      return Refusal(
+        isMet ? .exceedsLargestNode : .noMatchingNode,
+        field: field,
+        "the cluster has no nodes, and no pool offers \(shape.resources.words)\(units)\(constraints)",
+        hint: "list the pools with `reeve pools`"
+      )
+    }
+    var refusal = nodes.neverFits(shape, field: field)
+    refusal?.message += ", and no pool has such machines"
     return refusal
   }
 }

@@ -28,6 +28,7 @@ package struct ClusterState: Equatable, Sendable {
   package private(set) var registry = NodeRegistry()
   package private(set) var frameworks = FrameworkTable()
   package private(set) var credentials = CredentialTable()
+  package internal(set) var pools = PoolState()
   var cancellations = CancellationTable()
   /// Tasks that wait for a job through external dependencies.
   var externalDependents: [JobNumber: ExternalDependents] = [:]
@@ -142,7 +143,10 @@ package struct ClusterState: Equatable, Sendable {
     case .nodeDrained(let node, let drain): registry.drain(node, drain)
     case .nodeResumed(let node): registry.drain(node, nil)
     case .nodeKept(let node, let isKept): registry.keep(node, isKept)
-    case .nodeForgotten(let node): registry.forget(node)
+    case .nodeForgotten(let node):
+      registry.forget(node)
+      pools.files.forget(node)
+    case .poolChanged(let change): pools.apply(change)
     case .accessChanged(let change): credentials.apply(change)
     case .commanded(let record): cancellations.set(record.user, of: record.cancelled, in: jobs)
     }
@@ -324,6 +328,7 @@ extension ClusterState {
       let kept = kept(detail.outputs, of: place, in: job)
       if !kept.isEmpty { outputs[end.task] = kept }
     }
+    if !pools.table.isEmpty { noteFiles(after: end, of: attempt) }
     jobs.move(place, of: job, to: end.reason.outcome)
     jobs.noteLastEnd(LastEnd(reason: end.reason, status: end.status), of: job)
     noteEnd(of: job, at: end.ended)

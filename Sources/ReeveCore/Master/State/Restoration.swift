@@ -23,6 +23,7 @@ package struct Restoration: Sendable {
   private var outputs: [TaskNumber: TaskOutputs] = [:]
   private var frameworks = FrameworkTable()
   private var cancellations = CancellationTable()
+  private var pools = PoolState()
   private var closed: [(JobNumber, FailureReason, WallTime)] = []
 
   package init() {}
@@ -40,6 +41,7 @@ package struct Restoration: Sendable {
     case .unacknowledged(let rows): for row in rows { try take(row) }
     case .outputs(let rows): for row in rows { try take(row) }
     case .cancellations(let records): for record in records { try take(record) }
+    case .pools(let snapshot): try take(snapshot)
     }
   }
 
@@ -67,8 +69,20 @@ package struct Restoration: Sendable {
       frameworks: frameworks
     )
     state.cancellations = cancellations
+    state.pools = pools
     try check(state)
     return (state, head.wall)
+  }
+
+  private mutating func take(_ snapshot: PoolSnapshot) throws(SnapshotFlaw) {
+    pools = PoolState(snapshot)
+    if let job = pools.files.jobs.first(where: { $0.index < 1 || $0.index > jobs.jobs.count }) {
+      throw SnapshotFlaw("a node has files of the unknown job \(job)")
+    }
+    let names = snapshot.machines.map(\.pool) + snapshot.orders.map(\.pool)
+    if let name = names.first(where: { pools.table[$0] == nil }) {
+      throw SnapshotFlaw("it has machines of the unknown pool \(name.quoted)")
+    }
   }
 
   private mutating func take(_ head: SnapshotHead) throws(SnapshotFlaw) {

@@ -48,6 +48,7 @@ extension Reeve_Api_V1_ExplanationCode {
     case .beginTime: self = .beginTime
     case .backOff: self = .backOff
     case .arrayLimit: self = .arrayLimit
+    case .awaitsMachine: self = .awaitsMachine
     case .noRack: self = .noRack
     case .constraints: self = .constraints
     case .tooLarge: self = .tooLarge

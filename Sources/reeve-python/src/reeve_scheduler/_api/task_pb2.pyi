@@ -9,6 +9,7 @@ from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Map
 
 DESCRIPTOR: _descriptor.FileDescriptor
 EXPLANATION_CODE_ARRAY_LIMIT: ExplanationCode
+EXPLANATION_CODE_AWAITS_MACHINE: ExplanationCode
 EXPLANATION_CODE_AWAITS_NODE: ExplanationCode
 EXPLANATION_CODE_BACK_OFF: ExplanationCode
 EXPLANATION_CODE_BEGIN_TIME: ExplanationCode

@@ -1,5 +1,6 @@
 from reeve_scheduler._internal import columns_pb2 as _columns_pb2
 from reeve_scheduler._internal import job_pb2 as _job_pb2
+from reeve_scheduler._internal import pool_pb2 as _pool_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
 from google.protobuf import descriptor as _descriptor
@@ -19,7 +20,7 @@ class Ancestor(_message.Message):
     def __init__(self, job: _Optional[str] = ..., task: _Optional[str] = ..., phase: _Optional[str] = ...) -> None: ...
 
 class Answer(_message.Message):
-    __slots__ = ["explanation", "file_needs", "frameworks", "jobs", "next", "nodes", "offers", "overview", "policy", "problem", "racks", "roles", "tasks", "users"]
+    __slots__ = ["explanation", "file_needs", "frameworks", "jobs", "next", "nodes", "offers", "overview", "policy", "pools", "problem", "racks", "roles", "tasks", "users"]
     EXPLANATION_FIELD_NUMBER: _ClassVar[int]
     FILE_NEEDS_FIELD_NUMBER: _ClassVar[int]
     FRAMEWORKS_FIELD_NUMBER: _ClassVar[int]
@@ -29,6 +30,7 @@ class Answer(_message.Message):
     OFFERS_FIELD_NUMBER: _ClassVar[int]
     OVERVIEW_FIELD_NUMBER: _ClassVar[int]
     POLICY_FIELD_NUMBER: _ClassVar[int]
+    POOLS_FIELD_NUMBER: _ClassVar[int]
     PROBLEM_FIELD_NUMBER: _ClassVar[int]
     RACKS_FIELD_NUMBER: _ClassVar[int]
     ROLES_FIELD_NUMBER: _ClassVar[int]
@@ -43,12 +45,13 @@ class Answer(_message.Message):
     offers: _containers.RepeatedCompositeFieldContainer[OfferView]
     overview: ClusterOverview
     policy: PolicyOrder
+    pools: _pool_pb2.PoolsView
     problem: Problem
     racks: _containers.RepeatedCompositeFieldContainer[RackView]
     roles: _containers.RepeatedCompositeFieldContainer[RoleView]
     tasks: TaskViewColumns
     users: _containers.RepeatedCompositeFieldContainer[UserView]
-    def __init__(self, jobs: _Optional[_Iterable[_Union[JobProgress, _Mapping]]] = ..., next: _Optional[int] = ..., nodes: _Optional[_Iterable[_Union[NodeView, _Mapping]]] = ..., racks: _Optional[_Iterable[_Union[RackView, _Mapping]]] = ..., problem: _Optional[_Union[Problem, _Mapping]] = ..., explanation: _Optional[_Union[Explanation, _Mapping]] = ..., tasks: _Optional[_Union[TaskViewColumns, _Mapping]] = ..., policy: _Optional[_Union[PolicyOrder, _Mapping]] = ..., frameworks: _Optional[_Iterable[_Union[FrameworkView, _Mapping]]] = ..., offers: _Optional[_Iterable[_Union[OfferView, _Mapping]]] = ..., roles: _Optional[_Iterable[_Union[RoleView, _Mapping]]] = ..., users: _Optional[_Iterable[_Union[UserView, _Mapping]]] = ..., overview: _Optional[_Union[ClusterOverview, _Mapping]] = ..., file_needs: _Optional[_Union[FileNeeds, _Mapping]] = ...) -> None: ...
+    def __init__(self, jobs: _Optional[_Iterable[_Union[JobProgress, _Mapping]]] = ..., next: _Optional[int] = ..., nodes: _Optional[_Iterable[_Union[NodeView, _Mapping]]] = ..., racks: _Optional[_Iterable[_Union[RackView, _Mapping]]] = ..., problem: _Optional[_Union[Problem, _Mapping]] = ..., explanation: _Optional[_Union[Explanation, _Mapping]] = ..., tasks: _Optional[_Union[TaskViewColumns, _Mapping]] = ..., policy: _Optional[_Union[PolicyOrder, _Mapping]] = ..., frameworks: _Optional[_Iterable[_Union[FrameworkView, _Mapping]]] = ..., offers: _Optional[_Iterable[_Union[OfferView, _Mapping]]] = ..., roles: _Optional[_Iterable[_Union[RoleView, _Mapping]]] = ..., users: _Optional[_Iterable[_Union[UserView, _Mapping]]] = ..., overview: _Optional[_Union[ClusterOverview, _Mapping]] = ..., file_needs: _Optional[_Union[FileNeeds, _Mapping]] = ..., pools: _Optional[_Union[_pool_pb2.PoolsView, _Mapping]] = ...) -> None: ...
 
 class AttemptView(_message.Message):
     __slots__ = ["assigned_micros", "attempt", "node", "over", "rack"]
@@ -507,7 +510,7 @@ class OrderReply(_message.Message):
     def __init__(self, ordered: _Optional[int] = ..., problem: _Optional[_Union[Problem, _Mapping]] = ...) -> None: ...
 
 class OrderRequest(_message.Message):
-    __slots__ = ["cancel", "close", "delete_files", "drain", "forget_role", "hold", "move_nodes", "move_rack", "placement", "policy", "priority", "release", "remove_framework", "remove_node", "resume", "retry", "role", "what"]
+    __slots__ = ["cancel", "close", "delete_files", "drain", "forget_role", "hold", "move_nodes", "move_rack", "placement", "policy", "pools", "priority", "release", "remove_framework", "remove_node", "resume", "retry", "role", "what"]
     CANCEL_FIELD_NUMBER: _ClassVar[int]
     CLOSE_FIELD_NUMBER: _ClassVar[int]
     DELETE_FILES_FIELD_NUMBER: _ClassVar[int]
@@ -518,6 +521,7 @@ class OrderRequest(_message.Message):
     MOVE_RACK_FIELD_NUMBER: _ClassVar[int]
     PLACEMENT_FIELD_NUMBER: _ClassVar[int]
     POLICY_FIELD_NUMBER: _ClassVar[int]
+    POOLS_FIELD_NUMBER: _ClassVar[int]
     PRIORITY_FIELD_NUMBER: _ClassVar[int]
     RELEASE_FIELD_NUMBER: _ClassVar[int]
     REMOVE_FRAMEWORK_FIELD_NUMBER: _ClassVar[int]
@@ -536,6 +540,7 @@ class OrderRequest(_message.Message):
     move_rack: MoveRackOrder
     placement: PlacementOrder
     policy: PolicyOrder
+    pools: _pool_pb2.PoolOrder
     priority: PriorityOrder
     release: ReleaseOrder
     remove_framework: RemoveFrameworkOrder
@@ -544,7 +549,7 @@ class OrderRequest(_message.Message):
     retry: RetryOrder
     role: RoleOrder
     what: _containers.RepeatedCompositeFieldContainer[TaskSelector]
-    def __init__(self, what: _Optional[_Iterable[_Union[TaskSelector, _Mapping]]] = ..., cancel: _Optional[_Union[CancelOrder, _Mapping]] = ..., hold: _Optional[_Union[HoldOrder, _Mapping]] = ..., release: _Optional[_Union[ReleaseOrder, _Mapping]] = ..., priority: _Optional[_Union[PriorityOrder, _Mapping]] = ..., retry: _Optional[_Union[RetryOrder, _Mapping]] = ..., policy: _Optional[_Union[PolicyOrder, _Mapping]] = ..., close: _Optional[_Union[CloseOrder, _Mapping]] = ..., role: _Optional[_Union[RoleOrder, _Mapping]] = ..., forget_role: _Optional[_Union[ForgetRoleOrder, _Mapping]] = ..., remove_framework: _Optional[_Union[RemoveFrameworkOrder, _Mapping]] = ..., drain: _Optional[_Union[DrainOrder, _Mapping]] = ..., resume: _Optional[_Union[ResumeOrder, _Mapping]] = ..., move_rack: _Optional[_Union[MoveRackOrder, _Mapping]] = ..., move_nodes: _Optional[_Union[MoveNodesOrder, _Mapping]] = ..., placement: _Optional[_Union[PlacementOrder, _Mapping]] = ..., delete_files: _Optional[_Union[DeleteFilesOrder, _Mapping]] = ..., remove_node: _Optional[_Union[RemoveNodeOrder, _Mapping]] = ...) -> None: ...
+    def __init__(self, what: _Optional[_Iterable[_Union[TaskSelector, _Mapping]]] = ..., cancel: _Optional[_Union[CancelOrder, _Mapping]] = ..., hold: _Optional[_Union[HoldOrder, _Mapping]] = ..., release: _Optional[_Union[ReleaseOrder, _Mapping]] = ..., priority: _Optional[_Union[PriorityOrder, _Mapping]] = ..., retry: _Optional[_Union[RetryOrder, _Mapping]] = ..., policy: _Optional[_Union[PolicyOrder, _Mapping]] = ..., close: _Optional[_Union[CloseOrder, _Mapping]] = ..., role: _Optional[_Union[RoleOrder, _Mapping]] = ..., forget_role: _Optional[_Union[ForgetRoleOrder, _Mapping]] = ..., remove_framework: _Optional[_Union[RemoveFrameworkOrder, _Mapping]] = ..., drain: _Optional[_Union[DrainOrder, _Mapping]] = ..., resume: _Optional[_Union[ResumeOrder, _Mapping]] = ..., move_rack: _Optional[_Union[MoveRackOrder, _Mapping]] = ..., move_nodes: _Optional[_Union[MoveNodesOrder, _Mapping]] = ..., placement: _Optional[_Union[PlacementOrder, _Mapping]] = ..., delete_files: _Optional[_Union[DeleteFilesOrder, _Mapping]] = ..., remove_node: _Optional[_Union[RemoveNodeOrder, _Mapping]] = ..., pools: _Optional[_Union[_pool_pb2.PoolOrder, _Mapping]] = ...) -> None: ...
 
 class OverviewQuery(_message.Message):
     __slots__ = []
@@ -571,6 +576,10 @@ class PolicyOrder(_message.Message):
     def __init__(self, name: _Optional[str] = ..., backfill: bool = ..., criteria: _Optional[_Union[_job_pb2.PriorityCriteria, _Mapping]] = ..., preempt: bool = ..., placement: _Optional[str] = ...) -> None: ...
 
 class PolicyQuery(_message.Message):
+    __slots__ = []
+    def __init__(self) -> None: ...
+
+class PoolsQuery(_message.Message):
     __slots__ = []
     def __init__(self) -> None: ...
 
@@ -601,7 +610,7 @@ class Problem(_message.Message):
     def __init__(self, code: _Optional[str] = ..., field: _Optional[str] = ..., message: _Optional[str] = ..., hint: _Optional[str] = ...) -> None: ...
 
 class Query(_message.Message):
-    __slots__ = ["explain", "file_needs", "frameworks", "jobs", "nodes", "offers", "overview", "policy", "queue", "racks", "roles", "tasks", "users"]
+    __slots__ = ["explain", "file_needs", "frameworks", "jobs", "nodes", "offers", "overview", "policy", "pools", "queue", "racks", "roles", "tasks", "users"]
     EXPLAIN_FIELD_NUMBER: _ClassVar[int]
     FILE_NEEDS_FIELD_NUMBER: _ClassVar[int]
     FRAMEWORKS_FIELD_NUMBER: _ClassVar[int]
@@ -610,6 +619,7 @@ class Query(_message.Message):
     OFFERS_FIELD_NUMBER: _ClassVar[int]
     OVERVIEW_FIELD_NUMBER: _ClassVar[int]
     POLICY_FIELD_NUMBER: _ClassVar[int]
+    POOLS_FIELD_NUMBER: _ClassVar[int]
     QUEUE_FIELD_NUMBER: _ClassVar[int]
     RACKS_FIELD_NUMBER: _ClassVar[int]
     ROLES_FIELD_NUMBER: _ClassVar[int]
@@ -623,12 +633,13 @@ class Query(_message.Message):
     offers: OffersQuery
     overview: OverviewQuery
     policy: PolicyQuery
+    pools: PoolsQuery
     queue: QueueQuery
     racks: RacksQuery
     roles: RolesQuery
     tasks: TasksQuery
     users: UsersQuery
-    def __init__(self, jobs: _Optional[_Union[JobsQuery, _Mapping]] = ..., tasks: _Optional[_Union[TasksQuery, _Mapping]] = ..., nodes: _Optional[_Union[NodesQuery, _Mapping]] = ..., racks: _Optional[_Union[RacksQuery, _Mapping]] = ..., queue: _Optional[_Union[QueueQuery, _Mapping]] = ..., policy: _Optional[_Union[PolicyQuery, _Mapping]] = ..., explain: _Optional[_Union[TaskSelector, _Mapping]] = ..., frameworks: _Optional[_Union[FrameworksQuery, _Mapping]] = ..., offers: _Optional[_Union[OffersQuery, _Mapping]] = ..., roles: _Optional[_Union[RolesQuery, _Mapping]] = ..., users: _Optional[_Union[UsersQuery, _Mapping]] = ..., overview: _Optional[_Union[OverviewQuery, _Mapping]] = ..., file_needs: _Optional[_Union[FileNeedsQuery, _Mapping]] = ...) -> None: ...
+    def __init__(self, jobs: _Optional[_Union[JobsQuery, _Mapping]] = ..., tasks: _Optional[_Union[TasksQuery, _Mapping]] = ..., nodes: _Optional[_Union[NodesQuery, _Mapping]] = ..., racks: _Optional[_Union[RacksQuery, _Mapping]] = ..., queue: _Optional[_Union[QueueQuery, _Mapping]] = ..., policy: _Optional[_Union[PolicyQuery, _Mapping]] = ..., explain: _Optional[_Union[TaskSelector, _Mapping]] = ..., frameworks: _Optional[_Union[FrameworksQuery, _Mapping]] = ..., offers: _Optional[_Union[OffersQuery, _Mapping]] = ..., roles: _Optional[_Union[RolesQuery, _Mapping]] = ..., users: _Optional[_Union[UsersQuery, _Mapping]] = ..., overview: _Optional[_Union[OverviewQuery, _Mapping]] = ..., file_needs: _Optional[_Union[FileNeedsQuery, _Mapping]] = ..., pools: _Optional[_Union[PoolsQuery, _Mapping]] = ...) -> None: ...
 
 class QueueQuery(_message.Message):
     __slots__ = ["limit"]

@@ -1,0 +1,129 @@
+import ReeveModel
+
+// Passes demand and nodes to the scaler, and performs its effects.
+extension MasterCore {
+  mutating func scale(at now: Now, into effects: inout [MasterEffect]) {
+    guard membership.scaler.isDue(at: now.boot) else { return }
+    if membership.observer.takeExpiry(at: now.boot) { releaseExpiredFiles(at: now.wall, into: &effects) }
+    var observation = ScalerObservation()
+    observation.nodes = membership.observer.observe(cluster, at: now.wall)
+    noteNeededFiles(on: &observation.nodes, at: now.wall)
+    if !leadership.isDiskLow { observation.demands = machineDemands() }
+    var decided: [ScalerEffect] = []
+    membership.scaler.handle(.observed(observation), at: now, into: &decided)
+    membership.scaler.decide(at: now, into: &decided)
+    perform(decided, at: now, into: &effects)
+  }
+
+  mutating func tellScaler(_ event: ScalerEvent, at now: Now, into effects: inout [MasterEffect]) {
+    var decided: [ScalerEffect] = []
+    membership.scaler.handle(event, at: now, into: &decided)
+    perform(decided, at: now, into: &effects)
+  }
+
+  private mutating func perform(_ decided: [ScalerEffect], at now: Now, into effects: inout [MasterEffect]) {
+    for effect in decided {
+      switch effect {
+      case .record(let change): commit(.poolChanged(change), into: &effects)
+      case .call(let call): effects.append(.provider(call))
+      // Both calls only fail for unknown nodes, and the scaler has just observed these.
+      case .drain(let node): _ = try? drain([node], within: nil, at: now, into: &effects)
+      case .resume(let node): _ = try? resume([node], into: &effects)
+      case .remove(let node): _ = expel(node, at: now, into: &effects)
+      }
+    }
+  }
+
+  /// The reason to reject the agent of a machine that is being stopped. `nil`: it may join.
+  func rejection(ofStopping node: String) -> Refusal? {
+    guard cluster.state.registry.node(named: node) == nil,
+      cluster.state.pools.table.hasMachine(ofNode: node, in: .stopping)
+    else { return nil }
+    return Refusal(
+      .denied,
+      field: "node",
+      "the machine of node \(node.quoted) is being stopped",
+      hint: "see its pool with `reeve pools`"
+    )
+  }
+
+  /// The number of shapes, and of tasks per lane, that an observation looks at. They keep it short.
+  private static let demandsMax = 256
+  private static let sampledTasks = 1_000
+
+  /// The ready tasks that some pool could run, in the order of the queue.
+  ///
+  /// Tasks in the backlogs of racks don't count. A rack only has a backlog of tasks that will start soon.
+  private func machineDemands() -> [MachineDemand] {
+    var shapes: [ShapeNumber] = []
+    var sums: [ShapeNumber: (count: Int, seconds: Double)] = [:]
+    for run in queue.ready.runs.sorted() {
+      let isNew = sums[run.shape] == nil
+      if isNew,
+        shapes.count == Self.demandsMax || !cluster.state.pools.table.canRun(cluster.shapes[run.shape])
+      {
+        continue
+      }
+      if isNew { shapes.append(run.shape) }
+      let (lane, sum) = (work(in: run), sums[run.shape] ?? (count: 0, seconds: 0))
+      sums[run.shape] = (sum.count + lane.count, sum.seconds + lane.seconds)
+    }
+    let role = cluster.state.frameworks.role(of: .batch)
+    var quota = role.limit - frameworks.use(ofRole: role.name, in: cluster.state.frameworks)
+    return shapes.compactMap { number in
+      let (shape, sum) = (cluster.shapes[number], sums[number] ?? (count: 0, seconds: 0))
+      let count = min(sum.count, shape.resources.count(in: quota), countMax(of: shape))
+      guard count > 0 else { return nil }
+      quota -= shape.resources * count
+      return MachineDemand(
+        shape,
+        count: count,
+        time: .microseconds(Int64(sum.seconds / Double(sum.count) * 1e6))
+      )
+    }
+  }
+
+  /// The number and the total run time of a lane's tasks, estimated from its first ranges.
+  private func work(in run: ReadyQueue.Run) -> (count: Int, seconds: Double) {
+    let (tasks, readiness) = (queue.ready.tasks(at: run.place), queue.readiness(as: run.shape, in: cluster))
+    var (sampled, ready, seconds) = (0, 0, 0.0)
+    for range in tasks.first(Self.sampledTasks) {
+      sampled += Int(range.count)
+      guard readiness.isReady(range.first, range) else { continue }
+      let template = cluster.state.jobs[range.job].template(
+        at: cluster.state.jobs[range.job].place(range.first)
+      )
+      ready += Int(range.count)
+      seconds += Double(range.count) * cluster.state.expectedRunTime(of: template).seconds
+    }
+    // Outdated entries at the front say nothing about the rest of the lane.
+    let count = ready + tasks.count - sampled
+    return (
+      count, Double(count) * (ready > 0 ? seconds / Double(ready) : NodeObserver.unknownRunTime.seconds)
+    )
+  }
+
+  /// Limits tasks that need a rack of their own. New machines may all join the same rack.
+  private func countMax(of shape: Shape) -> Int {
+    guard let group = shape.placement.rackAntiAffinity else { return .max }
+    return cluster.state.registry.racks.contains { $0.antiAffinity[group] != nil } ? 0 : 1
+  }
+
+  /// Adds the state of the pools to the explanation of a task that waits for room.
+  func withPools(_ explanation: Explanation, for shape: Shape, at now: Now) -> Explanation {
+    let sentences = membership.scaler.sentences(for: shape, at: now).joined(separator: " ")
+    guard !sentences.isEmpty else { return explanation }
+    var explanation = explanation
+    // New machines don't help if no rack scheduler can take them.
+    let hasRack = cluster.racks.rows.contains(where: \.isSynchronized) || !cluster.racks.standbys.isEmpty
+    switch explanation.code {
+    case .noRack where hasRack, .constraints, .tooLarge:
+      explanation.code = .awaitsMachine
+      explanation.sentence = "Waiting for a new machine. \(sentences)"
+    case .noRack, .drained, .unhealthy, .failing, .gathering, .reserved, .priority, .resources:
+      explanation.sentence += " \(sentences)"
+    default: break
+    }
+    return explanation
+  }
+}

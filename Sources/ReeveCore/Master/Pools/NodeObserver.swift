@@ -1,0 +1,102 @@
+import ReeveModel
+
+/// Describes the nodes for the scaler, and remembers the events between two observations.
+struct NodeObserver: Sendable {
+  /// Nodes on which attempts have ended. Short attempts would otherwise be missed.
+  private var used: Set<NodeNumber> = []
+  /// For each drained node, an attempt from which on its rack knows of the drain.
+  private var fences: [NodeNumber: AttemptID] = [:]
+  private var nextExpiry = Instant(microseconds: .min)
+
+  /// The run time of a task of which no similar one has ended.
+  static let unknownRunTime = TimeSpan.seconds(300)
+  /// The interval of the search for expired files. It only limits the size of the state.
+  private static let expiryInterval = TimeSpan.seconds(3_600)
+
+  mutating func note(_ ends: [TaskEnd]) {
+    for end in ends { used.insert(end.node) }
+  }
+
+  /// Notes that a node was drained or resumed.
+  mutating func forgetFence(of node: NodeNumber) { fences[node] = nil }
+
+  /// Whether it is time to search for expired files.
+  mutating func takeExpiry(at now: Instant) -> Bool {
+    guard nextExpiry <= now else { return false }
+    nextExpiry = now + Self.expiryInterval
+    return true
+  }
+
+  /// All nodes of the registry, by number.
+  ///
+  /// A rack gets a drain before any later launch. So a drained node is fenced when all earlier attempts have
+  /// started or ended.
+  mutating func observe(_ cluster: Cluster, at now: WallTime) -> [ObservedNode] {
+    var attempts: [NodeNumber: [(task: TaskNumber, work: RemainingWork)]] = [:]
+    var oldestUnstarted: [RackNumber: AttemptID] = [:]
+    for (task, attempt) in cluster.state.active {
+      if attempt.hasStarted {
+        attempts[attempt.node, default: []].append((task, cluster.state.remainingWork(of: attempt, at: now)))
+      } else {
+        oldestUnstarted[attempt.rack] = min(attempt.attempt, oldestUnstarted[attempt.rack] ?? attempt.attempt)
+      }
+    }
+    let next = cluster.state.firstFreeAttempt
+    fences = Dictionary(
+      uniqueKeysWithValues: cluster.state.registry.drains.keys.map { ($0, fences[$0] ?? next) }
+    )
+    var nodes: [ObservedNode] = []
+    for (i, known) in cluster.state.registry.nodes.enumerated() where !known.isForgotten {
+      let number = NodeNumber(UInt32(i) + 1)
+      var node = ObservedNode(cluster.status(of: number), rack: cluster.state.registry[known.rack].name)
+      // The order makes sums of floating-point numbers the same in each run.
+      node.attempts = (attempts[number] ?? []).sorted { $0.task < $1.task }.map(\.work)
+      node.wasUsed = used.contains(number)
+      if let fence = fences[number] {
+        // A node that has moved may have launches of its former rack.
+        let oldest = known.since == .none ? oldestUnstarted[known.rack] : oldestUnstarted.values.min()
+        node.isDrained = true
+        node.isFenced = oldest.map { $0 >= fence } ?? true
+      }
+      nodes.append(node)
+    }
+    used.removeAll(keepingCapacity: true)
+    return nodes
+  }
+}
+
+extension Cluster {
+  /// The last status of a node. Its state is `unknown` while its rack is away, unless it is lost.
+  fileprivate func status(of number: NodeNumber) -> NodeStatus {
+    let known = state.registry[number]
+    var status =
+      racks[known.rack].nodes[number] ?? NodeStatus(number: number, name: known.name, state: .unknown)
+    status.name = known.name
+    if known.isLostForGood {
+      status.state = .lost
+    } else if !racks[known.rack].isSynchronized || status.state == .lost {
+      status.state = .unknown
+    }
+    return status
+  }
+}
+
+extension ClusterState {
+  /// The expected run time of a template's tasks.
+  func expectedRunTime(of template: TemplateNumber) -> TimeSpan {
+    let time = runTimes[kind(of: template)] ?? NodeObserver.unknownRunTime
+    return min(time, templates[template.index].timeLimit ?? time)
+  }
+
+  /// An attempt that takes longer than expected is assumed to need as long again.
+  fileprivate func remainingWork(of attempt: ActiveTask, at now: WallTime) -> RemainingWork {
+    let elapsed = TimeSpan.zero.adding(from: attempt.started, to: now)
+    let expected = expectedRunTime(of: attempt.template)
+    let isKnown = runTimes[kind(of: attempt.template)] != nil
+    let time =
+      isKnown && elapsed < expected
+      ? TimeSpan(microseconds: expected.microseconds - elapsed.microseconds)
+      : max(elapsed, isKnown ? .zero : expected)
+    return RemainingWork(templates[attempt.template.index].shape, time: time)
+  }
+}

@@ -1,0 +1,176 @@
+import ReeveModel
+
+/// Computes how many machines of each pool the ready tasks need.
+///
+/// The work of a task is its run time times the largest part of a machine that it needs. Present and ordered
+/// machines take as much work as they can do within `finishWithin`. New machines are added until no work is
+/// left, or until each task has a place.
+struct CapacityPlan {
+  private var supplies: [MachineSupply]
+  private var needs: [UnmetDemand]
+
+  /// A node, or a machine that will become one.
+  private struct MachineSupply {
+    var total: Resources
+    var units: [CustomResourceAmount]
+    var attributes: NodeAttributes
+    var attempts: [RemainingWork] = []
+    /// The room that no running or planned task has.
+    var free: Resources
+    var unitsFree: [CustomResourceAmount]
+    var isEmpty = true
+    /// The part of its time until the horizon that running attempts take, and that planned tasks take.
+    var running = 0.0
+    var planned = 0.0
+    /// The room that attempts leave which last beyond the horizon. `nil`: there are none.
+    var lastingRoom: (resources: Resources, units: [CustomResourceAmount])?
+  }
+
+  private struct UnmetDemand {
+    let demand: MachineDemand
+    /// The number of tasks without a place, and the number whose work no machine has taken.
+    var unplaced: Int
+    var unplanned: Double
+    /// Whether the machines of earlier orders have taken their part.
+    var hasUsedSupplies = false
+
+    /// The margin keeps rounding errors from ordering a machine.
+    var isMet: Bool { unplaced == 0 || unplanned < 1e-6 }
+  }
+
+  init(_ demands: [MachineDemand]) {
+    supplies = []
+    needs = demands.map { UnmetDemand(demand: $0, unplaced: $0.count, unplanned: Double($0.count)) }
+  }
+
+  /// Adds a node that takes tasks.
+  mutating func add(_ node: ObservedNode) {
+    let status = node.status
+    var supply = MachineSupply(
+      total: status.total,
+      units: status.units,
+      attributes: status.attributes(in: node.rack),
+      free: status.total,
+      unitsFree: status.units
+    )
+    supply.attempts = node.attempts
+    supply.isEmpty = node.attempts.isEmpty
+    for attempt in node.attempts {
+      Self.take(1, of: attempt.shape, from: &supply.free, &supply.unitsFree)
+    }
+    supplies.append(supply)
+  }
+
+  /// Adds machines whose nodes haven't reported yet.
+  mutating func add(_ count: Int, of pool: MachinePool) {
+    let supply = MachineSupply(
+      total: pool.resources,
+      units: pool.units,
+      attributes: NodeAttributes(node: "", rack: "", own: pool.nodeAttributes),
+      free: pool.resources,
+      unitsFree: pool.units
+    )
+    supplies += Array(repeating: supply, count: count)
+  }
+
+  /// Plans new machines of a pool for the remaining tasks.
+  /// - Parameters:
+  ///   - pool: the next pool in order.
+  ///   - most: the number of machines that its limits allow.
+  ///   - canRun: whether its machines can run a shape.
+  /// - Returns: the number of machines to order.
+  mutating func extend(by pool: MachinePool, atMost most: Int, canRun: (Shape) -> Bool) -> Int {
+    let wanted = needs.indices.filter { !needs[$0].isMet && canRun(needs[$0].demand.shape) }
+    guard !wanted.isEmpty else { return 0 }
+    let (horizon, first) = (pool.finishWithin, supplies.count)
+    for s in supplies.indices { measure(s, until: horizon) }
+    for n in wanted {
+      for s in (needs[n].hasUsedSupplies ? first : 0)..<supplies.count where !needs[n].isMet {
+        assign(n, to: s, within: horizon)
+      }
+      needs[n].hasUsedSupplies = true
+      while !needs[n].isMet, supplies.count - first < most {
+        add(1, of: pool)
+        assign(n, to: supplies.count - 1, within: horizon)
+      }
+    }
+    return supplies.count - first
+  }
+
+  /// Finds how much of a node its running attempts take. Their work after the horizon doesn't count, because
+  /// more machines can't shorten it.
+  private mutating func measure(_ s: Int, until horizon: TimeSpan) {
+    var supply = supplies[s]
+    (supply.running, supply.lastingRoom) = (0, nil)
+    for attempt in supply.attempts {
+      let part = min(1, attempt.time.seconds / horizon.seconds)
+      supply.running += Self.share(of: attempt.shape, in: supply) * part
+      guard part == 1 else { continue }
+      var (resources, units) = supply.lastingRoom ?? (supply.total, supply.units)
+      Self.take(1, of: attempt.shape, from: &resources, &units)
+      supply.lastingRoom = (resources, units)
+    }
+    supplies[s] = supply
+  }
+
+  /// Gives a machine the tasks that fit into its free room, and the work that fits into its spare time.
+  private mutating func assign(_ n: Int, to s: Int, within horizon: TimeSpan) {
+    let shape = needs[n].demand.shape
+    var supply = supplies[s]
+    let (resources, units) = supply.lastingRoom ?? (supply.total, supply.units)
+    guard Self.count(of: shape, in: resources, units, isEmpty: supply.lastingRoom == nil) > 0,
+      shape.constraints.areMet(by: supply.attributes)
+    else { return }
+    let room = Self.count(of: shape, in: supply.free, supply.unitsFree, isEmpty: supply.isEmpty)
+    let placed = min(needs[n].unplaced, room)
+    if placed > 0 {
+      Self.take(placed, of: shape, from: &supply.free, &supply.unitsFree)
+      supply.isEmpty = false
+      needs[n].unplaced -= placed
+    }
+    // The lower bound avoids a division by zero.
+    let work = max(1e-12, Self.share(of: shape, in: supply) * needs[n].demand.time.seconds / horizon.seconds)
+    let taken = min(needs[n].unplanned, max(0, 1 - supply.running - supply.planned) / work)
+    supply.planned += taken * work
+    needs[n].unplanned -= taken
+    supplies[s] = supply
+  }
+
+  /// Whether only one task of a shape fits on a node.
+  private static func isSolitary(_ shape: Shape) -> Bool {
+    shape.placement.isExclusive || !shape.placement.antiAffinity.isEmpty
+  }
+
+  /// The largest part of a machine that a task needs.
+  private static func share(of shape: Shape, in supply: MachineSupply) -> Double {
+    guard !isSolitary(shape) else { return 1 }
+    return shape.placement.units.reduce(shape.resources.dominantShare(of: supply.total)) { share, unit in
+      max(share, Double(unit.count) / Double(max(1, supply.units[unit.name]?.count ?? 1)))
+    }
+  }
+
+  private static func count(
+    of shape: Shape,
+    in room: Resources,
+    _ units: [CustomResourceAmount],
+    isEmpty: Bool
+  ) -> Int {
+    let count = shape.placement.units.reduce(shape.resources.count(in: room)) { count, unit in
+      min(count, Int(max(0, units[unit.name]?.count ?? 0) / max(1, unit.count)))
+    }
+    return isSolitary(shape) ? min(count, isEmpty ? 1 : 0) : count
+  }
+
+  private static func take(
+    _ count: Int,
+    of shape: Shape,
+    from room: inout Resources,
+    _ units: inout [CustomResourceAmount]
+  ) {
+    room = shape.placement.isExclusive ? .zero : room - shape.resources * count
+    guard !shape.placement.units.isEmpty else { return }
+    for i in units.indices {
+      units[i].count -= (shape.placement.units[units[i].name]?.count ?? 0) * Int64(count)
+    }
+  }
+}

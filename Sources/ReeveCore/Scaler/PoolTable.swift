@@ -1,0 +1,122 @@
+package import ReeveModel
+
+/// The journaled pools, with their open orders and their machines.
+package struct PoolTable: Equatable, Sendable {
+  /// Pools in the order in which they are tried.
+  package private(set) var records: [PoolRecord] = []
+  package private(set) var limit = PoolLimit()
+  /// Open orders, the oldest first.
+  package private(set) var orders: [MachineOrder] = []
+  /// Machines by pool and ID. Pools without machines have no entry.
+  private var machines: [String: [String: PoolMachine]] = [:]
+  /// The time of former machines since `limit.since`.
+  private var formerTime = TimeSpan.zero
+
+  package init() {}
+
+  init(_ snapshot: PoolSnapshot) {
+    (records, limit, orders) = (snapshot.pools, snapshot.limit, snapshot.orders)
+    formerTime = snapshot.machineTime
+    for machine in snapshot.machines { apply(.machineSet(machine)) }
+  }
+
+  var snapshot: PoolSnapshot {
+    var snapshot = PoolSnapshot()
+    (snapshot.pools, snapshot.limit, snapshot.orders) = (records, limit, orders)
+    snapshot.machineTime = formerTime
+    snapshot.machines = allMachines
+    return snapshot
+  }
+
+  package var isEmpty: Bool { records.isEmpty }
+
+  package subscript(name: String) -> PoolRecord? { records.first { $0.pool.name == name } }
+
+  package func order(_ key: String) -> MachineOrder? { orders.first { $0.key == key } }
+  package func orders(of pool: String) -> [MachineOrder] { orders.filter { $0.pool == pool } }
+  package func machine(_ id: String, of pool: String) -> PoolMachine? { machines[pool]?[id] }
+
+  /// The machines of a pool, sorted by ID.
+  package func machines(of pool: String) -> [PoolMachine] {
+    (machines[pool] ?? [:]).values.sorted { $0.id < $1.id }
+  }
+
+  /// The machines of all pools, sorted by pool and ID.
+  package var allMachines: [PoolMachine] { machines.keys.sorted().flatMap { machines(of: $0) } }
+
+  /// Whether a machine with this node is in a phase.
+  func hasMachine(ofNode node: String, in phase: PoolMachine.MachinePhase) -> Bool {
+    machines.values.contains { $0.values.contains { $0.phase == phase && $0.node == node } }
+  }
+
+  /// The number of machines of an order that are listed and haven't joined yet.
+  func startingCount(of order: MachineOrder) -> Int {
+    machines[order.pool]?.values.count { $0.phase == .starting && $0.key == order.key } ?? 0
+  }
+
+  /// The number of ordered machines that the provider hasn't listed yet.
+  func unlistedCount(of pool: String) -> Int {
+    orders(of: pool).reduce(0) { $0 + max(0, $1.expected - startingCount(of: $1)) }
+  }
+
+  /// The number of machines that count towards the pool's maximum: from their order until they are gone.
+  package func size(of pool: String) -> Int { (machines[pool]?.count ?? 0) + unlistedCount(of: pool) }
+
+  /// The number of machines that count towards the cluster's limit.
+  package var size: Int { records.reduce(0) { $0 + size(of: $1.pool.name) } }
+
+  /// Whether a pool that may have machines could run a task.
+  func canRun(_ shape: Shape) -> Bool {
+    records.contains { !$0.isRemoved && $0.pool.machinesMax > 0 && $0.pool.canRun(shape) }
+  }
+
+  /// The time of all present and former machines since `limit.since`.
+  func machineTime(at now: WallTime) -> TimeSpan {
+    machines.values.flatMap(\.values).reduce(formerTime) {
+      $0.adding(from: max($1.since, limit.since), to: now)
+    }
+  }
+
+  package mutating func apply(_ change: PoolChange) {
+    switch change {
+    case .poolSet(let record):
+      let index = records.firstIndex { $0.pool.name == record.pool.name }
+      if let index { records[index] = record } else { records.append(record) }
+    case .poolDeleted(let name): records.removeAll { $0.pool.name == name }
+    case .limitSet(let new):
+      if new.since != limit.since { formerTime = .zero }
+      limit = new
+    case .orderSet(let order):
+      let index = orders.firstIndex { $0.key == order.key }
+      if let index { orders[index] = order } else { orders.append(order) }
+    case .orderClosed(let key): orders.removeAll { $0.key == key }
+    case .machineSet(let machine): machines[machine.pool, default: [:]][machine.id] = machine
+    case .machineGone(let pool, let id, let wall): remove(id, of: pool, at: wall)
+    case .filesReleased: break
+    }
+  }
+
+  private mutating func remove(_ id: String, of pool: String, at wall: WallTime) {
+    guard let machine = machines[pool]?.removeValue(forKey: id) else { return }
+    if machines[pool]?.isEmpty == true { machines[pool] = nil }
+    formerTime = formerTime.adding(from: max(machine.since, limit.since), to: wall)
+    guard let index = records.firstIndex(where: { $0.pool.name == pool }) else { return }
+    records[index].count(machine, until: wall)
+  }
+}
+
+extension PoolRecord {
+  /// Adds the time and the cost of a machine to the totals.
+  mutating func count(_ machine: PoolMachine, until end: WallTime) {
+    machineTime = machineTime.adding(from: machine.since, to: end)
+    cost += TimeSpan.zero.adding(from: machine.since, to: end).seconds / 3_600 * (pool.hourlyPrice ?? 0)
+  }
+}
+
+extension TimeSpan {
+  /// The sum with the time between two points, if that is positive. It stays in the range of the journal.
+  func adding(from start: WallTime, to end: WallTime) -> TimeSpan {
+    let sum = microseconds + max(0, end.microseconds - start.microseconds)
+    return TimeSpan(microseconds: min(sum, Limits.amounts.upperBound))
+  }
+}

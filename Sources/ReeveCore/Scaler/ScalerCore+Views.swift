@@ -1,0 +1,123 @@
+package import ReeveModel
+
+// Views and explanations. They read the same data as the decisions.
+extension ScalerCore {
+  /// The sentence about why a pool orders nothing now. `nil`: it can order.
+  func obstacle(of record: PoolRecord, at now: Now) -> String? {
+    let (pool, name) = (record.pool, record.pool.name.quoted)
+    if record.isRemoved { return "Pool \(name) is being removed. Its machines stop when they are idle." }
+    if let health = providers[pool.name] {
+      if let failure = health.listFailure {
+        return "Pool \(name) can't list its machines: \(failure.message)."
+      }
+      if let failure = health.orderFailure, now.boot < health.retryAt {
+        let wait = Self.text(health.retryAt - now.boot + .microseconds(999_999))
+        return "\(Self.sentence(about: failure, of: name)) The next try is in \(wait)."
+      }
+      if health.isSlow(at: now.boot) { return "The provider of pool \(name) hasn't answered yet." }
+    }
+    if table.size(of: pool.name) >= pool.machinesMax {
+      return "Pool \(name) has reached its maximum of \(Self.words(machines: pool.machinesMax))."
+    }
+    let change = "Change it with `reeve pools limit`."
+    if table.size >= table.limit.machines {
+      return "The cluster has reached its limit of \(Self.words(machines: table.limit.machines)). \(change)"
+    }
+    guard let most = table.limit.machineTime, table.machineTime(at: now.wall) >= most else { return nil }
+    return "The cluster has used up its limit of \(Quantity.text(most)) of machine time. \(change)"
+  }
+
+  private static func sentence(about failure: ProviderFailure, of name: String) -> String {
+    let problem =
+      switch failure.cause {
+      case .capacity: "Pool \(name) has no capacity"
+      case .quota: "Pool \(name) has reached the quota of its provider"
+      case .denied: "The provider of pool \(name) has denied the order"
+      case .invalid: "The provider of pool \(name) has rejected the pool's settings"
+      case .busy: "The provider of pool \(name) is busy"
+      case .failed: "The provider of pool \(name) has failed"
+      case .notJoined: "Nodes of pool \(name) are missing"
+      }
+    return failure.message.isEmpty ? "\(problem)." : "\(problem): \(failure.message)."
+  }
+
+  /// Formats a time in whole seconds, rounded down.
+  private static func text(_ span: TimeSpan) -> String {
+    Quantity.text(.seconds(span.microseconds / 1_000_000))
+  }
+
+  /// Sentences about the pools that could run a task. Empty: none could.
+  func sentences(for shape: Shape, at now: Now) -> [String] {
+    var sentences: [String] = []
+    for record in table.records where !record.isRemoved && record.pool.canRun(shape) {
+      let (orders, name) = (table.orders(of: record.pool.name), record.pool.name.quoted)
+      if let first = orders.first {
+        let count = orders.reduce(0) { $0 + $1.expected }
+        let age = Self.text(TimeSpan.zero.adding(from: first.ordered, to: now.wall))
+        let verb = count == 1 ? "was" : "were"
+        sentences.append("\(Self.words(machines: count)) of pool \(name) \(verb) ordered \(age) ago.")
+      } else if let node = idleNodes(of: record.pool.name).first(where: { !$0.canRun(shape) }) {
+        sentences.append(
+          "Node \(node.status.name.quoted) lacks resources or attributes that its pool \(name) lists. "
+            + "Compare `reeve nodes -o wide` with the pool's settings."
+        )
+      } else {
+        let sentence = obstacle(of: record, at: now) ?? "Pool \(name) can start machines for the task."
+        // All pools share the limits of the cluster.
+        if !sentences.contains(sentence) { sentences.append(sentence) }
+      }
+    }
+    return sentences
+  }
+
+  package func view(at now: Now) -> PoolsView {
+    var view = PoolsView()
+    view.pools = table.records.map { self.view(of: $0, at: now) }
+    view.limit = table.limit
+    view.machineTime = table.machineTime(at: now.wall)
+    return view
+  }
+
+  private func view(of record: PoolRecord, at now: Now) -> PoolView {
+    let (name, health) = (record.pool.name, providers[record.pool.name] ?? ProviderHealth())
+    var (view, totals) = (PoolView(record.pool), record)
+    for machine in table.machines(of: name) {
+      totals.count(machine, until: now.wall)
+      var shown = MachineView(id: machine.id, node: machine.node, phase: machine.phase, since: machine.since)
+      if machine.hasNode { shown.keptBecause = nodes[machine.node]?.keptBecause ?? "" }
+      view.machines.append(shown)
+    }
+    view.isRemoved = record.isRemoved
+    view.ordered = table.unlistedCount(of: name)
+    view.machineTime = totals.machineTime
+    view.cost = record.pool.hourlyPrice == nil && totals.cost == 0 ? nil : totals.cost
+    view.failure = health.failure
+    view.neverJoined = health.neverJoined
+    let retryAt = health.listFailure == nil ? health.retryAt : health.nextList(isChanging: true, at: now.boot)
+    if now.boot < retryAt { view.retryIn = retryAt - now.boot }
+    view.sentence = (problems(of: record, health, at: now) + Self.kept(view.machines)).joined(separator: " ")
+    return view
+  }
+
+  private func problems(of record: PoolRecord, _ health: ProviderHealth, at now: Now) -> [String] {
+    let name = record.pool.name.quoted
+    var sentences = obstacle(of: record, at: now).map { [$0] } ?? []
+    if let failure = health.orderFailure, health.retryAt <= now.boot {
+      sentences.append("\(Self.sentence(about: failure, of: name)) It gets another order when tasks wait.")
+    }
+    if let failure = health.stopFailure {
+      sentences.append("Pool \(name) can't stop its machines: \(failure.message).")
+    }
+    return sentences
+  }
+
+  private static func kept(_ machines: [MachineView]) -> [String] {
+    let kept = machines.filter { !$0.keptBecause.isEmpty }
+    guard let first = kept.first else { return [] }
+    let which = kept.count == 1 ? "1 idle machine is" : "\(kept.count) idle machines are"
+    return [
+      "\(which) kept, because node \(first.node.quoted) \(first.keptBecause).",
+      "If you don't need these files, run `reeve delete JOB` or `reeve nodes remove NODE`.",
+    ]
+  }
+}
