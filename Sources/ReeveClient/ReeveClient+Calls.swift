@@ -267,9 +267,17 @@ extension ReeveClient {
   /// Requests a code with which one browser logs in to the web page as the caller.
   @concurrent package func webLink() async throws -> (address: Address, usesHTTPS: Bool, code: String) {
     let request = Reeve_V1_WebLinkRequest()
-    let reply = try await callOnConnection { try await $0.masters.webLink(request, options: callOptions) }
-    guard !reply.address.isEmpty else {
-      throw Refusal(.unavailable, "the master hasn't opened its web page yet", hint: "try again in a moment")
+    let reply = try await callOnConnection {
+      let reply = try await $0.masters.webLink(request, options: callOptions)
+      // A master that has just started answers calls before it serves the page. The call is then repeated.
+      guard !reply.address.isEmpty else {
+        throw Refusal(
+          .unavailable,
+          "the master hasn't opened its web page yet",
+          hint: "try again in a moment"
+        )
+      }
+      return reply
     }
     return (try Address(parsing: reply.address), reply.https, reply.code)
   }
