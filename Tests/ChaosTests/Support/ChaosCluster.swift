@@ -169,7 +169,7 @@ final class ChaosCluster: Sendable {
   private func shutDown(_ node: Int) {
     roles[.node(node)]?.send(SIGTERM)
     let path = "\(directory)/agents/agent/\(Role.node(node))"
-    for pid in Processes.mentioning(path).sorted() { kill(pid, SIGTERM) }
+    for pid in Processes.oldestFirst(Processes.mentioning(path)) { kill(pid, SIGTERM) }
   }
 
   /// Kills all processes of the cluster. Processes that could report a death die first.
@@ -178,7 +178,7 @@ final class ChaosCluster: Sendable {
     let all = Processes.mentioning(directory)
     let supervisors = all.filter { Processes.words($0, "cmdline").first?.hasSuffix("reeve-spawn") == true }
     // Kills the guards first, because they start other supervisors.
-    for pid in supervisors.sorted() { kill(pid, SIGKILL) }
+    for pid in Processes.oldestFirst(supervisors) { kill(pid, SIGKILL) }
     for role in roles.values { role.send(SIGKILL) }
     for _ in 0..<20 {
       let left = Processes.mentioning(directory).filter { pid in
@@ -334,6 +334,15 @@ enum Processes {
     return all.compactMap { pid_t($0) }.filter { pid in
       pid != getpid() && ["cmdline", "environ"].contains { words(pid, $0).contains { $0.contains(text) } }
     }
+  }
+
+  /// Sorts processes by their start. Their IDs don't tell the order, because they wrap around in a long run.
+  static func oldestFirst(_ pids: [pid_t]) -> [pid_t] {
+    func startTick(_ pid: pid_t) -> Int {
+      let fields = words(pid, "stat").first?.split(separator: ")").last?.split(separator: " ") ?? []
+      return fields.dropFirst(19).first.flatMap { Int($0) } ?? .max
+    }
+    return pids.map { (startTick($0), $0) }.sorted(by: <).map(\.1)
   }
 
   static func words(_ pid: pid_t, _ file: String) -> [String] {
