@@ -8,6 +8,15 @@ extension ClusterTests.ParallelTests {
       try await TemporaryCluster.run(nodes: 1) { try await $0.expectSuccess(ofAPITests: "access") }
     }
 
+    @Test func `a user with too many connections keeps nobody else out`() async throws {
+      try await TemporaryCluster.run(nodes: 1) { cluster in
+        // The next master inherits the limit, and derives its own limits from it.
+        #expect(try await cluster.shell("prlimit --pid \(try cluster.upPID()) --nofile=512:512").status == 0)
+        try await cluster.killRole("master")
+        try await cluster.expectSuccess(ofAPITests: "limits")
+      }
+    }
+
     @Test func `standard clients check health, run frameworks and manage the cluster`() async throws {
       try await TemporaryCluster.run(nodes: 3, racks: 2) { cluster in
         // The last part removes a node.
