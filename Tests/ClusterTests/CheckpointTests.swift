@@ -28,12 +28,15 @@ extension ClusterTests {
       return try await program.end(within: .seconds(120)).stdout
     }
 
-    /// Number of batches that take about this long on this machine.
-    private func batches(within time: Duration, in cluster: TemporaryCluster) async throws -> Int {
-      let some = 200
-      let begin = ContinuousClock.now
-      _ = try await alone(some, in: cluster)
-      return Int(Double(some) * (time / (ContinuousClock.now - begin)))
+    /// Stops the running attempt, and lets the next one end soon after its progress.
+    /// - Returns: the number of batches of the whole computation.
+    private func limitBatches(in cluster: TemporaryCluster) throws -> Int {
+      kill(try #require(pid_t(cluster.lines("pid").first ?? "")), SIGSTOP)
+      let directory = try #require(cluster.lines("state").first)
+      let state = try String(contentsOfFile: "\(directory)/pi.json", encoding: .utf8)
+      let batches = try #require(state.firstMatch(of: /"batch": (\d+)/).flatMap { Int($0.output.1) }) + 500
+      _ = try cluster.write("\(batches)", to: "batches")
+      return batches
     }
 
     private enum Fault { case crash, preemption, drain }
@@ -61,14 +64,14 @@ extension ClusterTests {
       async throws
     {
       try await TemporaryCluster.run(nodes: 2, racks: 2, cpus: 1) { cluster in
-        let batches = try await batches(within: .seconds(30), in: cluster)
-        // Runs on the other core, at the same time as the task.
-        async let expected = alone(batches, in: cluster)
+        // The computation can't end before the last fault, however fast or slow the machine is.
+        let limit = try cluster.write("1000000000", to: "batches")
         #expect(try await cluster.reeve("policy", "set", "priority", "--preempt").status == 0)
         let submitted = try await cluster.reeve([
           "submit", "--id", "pi", "--checkpoint", "state", "--checkpoint-every", "1s", "--retries", "20",
           "--retry-delay", "10ms", "--", "sh", "-c",
-          script("python3 \(example)/pi.py \(batches)", in: cluster),
+          "echo $REEVE_CHECKPOINT > \(cluster.directory)/state; "
+            + script("python3 \(example)/pi.py $(cat \(limit))", in: cluster),
         ])
         #expect(submitted.status == 0, "\(submitted)")
         var attempts = 1
@@ -81,9 +84,11 @@ extension ClusterTests {
         let faults: [Fault] = [
           .crash, .preemption, .crash, .preemption, .crash, .preemption, .drain, .crash, .drain, .crash,
         ]
+        var batches = 0
         for fault in faults {
           try await waitForAttempt()
           try await Task.sleep(for: .milliseconds(1_500))
+          if attempts == faults.count { batches = try limitBatches(in: cluster) }
           attempts += 1
           try await strike(fault, cluster)
         }
@@ -92,7 +97,7 @@ extension ClusterTests {
         for node in ["node-0", "node-1"] { try await cluster.killRole("agent", node) }
         #expect(try await cluster.reeve("wait", "pi").status == 0)
         let answer = try await cluster.reeve("logs", "pi")
-        #expect(try await answer.stdout == expected)
+        #expect(try await answer.stdout == alone(batches, in: cluster))
         let begins = began(cluster)
         #expect(begins.count == attempts && begins == begins.sorted(), "\(begins)")
         #expect(Set(begins).count > attempts / 2, "\(begins)")

@@ -50,12 +50,17 @@ extension ClusterTests {
       try await TemporaryCluster.run(nodes: 2, cpus: 4) { cluster in
         let ended = try await cluster.shell(
           """
+          : >ids
           for i in $(seq 60); do
-            reeve submit -q --cpus 0.1 -- sh -c 'echo $REEVE_JOB_ID >>\(cluster.directory)/ran' >>ids 2>>errors || echo failed
+            reeve submit -q --cpus 0.1 -- sh -c 'echo $REEVE_JOB_ID >>\(cluster.directory)/ran' >>ids 2>>errors || tail -2 errors
           done &
           loop=$!
           while kill -0 $loop 2>/dev/null; do
-            kill -9 $(pgrep -f '^reeve master --data \(cluster.data)'); sleep 0.7
+            pkill -9 -f '^reeve master --data \(cluster.data)'
+            # On a busy machine, kills at a fixed rate would never let the master start.
+            enough=$(($(wc -l <ids) + 5))
+            sleep 0.7
+            while [ $(wc -l <ids) -lt $enough ] && kill -0 $loop 2>/dev/null; do sleep 0.1; done
           done
           wait $loop
           reeve wait -q $(cat ids); echo $?

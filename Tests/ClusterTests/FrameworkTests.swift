@@ -171,6 +171,7 @@ enum Example: String, CaseIterable, Sendable {
   static func command(_ path: String, _ arguments: [String]) async throws -> Ended {
     let files = FileManager.default.temporaryDirectory.appending(path: "reeve-command-\(UUID().uuidString)")
       .path
+    defer { for stream in ["out", "err"] { unlink("\(files).\(stream)") } }
     let environment = [
       "PATH": ProcessInfo.processInfo.environment["PATH"] ?? "/usr/bin:/bin", "HOME": NSHomeDirectory(),
     ]
