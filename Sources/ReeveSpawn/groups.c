@@ -11,6 +11,8 @@
 
 #include "buffer.h"
 #include "hierarchies.h"
+#include "members.h"
+#include "oom_alarms.h"
 
 // The child is in its group while it still shares this process's memory, and the kernel charges the arguments of the program
 // there: a group that has no room for them could cost the supervisor its life.
@@ -30,6 +32,7 @@ struct group {
   bool is_closed;      // nothing may begin in it
   bool is_adopted;     // an earlier supervisor has made it, and may have closed it
   int events;             // of its memory, open to be read again and again; -1: not yet
+  struct oom_alarm alarm;
   uint64_t least_memory;  // the lowest limit since its task began, in bytes
   uint64_t cpu_before, kills_before, full_before;
 };
@@ -154,24 +157,34 @@ static struct memory_events memory_events(struct group *group) {
   return events;
 }
 
+static enum killing killing_in_version_1(const struct hierarchy *memory, struct group *group, bool has_killed) {
+  bool has_rung = oom_alarm_has_rung(&group->alarm);
+  struct kills_below below = oom_kills_below(memory, group->name);
+  if (!has_killed && !has_rung && below.count == 0) return KILLED_NONE;
+  bool was_full = group->limits.memory > 0 && oom_was_near_limit(memory, group->name, group->least_memory);
+  // A notification from above can come between two looks.
+  if (!was_full && !has_killed && below.count == 0) return KILLED_NONE;
+  return was_full || below.is_at_own_limit ? KILLED_AT_LIMIT : KILLED_BY_MACHINE;
+}
+
 enum killing group_killing(struct group *group) {
   const struct hierarchy *memory = hierarchy_of(CONTROL_MEMORY);
   struct memory_events events = memory_events(group);
   bool has_killed = events.kills > group->kills_before, was_full = events.full > group->full_before;
   group->kills_before = events.kills;
   group->full_before = events.full;
+  if (memory == NULL) return KILLED_NONE;
+  // Version 2 counts the events of groups below, too.
+  if (!memory->is_unified) return killing_in_version_1(memory, group, has_killed);
   if (!has_killed) return KILLED_NONE;
-  if (group->limits.memory == 0) return KILLED_BY_MACHINE;
-  if (memory->is_unified) return was_full ? KILLED_AT_LIMIT : KILLED_BY_MACHINE;
-  // Where swap is limited too, version 1 does not count each time at which the limit is reached.
-  uint64_t most = hierarchy_number(memory, group->name, "memory.max_usage_in_bytes", "");
-  return most >= group->least_memory / 8 * 7 ? KILLED_AT_LIMIT : KILLED_BY_MACHINE;
+  return group->limits.memory > 0 && was_full ? KILLED_AT_LIMIT : KILLED_BY_MACHINE;
 }
 
 static void begin_to_count(struct group *group) {
   const struct hierarchy *memory = hierarchy_of(CONTROL_MEMORY);
   group->cpu_before = cpu_in_all(group);
   group->least_memory = group->limits.memory;
+  if (group->limits.memory > 0) oom_alarm_set(&group->alarm, group->name);
   if (memory != NULL && !memory->is_unified) hierarchy_write(memory, group->name, "memory.max_usage_in_bytes", "0");
   if (memory != NULL && memory->is_unified && group->limits.memory > 0) group->full_before = memory_events(group).full;
 }
@@ -183,13 +196,14 @@ static void remove_busy(void) {
   for (struct group **link = &busy; *link != NULL;) {
     struct group *group = *link;
     bool gone = true;
-    for (int i = 0; i < hierarchy_count; i++) gone &= hierarchy_remove(&hierarchies[i], group->name);
+    for (int i = 0; i < hierarchy_count; i++) gone &= members_remove(&hierarchies[i], group->name);
     if (!gone) {
       link = &group->next;
       continue;
     }
     *link = group->next;
     close_events(group);
+    oom_alarm_close(&group->alarm);
     free(group);
   }
 }
@@ -204,7 +218,7 @@ static void discard(struct group *group) {
 
 static struct group *new_group(uint64_t number) {
   struct group *group = must_allocate(sizeof *group);
-  group->events = -1;
+  group->events = group->alarm.file = -1;
   snprintf(group->name, sizeof group->name, "%llu", (unsigned long long)number);
   snprintf(group->door, sizeof group->door, "%s/%s", group->name, hierarchy_door(&hierarchies[0]));
   return group;
@@ -260,6 +274,7 @@ bool group_change(struct group *group, const struct limits *limits) {
   if (limits->memory > 0) all.memory = limits->memory;
   // One that ran out of less, just before it got more, has run out.
   if (all.memory < group->least_memory || group->least_memory == 0) group->least_memory = all.memory;
+  if (all.memory > 0 && group->alarm.file < 0) oom_alarm_set(&group->alarm, group->name);
   if (limits->cpu > 0) all.cpu = limits->cpu;
   if (limits->cpu_most > 0) all.cpu_most = limits->cpu_most;
   if (limits->processes > 0) all.processes = limits->processes;
@@ -268,7 +283,7 @@ bool group_change(struct group *group, const struct limits *limits) {
 
 bool group_kill(struct group *group) {
   const struct hierarchy *processes = hierarchy_of(CONTROL_PROCESSES);
-  if (!hierarchy_kill(&hierarchies[0], group->name)) return false;
+  if (!members_kill(group->name)) return false;
   // Else it might begin new ones faster than these are found.
   if (!group->is_closed && processes != NULL) hierarchy_write(processes, group->name, "pids.max", "0");
   group->is_closed = true;
@@ -327,6 +342,7 @@ struct group *group_adopt(struct reader *from) {
   group->cpu_before = words[5];
   group->kills_before = words[6];
   group->full_before = words[7];
+  if (group->limits.memory > 0) oom_alarm_set(&group->alarm, group->name);
   group->is_adopted = true;
   group->next = adopted;
   adopted = group;

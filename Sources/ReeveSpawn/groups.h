@@ -37,7 +37,7 @@ bool group_limits_memory(const struct group *group);
 /// Since it was taken. Asked once, when nothing is left in it.
 enum killing group_killing(struct group *group);
 
-/// Kills all that is in it, and lets nothing new begin; says whether there was anything.
+/// Kills all that is in it or in groups below, and lets nothing new begin; says whether there was anything.
 bool group_kill(struct group *group);
 
 /// CPU time in µs since it was taken.

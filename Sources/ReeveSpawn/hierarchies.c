@@ -4,7 +4,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,9 +15,8 @@
 #include "files.h"
 #include "guard.h"
 #include "log.h"
-#include "protocol.h"
+#include "members.h"
 
-#define DEPTH_MAX 8
 #define LEFT_TRIES 100
 #define PATH_FILE "groups"
 
@@ -68,7 +66,7 @@ static bool write_file(int at, const char *path, int flags, const char *text) {
 }
 
 bool hierarchy_write(const struct hierarchy *hierarchy, const char *group, const char *file, const char *text) {
-  char path[128];
+  char path[GROUP_FILE_MAX];
   snprintf(path, sizeof path, "%s/%s", group, file);
   return write_file(hierarchy->place, path, 0, text);
 }
@@ -80,7 +78,7 @@ bool hierarchy_write_number(const struct hierarchy *hierarchy, const char *group
 }
 
 int hierarchy_open(const struct hierarchy *hierarchy, const char *group, const char *file) {
-  char path[128];
+  char path[GROUP_FILE_MAX];
   snprintf(path, sizeof path, "%s/%s", group, file);
   return openat(hierarchy->place, path, O_RDONLY | O_CLOEXEC);
 }
@@ -92,7 +90,7 @@ uint64_t number_behind(const char *text, const char *word) {
 
 uint64_t hierarchy_sum(
     const struct hierarchy *hierarchy, const char *group, const char *file, const char *first, const char *second) {
-  char path[128], text[4096];
+  char path[GROUP_FILE_MAX], text[4096];
   snprintf(path, sizeof path, "%s/%s", group, file);
   // So that the first line has one before it, too.
   text[0] = '\n';
@@ -244,51 +242,6 @@ static void find_places(void) {
 
 // MARK: The end of groups
 
-void hierarchy_each(
-    const struct hierarchy *hierarchy, const char *group, void (*visit)(pid_t pid, void *context), void *context) {
-  char path[PATH_BYTES_MAX], text[1 << 15];
-  snprintf(path, sizeof path, "%s/cgroup.procs", group);
-  read_file(hierarchy->place, path, text, sizeof text);
-  // What does not fit is there at the next look; half a number would be somebody else's.
-  char *last = strrchr(text, '\n'), *rest = NULL;
-  if (last == NULL) return;
-  *last = 0;
-  for (char *line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
-    int pid = atoi(line);
-    if (pid > 1) visit(pid, context);
-  }
-}
-
-static void kill_member(pid_t pid, void *any) {
-  if (kill(pid, SIGKILL) == 0) *(bool *)any = true;
-}
-
-bool hierarchy_kill(const struct hierarchy *hierarchy, const char *group) {
-  bool any = false;
-  hierarchy_each(hierarchy, group, kill_member, &any);
-  return any;
-}
-
-static bool remove_tree(const struct hierarchy *hierarchy, const char *name, int depth) {
-  if (unlinkat(hierarchy->place, name, AT_REMOVEDIR) == 0 || errno != EBUSY) return true;
-  hierarchy_kill(hierarchy, name);
-  int file = openat(hierarchy->place, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  DIR *groups = file < 0 ? NULL : fdopendir(file);
-  for (struct dirent *entry = groups == NULL ? NULL : readdir(groups); entry != NULL; entry = readdir(groups)) {
-    char path[PATH_BYTES_MAX];
-    if (entry->d_type != DT_DIR || entry->d_name[0] == '.' || depth == 0) continue;
-    if (snprintf(path, sizeof path, "%s/%s", name, entry->d_name) < (int)sizeof path) {
-      remove_tree(hierarchy, path, depth - 1);
-    }
-  }
-  if (groups != NULL) closedir(groups);
-  return unlinkat(hierarchy->place, name, AT_REMOVEDIR) == 0 || errno != EBUSY;
-}
-
-bool hierarchy_remove(const struct hierarchy *hierarchy, const char *group) {
-  return remove_tree(hierarchy, group, DEPTH_MAX);
-}
-
 /// Ends and removes the groups of a place, but for those that are to stay (NULL: none); true if no other is left.
 static bool remove_all(const struct hierarchy *hierarchy, bool (*stays)(const char *group)) {
   bool done = true;
@@ -296,7 +249,7 @@ static bool remove_all(const struct hierarchy *hierarchy, bool (*stays)(const ch
   DIR *groups = file < 0 ? NULL : fdopendir(file);
   for (struct dirent *entry = groups == NULL ? NULL : readdir(groups); entry != NULL; entry = readdir(groups)) {
     if (entry->d_type != DT_DIR || entry->d_name[0] == '.') continue;
-    if (stays == NULL || !stays(entry->d_name)) done &= hierarchy_remove(hierarchy, entry->d_name);
+    if (stays == NULL || !stays(entry->d_name)) done &= members_remove(hierarchy, entry->d_name);
   }
   if (groups != NULL) closedir(groups);
   return done;
@@ -378,7 +331,7 @@ void hierarchies_prepare(void) {
   }
   hierarchy_count = kept;
   for (int i = 0; i < kept; i++) {
-    for (int tries = 0; !hierarchy_remove(&hierarchies[i], "0") && tries < LEFT_TRIES; tries++) {
+    for (int tries = 0; !members_remove(&hierarchies[i], "0") && tries < LEFT_TRIES; tries++) {
       nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
     }
   }

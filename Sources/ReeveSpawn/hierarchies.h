@@ -9,6 +9,8 @@
 
 #define HIERARCHIES_MAX 4
 #define PLACE_MAX 4096
+// The path of a group within a place, and the name of one of its files.
+#define GROUP_FILE_MAX (PLACE_MAX + 64)
 
 /// What groups can do on this host, as WELCOME says it.
 enum control { CONTROL_MEMORY = 1, CONTROL_CPU = 2, CONTROL_CPU_TIME = 4, CONTROL_PROCESSES = 8 };
@@ -56,12 +58,3 @@ uint64_t hierarchy_number(const struct hierarchy *hierarchy, const char *group, 
 
 /// The same behind two words, added.
 uint64_t hierarchy_sum(const struct hierarchy *hierarchy, const char *group, const char *file, const char *first, const char *second);
-
-/// The processes of a group, up to some thousands. Until it has been reaped, the number of each is nobody else's.
-void hierarchy_each(const struct hierarchy *hierarchy, const char *group, void (*visit)(pid_t pid, void *context), void *context);
-
-/// Kills what is in a group; says whether there was anything.
-bool hierarchy_kill(const struct hierarchy *hierarchy, const char *group);
-
-/// Removes a group with all that tasks may have made and started in it. False: something needs a moment to be gone.
-bool hierarchy_remove(const struct hierarchy *hierarchy, const char *group);

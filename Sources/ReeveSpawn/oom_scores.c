@@ -8,9 +8,9 @@
 
 #include "files.h"
 #include "groups.h"
-#include "hierarchies.h"
 #include "launch.h"
 #include "log.h"
+#include "members.h"
 
 // Most tasks of a busy node have ended by then, and none has filled it.
 #define RAISED_AFTER_MS 10
@@ -31,7 +31,7 @@ static void write_score(pid_t pid, void *score) {
 
 /// Processes inherit the score, so that later ones have it, too.
 static void set_score(const struct task *task, char *score) {
-  if (task->group != NULL) hierarchy_each(&hierarchies[0], group_name(task->group), write_score, score);
+  if (task->group != NULL) members_each(group_name(task->group), write_score, score);
   else write_score(task->pid, score);
 }
 

@@ -7,7 +7,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "hierarchies.h"
+#include "members.h"
 
 static void pin_threads(pid_t pid, void *context) {
   const struct pins *pins = context;
@@ -24,6 +24,6 @@ static void pin_threads(pid_t pid, void *context) {
 
 void pins_change(const struct pins *pins, const struct group *group, pid_t leader) {
   struct pins copy = *pins;
-  if (group != NULL) hierarchy_each(&hierarchies[0], group_name(group), pin_threads, &copy);
+  if (group != NULL) members_each(group_name(group), pin_threads, &copy);
   else pin_threads(leader, &copy);
 }

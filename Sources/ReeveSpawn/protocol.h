@@ -17,7 +17,8 @@
 //   KILL      u64 attempt, u8 reason, u32 grace in ms. TERM to the process group now, KILL when the grace is
 //             over. The first reason that is not 0 stays, is on disk before the signal, and comes with the end.
 //   FORGET    list of u64 attempt. Their ends are acknowledged.
-//   SIGNAL    u64 attempt, u8 number, for the whole process group. It is no order to end.
+//   SIGNAL    u64 attempt, u8 number, for the whole process group. It is no order to end. STOP and CONT also reach all other
+//             processes of its control group.
 //   MEASURE   USAGE is wanted.
 //   PING      PONG is wanted.
 //   CHANGE    u64 attempt, string tag, list of limits as in SPAWN. What runs has this tag from now on, and those of its limits

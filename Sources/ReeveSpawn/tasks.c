@@ -18,6 +18,7 @@
 #include "inputs.h"
 #include "ledger.h"
 #include "log.h"
+#include "members.h"
 #include "oom_scores.h"
 #include "protocol.h"
 #include "reports.h"
@@ -199,10 +200,23 @@ static void signal_group(const struct task *task, int number) {
   if (kill(-task->pid, number) != 0 && errno == ESRCH) kill(task->pid, number);
 }
 
+struct group_signal {
+  pid_t leader;
+  int number;
+};
+
+static void signal_other_group(pid_t pid, void *context) {
+  const struct group_signal *signal = context;
+  if (getpgid(pid) != signal->leader) kill(pid, signal->number);
+}
+
 void tasks_signal(uint64_t attempt, uint8_t number) {
   const struct task *task = table_find(attempt);
   if (task == NULL || task->state != TASK_RUNNING) return;
   signal_group(task, number);
+  // A driver can't pass SIGSTOP on to its container.
+  if (task->group == NULL || (number != SIGSTOP && number != SIGCONT)) return;
+  members_each(group_name(task->group), signal_other_group, &(struct group_signal){task->pid, number});
 }
 
 void tasks_carry_out_orders(struct buffer *out) {

@@ -11,6 +11,7 @@
 #include "groups.h"
 #include "hierarchies.h"
 #include "log.h"
+#include "members.h"
 #include "protocol.h"
 #include "strays.h"
 
@@ -56,9 +57,10 @@ static void add_process(pid_t pid, void *context) {
 }
 
 static void look_at_group(struct task *task) {
-  hierarchy_each(&hierarchies[0], group_name(task->group), add_process, &task->now);
+  const struct hierarchy *memory = hierarchy_of(CONTROL_MEMORY);
+  members_each_in(memory != NULL ? memory : &hierarchies[0], group_name(task->group), add_process, &task->now);
   // What they share is there once, and what was reaped is there, too.
-  if (hierarchy_of(CONTROL_MEMORY) != NULL) task->now.memory_bytes = group_memory(task->group);
+  if (memory != NULL) task->now.memory_bytes = group_memory(task->group);
   if (hierarchy_of(CONTROL_CPU_TIME) != NULL) task->now.cpu_us = group_cpu(task->group);
 }
 

@@ -1,0 +1,98 @@
+#define _GNU_SOURCE
+#include "members.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "files.h"
+#include "protocol.h"
+
+static void visit_below(const struct hierarchy *hierarchy, const char *group, int depth, group_visitor visit, void *context) {
+  struct stat found;
+  // A directory has two links, and one for each directory in it.
+  if (depth == 0 || fstatat(hierarchy->place, group, &found, 0) != 0 || found.st_nlink <= 2) return;
+  int file = openat(hierarchy->place, group, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  DIR *groups = file < 0 ? NULL : fdopendir(file);
+  if (groups == NULL) {
+    if (file >= 0) close(file);
+    return;
+  }
+  for (struct dirent *entry = readdir(groups); entry != NULL; entry = readdir(groups)) {
+    char path[PATH_BYTES_MAX];
+    if (entry->d_type != DT_DIR || strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0) continue;
+    if (snprintf(path, sizeof path, "%s/%s", group, entry->d_name) >= (int)sizeof path) continue;
+    visit_below(hierarchy, path, depth - 1, visit, context);
+    visit(hierarchy, path, context);
+  }
+  closedir(groups);
+}
+
+void members_each_group(const struct hierarchy *hierarchy, const char *group, group_visitor visit, void *context) {
+  visit_below(hierarchy, group, GROUP_DEPTH_MAX, visit, context);
+}
+
+struct process_visitor {
+  void (*visit)(pid_t pid, void *context);
+  void *context;
+};
+
+static void visit_processes(const struct hierarchy *hierarchy, const char *group, void *context) {
+  const struct process_visitor *visitor = context;
+  char path[GROUP_FILE_MAX], text[1 << 15];
+  snprintf(path, sizeof path, "%s/cgroup.procs", group);
+  read_file(hierarchy->place, path, text, sizeof text);
+  // The rest of a long list is found at the next look. Half a number would name another process.
+  char *last = strrchr(text, '\n'), *rest = NULL;
+  if (last == NULL) return;
+  *last = 0;
+  for (char *line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
+    int pid = atoi(line);
+    if (pid > 1) visitor->visit(pid, visitor->context);
+  }
+}
+
+void members_each_in(const struct hierarchy *hierarchy, const char *group, void (*visit)(pid_t pid, void *context), void *context) {
+  struct process_visitor visitor = {visit, context};
+  visit_processes(hierarchy, group, &visitor);
+  members_each_group(hierarchy, group, visit_processes, &visitor);
+}
+
+void members_each(const char *group, void (*visit)(pid_t pid, void *context), void *context) {
+  struct process_visitor visitor = {visit, context};
+  visit_processes(&hierarchies[0], group, &visitor);
+  for (int i = 0; i < hierarchy_count; i++) members_each_group(&hierarchies[i], group, visit_processes, &visitor);
+}
+
+static void kill_member(pid_t pid, void *any) {
+  if (kill(pid, SIGKILL) == 0) *(bool *)any = true;
+}
+
+bool members_kill(const char *group) {
+  bool any = false;
+  members_each(group, kill_member, &any);
+  return any;
+}
+
+static bool is_removed(const struct hierarchy *hierarchy, const char *group) {
+  return unlinkat(hierarchy->place, group, AT_REMOVEDIR) == 0 || errno != EBUSY;
+}
+
+static void remove_group(const struct hierarchy *hierarchy, const char *group, void *unused) {
+  (void)unused;
+  is_removed(hierarchy, group);
+}
+
+bool members_remove(const struct hierarchy *hierarchy, const char *group) {
+  if (is_removed(hierarchy, group)) return true;
+  bool any = false;
+  members_each_in(hierarchy, group, kill_member, &any);
+  members_each_group(hierarchy, group, remove_group, NULL);
+  return is_removed(hierarchy, group);
+}

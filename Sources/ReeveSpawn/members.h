@@ -1,0 +1,26 @@
+// The processes of a control group and of all groups below it. Tasks and container engines make such groups.
+#pragma once
+
+#include "hierarchies.h"
+
+// Deeper groups are ignored, so that a task can't overflow the supervisor's stack.
+#define GROUP_DEPTH_MAX 16
+
+typedef void (*group_visitor)(const struct hierarchy *hierarchy, const char *group, void *context);
+
+/// Visits the groups below a group, each after those below itself. Without any, it costs one `stat`.
+void members_each_group(const struct hierarchy *hierarchy, const char *group, group_visitor visit, void *context);
+
+/// Visits the processes of a group and of those below it, up to some thousands in each.
+///
+/// In version 1, a process may be in a group below in only one hierarchy. Such a process can be visited more than once.
+void members_each(const char *group, void (*visit)(pid_t pid, void *context), void *context);
+
+/// The same in one hierarchy, so that each process is visited once.
+void members_each_in(const struct hierarchy *hierarchy, const char *group, void (*visit)(pid_t pid, void *context), void *context);
+
+/// Kills the processes of `members_each`. Returns whether there were any.
+bool members_kill(const char *group);
+
+/// Removes a group with all groups and processes in it. False: a killed process needs a moment to be gone.
+bool members_remove(const struct hierarchy *hierarchy, const char *group);
