@@ -204,7 +204,7 @@ let package = Package(
     .executableTarget(
       name: "ReeveDriver",
       cSettings: [.unsafeFlags(["-Wall", "-Wextra"])],
-      linkerSettings: [.unsafeFlags(["-static-executable", "-nostartfiles"])]
+      linkerSettings: [.unsafeFlags(["-static-executable", "-nostartfiles"]), .linkedLibrary("jansson")]
     ),
 
     // Runs first in each program that is linked with it.

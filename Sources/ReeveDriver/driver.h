@@ -15,4 +15,6 @@ struct driver {
   int (*list)(void);
   /// Removes an image. NULL: not supported.
   int (*remove)(const char *image);
+  /// Runs before each command. NULL: not needed.
+  void (*prepare)(void);
 };

@@ -23,6 +23,11 @@ void failure_prepare(void) {
 
 void failure_undo_with(void (*undo)(void)) { undo_work = undo; }
 
+void failure_note(const char *reason, const char *message) {
+  failure_prepare();
+  if (error_file >= 0) dprintf(error_file, "%s %s\n", reason, message);
+}
+
 noreturn void fail(const char *reason, const char *format, ...) {
   static bool has_failed;
   if (has_failed) _exit(EXIT_DRIVER_FAILED);
@@ -38,8 +43,7 @@ noreturn void fail(const char *reason, const char *format, ...) {
   }
   fflush(stdout);
   dprintf(STDERR_FILENO, "%s\n", message);
-  failure_prepare();
-  if (error_file >= 0) dprintf(error_file, "%s %s\n", reason, message);
+  failure_note(reason, message);
   if (undo_work != NULL) undo_work();
   _exit(EXIT_DRIVER_FAILED);
 }

@@ -10,6 +10,9 @@
 
 // The reasons that a task can end with.
 #define REASON_DRIVER "driver-failed"
+#define REASON_START "could-not-start"
+#define REASON_MEMORY "out-of-memory"
+#define REASON_EXIT_CODE "exit-code"
 #define REASON_IMAGE "image-missing"
 
 /// Opens the file of `REEVE_DRIVER_ERROR` now, so that `fail` also works after the process has changed its user or root.
@@ -17,6 +20,9 @@ void failure_prepare(void);
 
 /// Has `fail` call `undo` before it exits. A failure within `undo` only exits.
 void failure_undo_with(void (*undo)(void));
+
+/// Writes `REASON message` to the file of `REEVE_DRIVER_ERROR`, for an exit code that the caller chooses.
+void failure_note(const char *reason, const char *message);
 
 /// Writes the message to standard error, and `REASON message` to the file of `REEVE_DRIVER_ERROR`. Exits with 125.
 ///

@@ -7,6 +7,8 @@
 #include <unistd.h>
 
 #include "driver.h"
+#include "engine.h"
+#include "entrypoint.h"
 #include "failure.h"
 #include "settings.h"
 
@@ -14,6 +16,8 @@
 
 /// In the order in which tasks that name no driver prefer them.
 static const struct driver *const drivers[] = {
+    &docker_driver,
+    &podman_driver,
     NULL,
 };
 
@@ -43,6 +47,7 @@ static const struct driver *find_driver(const char *name) {
 }
 
 static int perform(const struct driver *driver, const char *command, int count, char **arguments) {
+  if (driver->prepare != NULL) driver->prepare();
   if (strcmp(command, "check") == 0 && count == 0) return driver->check();
   if (strcmp(command, "fetch") == 0 && count == 1) return driver->fetch(arguments[0]);
   if (strcmp(command, "run") == 0 && count >= 1) return driver->run(arguments[0], arguments + 1);
@@ -56,6 +61,7 @@ static int perform(const struct driver *driver, const char *command, int count, 
 }
 
 static int dispatch(int count, char **arguments) {
+  if (count == 1 && strcmp(arguments[0], ENTRYPOINT_OPTION) == 0) return entrypoint_main();
   if (count == 1 && strcmp(arguments[0], "--list") == 0) return list_drivers();
   if (count == 1 && (strcmp(arguments[0], "--help") == 0 || strcmp(arguments[0], "-h") == 0)) {
     usage(stdout);

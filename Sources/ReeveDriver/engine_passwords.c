@@ -1,0 +1,112 @@
+#define _GNU_SOURCE
+#include "engine_passwords.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "engine_api.h"
+#include "failure.h"
+#include "user_rights.h"
+
+// The user controls the file, and the driver may be root.
+#define FILE_BYTES_MAX (1 << 20)
+#define DOCKER_HUB "docker.io"
+#define BASE64_COMMON "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
+
+/// Base64 in its form for URLs, with padding.
+static char *encoded(const char *text) {
+  static const char digits[] = BASE64_COMMON "-_";
+  size_t length = strlen(text);
+  char *result = resized(NULL, (length + 2) / 3 * 4 + 1), *end = result;
+  for (size_t start = 0; start < length; start += 3) {
+    uint32_t bits = 0;
+    for (size_t i = 0; i < 3; i++) bits = bits << 8 | (start + i < length ? (unsigned char)text[start + i] : 0);
+    for (size_t i = 0; i < 4; i++) *end++ = start + i <= length ? digits[bits >> (18 - 6 * i) & 63] : '=';
+  }
+  *end = 0;
+  return result;
+}
+
+/// Decodes standard Base64. NULL: invalid.
+static char *decoded(const char *text) {
+  static const char digits[] = BASE64_COMMON "+/";
+  char *result = resized(NULL, strlen(text) + 1), *end = result;
+  uint32_t bits = 0, count = 0;
+  for (; *text != 0 && *text != '='; text++) {
+    const char *digit = strchr(digits, *text);
+    if (digit == NULL) return NULL;
+    bits = bits << 6 | (uint32_t)(digit - digits);
+    count += 6;
+    if (count >= 8) *end++ = (char)(bits >> (count -= 8));
+  }
+  *end = 0;
+  return result;
+}
+
+/// The host of an address such as `https://index.docker.io/v1/`.
+static const char *host_of(const char *address) {
+  const char *scheme_end = strstr(address, "://");
+  if (scheme_end != NULL) address = scheme_end + 3;
+  char *host = formatted("%.*s", (int)strcspn(address, "/"), address);
+  return strcmp(host, "index.docker.io") == 0 || strcmp(host, "registry-1.docker.io") == 0 ? DOCKER_HUB : host;
+}
+
+/// The first part of a name is a registry only if it looks like a host.
+static const char *registry_of(const char *image) {
+  if (strchr(image, '/') == NULL) return DOCKER_HUB;
+  const char *host = host_of(image);
+  return strpbrk(host, ".:") != NULL || strcmp(host, "localhost") == 0 ? host : DOCKER_HUB;
+}
+
+/// NULL: the user has no such file.
+static json_t *read_configuration(const char *path) {
+  struct task_user user = setting_user();
+  int file = open_as_user(&user, path, O_RDONLY | O_NONBLOCK | O_NOCTTY);
+  // Accounts such as `nobody` can't enter their home directory.
+  if (file < 0 && (errno == ENOENT || errno == ENOTDIR || errno == EACCES)) return NULL;
+  struct stat found;
+  if (file < 0 || fstat(file, &found) != 0) fail(REASON_IMAGE, "cannot read %s: %s; repair or remove it", path, strerror(errno));
+  json_t *configuration = NULL;
+  if (S_ISREG(found.st_mode) && found.st_size <= FILE_BYTES_MAX) {
+    char *text = resized(NULL, (size_t)found.st_size);
+    ssize_t count = read(file, text, (size_t)found.st_size);
+    if (count >= 0) configuration = count == 0 ? json_object() : json_loadb(text, (size_t)count, 0, NULL);
+  }
+  close(file);
+  if (!json_is_object(configuration)) fail(REASON_IMAGE, "invalid file %s: remove it, and run `docker login` again", path);
+  return configuration;
+}
+
+/// NULL: the entry is empty, because a credential helper has the password.
+static const char *header_for(const json_t *entry, const char *registry, const char *path) {
+  const char *name = engine_text(entry, "username"), *password = engine_text(entry, "password");
+  const char *token = engine_text(entry, "identitytoken"), *both = engine_text(entry, "auth");
+  if (*both != 0) {
+    char *rest = decoded(both);
+    name = strsep(&rest, ":");
+    password = rest;
+  }
+  json_t *login = json_pack("{ss ss ss ss}", "username", name, "password", password, "identitytoken", token,
+                            "serveraddress", registry);
+  if (login == NULL) fail(REASON_IMAGE, "invalid entry for %s in %s: run `docker login %s` again", registry, path, registry);
+  return *password == 0 && *token == 0 ? NULL : encoded(json_dumps(login, JSON_COMPACT));
+}
+
+struct registry_login engine_login(const char *image) {
+  const char *registry = registry_of(image), *path = formatted("%s/.docker/config.json", setting("HOME"));
+  json_t *configuration = *setting("HOME") == 0 ? NULL : read_configuration(path), *entry;
+  const char *address;
+  json_object_foreach(json_object_get(configuration, "auths"), address, entry) {
+    const char *header = strcmp(host_of(address), registry) == 0 ? header_for(entry, registry, path) : NULL;
+    if (header != NULL) return (struct registry_login){header, formatted("check the password for %s in %s", registry, path)};
+  }
+  bool has_helper = *engine_text(configuration, "credsStore") != 0
+                    || *engine_text(json_object_get(configuration, "credHelpers"), registry) != 0;
+  if (has_helper) {
+    return (struct registry_login){NULL, formatted("store the password in %s, because credential helpers aren't used", path)};
+  }
+  return (struct registry_login){NULL, formatted("run `docker login %s` on the node as the task's user", registry)};
+}

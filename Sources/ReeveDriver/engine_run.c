@@ -1,0 +1,213 @@
+#define _GNU_SOURCE
+#include "engine_run.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "engine_api.h"
+#include "engine_containers.h"
+#include "engine_images.h"
+#include "engine_mounts.h"
+#include "engine_process.h"
+#include "engine_specification.h"
+#include "entrypoint.h"
+#include "failure.h"
+#include "user_rights.h"
+
+// Each restart of the engine during the start of a container costs one try.
+#define START_TRIES 3
+// The entrypoint connects within milliseconds, unless the node is overloaded.
+#define CONNECTION_WAIT_MS 120000
+#define CONNECTION_LOOK_MS 2000
+
+static const char *attempt, *socket_file;
+
+/// A connection from the container.
+struct peer {
+  int connection;
+  pid_t pid;  // 0: the agent can't see the container's processes
+};
+
+// MARK: The command
+
+static void add_strings(struct words *words, const json_t *array) {
+  size_t index;
+  json_t *value;
+  json_array_foreach(array, index, value) {
+    if (json_is_string(value)) words_add(words, json_string_value(value));
+  }
+}
+
+static struct words command_of(const char *image, const json_t *description, char **given) {
+  struct words command = {0};
+  words_add_all(&command, given);
+  if (command.count > 0) return command;
+  add_strings(&command, json_object_get(json_object_get(description, "Config"), "Entrypoint"));
+  // An image clears the entrypoint of its base with [""].
+  if (command.count == 1 && *command.items[0] == 0) command.count = 0;
+  add_strings(&command, json_object_get(json_object_get(description, "Config"), "Cmd"));
+  if (command.count == 0) fail(REASON_START, "the image %s has no command: give the task one", image);
+  return command;
+}
+
+/// The container sees only the task's GPUs, and numbers them from 0.
+static struct words variables_of_command(void) {
+  struct words variables = setting_variables();
+  size_t gpu_count = setting_gpus().count;
+  const char *visible = "CUDA_VISIBLE_DEVICES=0";
+  for (size_t i = 1; i < gpu_count; i++) visible = formatted("%s,%zu", visible, i);
+  if (gpu_count > 0) words_add(&variables, visible);
+  return variables;
+}
+
+// MARK: Start
+
+/// Only the agent's user can enter the directory of the socket.
+static int listen_for_entrypoint(void) {
+  const char *name = strrchr(socket_file, '/');
+  int directory = open(formatted("%.*s", (int)(name - socket_file), socket_file), O_PATH | O_CLOEXEC);
+  // The whole path may be too long for an address.
+  struct sockaddr_un address = {.sun_family = AF_UNIX};
+  snprintf(address.sun_path, sizeof address.sun_path, "/proc/self/fd/%d%s", directory, name);
+  unlink(socket_file);
+  int listener = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
+  bool listens = directory >= 0 && listener >= 0 && bind(listener, (struct sockaddr *)&address, sizeof address) == 0
+                 && chmod(socket_file, 0666) == 0 && listen(listener, 2) == 0;
+  if (!listens) fail(REASON_DRIVER, "cannot create %s: %s; check the agent's directory", socket_file, strerror(errno));
+  close(directory);
+  return listener;
+}
+
+/// Returns the socket to which the entrypoint connects.
+static int start_container(json_t *specification) {
+  for (int tries = 0; tries < START_TRIES; tries++) {
+    int listener = listen_for_entrypoint();
+    if (engine_start_container(attempt, specification)) return listener;
+    close(listener);
+  }
+  fail(REASON_DRIVER, "%s keeps restarting: read its log on the node", engine->name);
+}
+
+static struct peer accept_peer(int listener) {
+  int64_t deadline = engine_now_ms() + CONNECTION_WAIT_MS;
+  while (poll(&(struct pollfd){listener, POLLIN, 0}, 1, CONNECTION_LOOK_MS) <= 0) {
+    if (engine_now_ms() < deadline && engine_container_runs(attempt)) continue;
+    fail(REASON_DRIVER, "the entrypoint of the container didn't start: check that %s sees the same files as the agent", engine->name);
+  }
+  int connection = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
+  struct ucred credentials;
+  socklen_t size = sizeof credentials;
+  if (connection < 0 || getsockopt(connection, SOL_SOCKET, SO_PEERCRED, &credentials, &size) != 0) {
+    fail(REASON_DRIVER, "cannot accept the connection of the container: %s", strerror(errno));
+  }
+  return (struct peer){connection, credentials.pid};
+}
+
+/// Gives the waiting process its mounts and limits. Returns whether the supervisor watches its memory.
+static bool prepare_process(pid_t pid, const struct task_user *user, const struct opened_mounts *mounts) {
+  int process = open(formatted("/proc/%d", (int)pid), O_PATH | O_DIRECTORY | O_CLOEXEC);
+  if (is_other_user(user)) engine_check_rights(process, user);
+  if (mounts->are_attached_by_driver) engine_attach_mounts(mounts, user, process, socket_file);
+  return process >= 0 && engine_join_groups(process, pid);
+}
+
+static void start_command(int connection, struct words command) {
+  const char *directory = setting("DIRECTORY");
+  if (!entrypoint_send_command(connection, directory, variables_of_command(), command)) {
+    fail(REASON_DRIVER, "cannot send the command to the container: %s; retry the task", strerror(errno));
+  }
+  int error;
+  if (recv(connection, &error, sizeof error, 0) == sizeof error) {
+    fail(REASON_START, "cannot enter %s in the container: %s; mount it, or choose another directory", directory, strerror(error));
+  }
+  close(connection);
+}
+
+static void remove_container(void) {
+  unlink(socket_file);
+  engine_clean(attempt);
+}
+
+// MARK: End
+
+static void ignore_signal(int number) { (void)number; }
+
+/// Passes signals on until the command has ended, and returns its wait status.
+static int await_command(int connection, const sigset_t *blocked) {
+  // The supervisor asks whether a task handles SIGTERM, and the command may do so.
+  signal(SIGTERM, ignore_signal);
+  int signals = signalfd(-1, blocked, SFD_CLOEXEC);
+  if (signals < 0) fail(REASON_DRIVER, "cannot wait for signals: %s", strerror(errno));
+  for (;;) {
+    struct pollfd files[] = {{connection, POLLIN, 0}, {signals, POLLIN, 0}};
+    if (poll(files, 2, -1) < 0) continue;
+    if (files[0].revents != 0) break;
+    struct signalfd_siginfo received;
+    if (read(signals, &received, sizeof received) != sizeof received || received.ssi_signo == SIGCHLD) continue;
+    send(connection, &(unsigned char){(unsigned char)received.ssi_signo}, 1, MSG_NOSIGNAL | MSG_DONTWAIT);
+  }
+  int status;
+  if (recv(connection, &status, sizeof status, 0) == sizeof status) return status;
+  fail(REASON_DRIVER, "the container was killed from outside: check whether %s was restarted without live-restore, or ran "
+       "`%s kill`", engine->name, engine->name);
+}
+
+static int end_like_command(int status) {
+  if (!WIFSIGNALED(status)) return WEXITSTATUS(status);
+  int number = WTERMSIG(status);
+  // A core file of the driver would be of no use.
+  prctl(PR_SET_DUMPABLE, 0);
+  signal(number, SIG_DFL);
+  sigset_t only;
+  sigemptyset(&only);
+  sigaddset(&only, number);
+  sigprocmask(SIG_UNBLOCK, &only, NULL);
+  raise(number);
+  return 128 + number;
+}
+
+int engine_run(const char *image, char **given_command) {
+  attempt = checked_attempt(setting_required("ATTEMPT"));
+  failure_prepare();
+  socket_file = engine_socket_file(attempt);
+  struct task_user user = setting_user();
+  struct opened_mounts mounts = engine_open_mounts(&user);
+  json_t *description = engine_image_to_run(image);
+  struct words command = command_of(image, description, given_command);
+  json_t *specification = engine_specification(engine_text(description, "Id"), socket_file, &mounts);
+
+  // A signal must not interrupt the creation, because `clean` can't find a container that doesn't exist yet.
+  sigset_t all;
+  sigfillset(&all);
+  sigprocmask(SIG_SETMASK, &all, NULL);
+  failure_undo_with(remove_container);
+  int listener = start_container(specification);
+  struct peer first = accept_peer(listener), child = accept_peer(listener);
+  bool is_memory_watched = prepare_process(child.pid, &user, &mounts);
+  close(listener);
+  unlink(socket_file);
+  // A task that was stopped meanwhile doesn't start its command.
+  engine_pause(0);
+  start_command(child.connection, command);
+
+  failure_undo_with(NULL);
+  int status = await_command(first.connection, &all);
+  if (!is_memory_watched && setting_number("MEMORY") > 0 && engine_ran_out_of_memory(first.pid)) {
+    failure_note(REASON_MEMORY, "the container exceeded its memory limit: raise --memory");
+  } else if (WIFEXITED(status) && WEXITSTATUS(status) == EXIT_DRIVER_FAILED) {
+    failure_note(REASON_EXIT_CODE, "");
+  }
+  return end_like_command(status);
+}
