@@ -47,8 +47,8 @@ package struct Reeve: ParsableCommand {
       CommandGroup(
         name: "Tools",
         subcommands: [
-          InsideTask.self, Completions.self, Schema.self, WorkflowVerb.self, Bench.self, Simulate.self,
-          PrintVersion.self, WriteManPages.self,
+          InsideTask.self, Completions.self, Schema.self, DriverTools.self, WorkflowVerb.self, Bench.self,
+          Simulate.self, PrintVersion.self, WriteManPages.self,
         ]
       ),
     ]
