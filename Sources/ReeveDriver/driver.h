@@ -18,3 +18,5 @@ struct driver {
   /// Runs before each command. NULL: not needed.
   void (*prepare)(void);
 };
+
+extern const struct driver apptainer_driver, bubblewrap_driver, charliecloud_driver;

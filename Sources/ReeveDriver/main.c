@@ -10,6 +10,7 @@
 #include "engine.h"
 #include "entrypoint.h"
 #include "failure.h"
+#include "launcher.h"
 #include "settings.h"
 
 #define EXIT_USAGE 2
@@ -18,6 +19,9 @@
 static const struct driver *const drivers[] = {
     &docker_driver,
     &podman_driver,
+    &apptainer_driver,
+    &charliecloud_driver,
+    &bubblewrap_driver,
     NULL,
 };
 
@@ -62,6 +66,7 @@ static int perform(const struct driver *driver, const char *command, int count, 
 
 static int dispatch(int count, char **arguments) {
   if (count == 1 && strcmp(arguments[0], ENTRYPOINT_OPTION) == 0) return entrypoint_main();
+  if (count == 1 && strcmp(arguments[0], LAUNCHER_INSIDE_OPTION) == 0) return launcher_inside();
   if (count == 1 && strcmp(arguments[0], "--list") == 0) return list_drivers();
   if (count == 1 && (strcmp(arguments[0], "--help") == 0 || strcmp(arguments[0], "-h") == 0)) {
     usage(stdout);

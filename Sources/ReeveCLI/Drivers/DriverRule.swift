@@ -34,11 +34,10 @@ struct DriverRule {
 
   private static func digest(from driver: DriverUnderTest) throws -> String {
     let line = try driver.call("fetch", driver.image).expect(status: 0).output.split(separator: "\n").last
-    let words = (line ?? "").split(separator: " ")
-    guard words.count == 1 || (words.count == 2 && UInt64(words[1]) != nil) else {
-      throw BrokenRule("expected DIGEST or DIGEST SIZE as the last line, got \"\(line ?? "")\"")
+    guard line?.wholeMatch(of: /\S+( \d+)?( new)?/) != nil else {
+      throw BrokenRule("expected DIGEST [BYTES] [new] as the last line, got \"\(line ?? "")\"")
     }
-    return String(words[0])
+    return String((line ?? "").prefix { $0 != " " })
   }
 
   private static var commands: [DriverRule] {

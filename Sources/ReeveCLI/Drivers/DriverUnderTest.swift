@@ -73,10 +73,13 @@ final class DriverUnderTest {
     body: (DriverProcess, String) throws -> Value
   ) throws -> Value {
     let attempt = "\(node)-\(calls)"
+    let errorFile = "\(root)/\(attempt).error"
+    try Data().write(to: URL(filePath: errorFile))
     var variables = [
       "ATTEMPT": attempt, "DIGEST": digest, "DIRECTORY": work, "NETWORK": options.network,
       "MOUNTS": (["\(work)\t\(work)\trw"] + options.mounts).joined(separator: "\n"),
-      "CPU_MILLIS": "1000", "GPUS": "", "ERROR": "\(root)/\(attempt).error",
+      "CPU_MILLIS": "1000", "MEMORY": "0", "GPUS": "", "DEFAULTS": "",
+      "TASK_MOUNTS": "\(options.mounts.count)", "ERROR": errorFile,
       "VARIABLES": options.variables.keys.sorted().joined(separator: " "),
     ]
     for (name, value) in options.variables { variables["SET_\(name)"] = value }

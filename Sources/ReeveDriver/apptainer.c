@@ -1,0 +1,109 @@
+// The driver for Apptainer. It keeps images of registries as directories, so that tasks need no FUSE.
+#define _GNU_SOURCE
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "driver.h"
+#include "failure.h"
+#include "launcher.h"
+#include "settings.h"
+#include "tools.h"
+
+#define RUNSCRIPT "/.singularity.d/runscript"
+#define DIGEST_LABEL "\"org.opencontainers.image.base.digest\""
+
+/// Keeps all temporary files and settings of Apptainer in a new directory.
+static void use_directory(const char *path) {
+  if (!make_directories(path, 0700)) fail(REASON_DRIVER, "cannot create %s: %s", path, strerror(errno));
+  setenv("APPTAINER_TMPDIR", path, 1);
+  setenv("APPTAINER_CACHEDIR", path, 1);
+  setenv("APPTAINER_CONFIGDIR", path, 1);
+}
+
+static char *pull(const char *name, const char *known_digest, const char *directory) {
+  (void)known_digest;
+  char *temporary = formatted("%s/temporary", directory), *root = formatted("%s/rootfs", directory);
+  use_directory(temporary);
+  struct words command = {0};
+  words_add_all(&command, WORDS("apptainer", "build", "--sandbox"));
+  if (image_passwords() != NULL) words_add_all(&command, WORDS("--authfile", image_passwords()));
+  words_add_all(&command, WORDS(root, formatted("docker://%s", name)));
+  struct tool_result result = tool_run(command.items, true);
+  if (!result.has_succeeded) {
+    fail(REASON_IMAGE, "cannot pull %s: %s: check the name, the registry and ~/.docker/config.json", name, result.message);
+  }
+  remove_tree(temporary);
+  const char *labels = file_text(formatted("%s/.singularity.d/labels.json", root));
+  const char *label = labels == NULL ? NULL : strstr(labels, DIGEST_LABEL);
+  const char *digest = label == NULL ? NULL : strstr(label, "sha256:");
+  if (digest == NULL) fail(REASON_IMAGE, "apptainer hasn't stored the digest of %s: use a .sif file", name);
+  return formatted("%.*s", (int)strcspn(digest, "\""), digest);
+}
+
+static const struct image_store store = {.driver = "apptainer", .takes_sif = true, .pull = pull};
+
+static int check(void) {
+  struct tool_result version = tool_run(WORDS("apptainer", "--version"), false);
+  if (!version.has_succeeded) fail(REASON_DRIVER, "apptainer --version has failed: %s", version.message);
+  printf("%s\nimages: registry directory sif\n", last_line(version.output));
+  return 0;
+}
+
+/// Without FUSE, Apptainer unpacks a SIF file for each task. It can't remove the copy if it is killed.
+static char *attempts_path(void) { return formatted("%s/apptainer/attempts", setting_required("CACHE")); }
+
+/// A field of `--mount`, which is a line of CSV.
+static char *field(const char *name, const char *value) {
+  char *text = formatted("\"%s=", name);
+  for (; *value != 0; value++) text = formatted(*value == '"' ? "%s\"%c" : "%s%c", text, *value);
+  return formatted("%s\"", text);
+}
+
+static void add_mount(struct words *engine, struct task_mount mount) {
+  char *text = formatted("type=bind,%s,%s", field("source", mount.source), field("destination", mount.target));
+  words_add_all(engine, WORDS("--mount", mount.is_read_only ? formatted("%s,ro", text) : text));
+}
+
+/// Whether the script of a directory is missing, or was made from an image without a command. SIF files can't be read.
+static bool lacks_command(const char *root) {
+  const char *script = file_text(formatted("%s" RUNSCRIPT, root));
+  return script == NULL ? errno != ENOTDIR : strstr(script, "OCI_ENTRYPOINT=''\nOCI_CMD=''\n") != NULL;
+}
+
+static int run(const char *image, char **command) {
+  if (*image == 0) fail("could-not-start", "apptainer needs an image: add --image");
+  struct launch launch = {.image = image_open(&store, image), .has_image_variables = true};
+  if (!lacks_command(launch.image.root)) words_add(&launch.image.command, RUNSCRIPT);
+  char *directory = formatted("%s/%s", attempts_path(), checked_attempt(setting_required("ATTEMPT")));
+  use_directory(directory);
+  struct words *engine = &launch.engine;
+  words_add_all(engine, WORDS(tool_required("apptainer"), "exec", "--cleanenv", "--no-eval", "--pwd", "/"));
+  // Without a work directory, /tmp would be limited to 64 MiB.
+  words_add_all(engine, WORDS("--contain", "--workdir", directory, "--no-mount", "home,cwd"));
+  if (!setting_has_network()) words_add_all(engine, WORDS("--net", "--network", "none"));
+  if (setting_gpus().count > 0) words_add(engine, access("/dev/kfd", F_OK) == 0 ? "--rocm" : "--nv");
+  struct task_mounts mounts = setting_mounts_parents_first();
+  for (size_t i = 0; i < mounts.count; i++) add_mount(engine, mounts.items[i]);
+  words_add(engine, launch.image.root);
+  launcher_run(launch, command);
+}
+
+static int clean(const char *attempt) {
+  remove_tree(formatted("%s/%s", attempts_path(), attempt));
+  return 0;
+}
+
+static int list(void) {
+  struct words attempts = directory_names(attempts_path());
+  for (size_t i = 0; i < attempts.count; i++) puts(attempts.items[i]);
+  return 0;
+}
+
+static int fetch(const char *image) { return image_fetch(&store, image); }
+static int remove_image(const char *image) { return image_remove(&store, image); }
+
+const struct driver apptainer_driver = {
+    .name = "apptainer", .check = check, .fetch = fetch, .run = run, .clean = clean, .list = list, .remove = remove_image};

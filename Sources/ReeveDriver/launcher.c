@@ -1,0 +1,235 @@
+#define _GNU_SOURCE
+#include "launcher.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/capability.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "failure.h"
+#include "settings.h"
+#include "tools.h"
+
+/// Descriptors that pass through the engine. Shells use the low numbers.
+enum { CHANNEL = 100, PLAN, TASK_STDERR, PROGRAM };
+
+/// The plan is a list of strings. The first character of each says its meaning.
+enum {
+  PLAN_ARGUMENT = 'A',
+  PLAN_CLEAR_VARIABLES = 'C',
+  PLAN_DIRECTORY = 'D',
+  PLAN_FALLBACK_VARIABLE = 'F',
+  PLAN_GROUP = 'G',
+  PLAN_VARIABLE = 'V',
+};
+
+/// A message from the container. The value is `errno` for failures, and the status of `waitpid` for the end.
+struct report {
+  enum { REPORT_READY, REPORT_NO_SETUP, REPORT_NO_DIRECTORY, REPORT_NO_COMMAND, REPORT_END } kind;
+  int value;
+};
+
+static void mask_signals(int how) {
+  sigset_t all;
+  sigfillset(&all);
+  sigprocmask(how, &all, NULL);
+}
+
+// MARK: In the container
+
+static void report(int kind, int value) { send(CHANNEL, &(struct report){kind, value}, sizeof(struct report), MSG_NOSIGNAL); }
+
+static noreturn void give_up(int kind) {
+  report(kind, errno);
+  _exit(EXIT_DRIVER_FAILED);
+}
+
+static bool drop_privileges(void) {
+  // This ends with the last capability, or at once if the process has none.
+  for (int capability = 0; prctl(PR_CAPBSET_DROP, capability) == 0; capability++) continue;
+  struct __user_cap_header_struct header = {_LINUX_CAPABILITY_VERSION_3, 0};
+  struct __user_cap_data_struct none[_LINUX_CAPABILITY_U32S_3] = {0};
+  return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 && syscall(SYS_capset, &header, none) == 0;
+}
+
+/// Carries out the plan, and returns the command.
+static struct words follow_plan(void) {
+  struct words command = {0};
+  size_t size;
+  char *plan = read_to_end(PLAN, &size);
+  for (char *entry = plan; entry < plan + size; entry = strchr(entry, 0) + 1) {
+    char *text = entry + 1;
+    if (*entry == PLAN_ARGUMENT) words_add(&command, text);
+    if (*entry == PLAN_CLEAR_VARIABLES) clearenv();
+    if (*entry == PLAN_DIRECTORY && chdir(text) != 0) give_up(REPORT_NO_DIRECTORY);
+    if (*entry == PLAN_GROUP && setpgid(0, atoi(text)) != 0) give_up(REPORT_NO_SETUP);
+    bool is_unset = *entry == PLAN_FALLBACK_VARIABLE && getenv(formatted("%.*s", (int)strcspn(text, "="), text)) == NULL;
+    if (*entry == PLAN_VARIABLE || is_unset) putenv(text);
+  }
+  return command;
+}
+
+static noreturn void start_command(void) {
+  struct words command = follow_plan();
+  if (command.count == 0 || !drop_privileges() || dup2(TASK_STDERR, STDERR_FILENO) < 0) give_up(REPORT_NO_SETUP);
+  for (int file = CHANNEL; file <= PROGRAM; file++) fcntl(file, F_SETFD, FD_CLOEXEC);
+  for (int number = 1; number < NSIG; number++) signal(number, SIG_DFL);
+  // Until the driver answers, a signal ends it. From then on, only the command reacts to signals.
+  report(REPORT_READY, 0);
+  char answer;
+  if (recv(CHANNEL, &answer, 1, 0) != 1) _exit(EXIT_DRIVER_FAILED);
+  mask_signals(SIG_UNBLOCK);
+  execvp(command.items[0], command.items);
+  give_up(REPORT_NO_COMMAND);
+}
+
+int launcher_inside(void) {
+  if (fcntl(CHANNEL, F_GETFD) < 0) fail(REASON_DRIVER, "the engine has closed the descriptors of the driver");
+  mask_signals(SIG_BLOCK);
+  signal(SIGCHLD, SIG_DFL);
+  pid_t command = fork();
+  if (command < 0) give_up(REPORT_NO_SETUP);
+  if (command == 0) start_command();
+  int status;
+  if (waitpid(command, &status, 0) < 0) give_up(REPORT_NO_SETUP);
+  report(REPORT_END, status);
+  return 0;
+}
+
+// MARK: On the node
+
+static void put(FILE *plan, char meaning, const char *text) { fprintf(plan, "%c%s%c", meaning, text, 0); }
+
+static int write_plan(const struct launch *launch, char **command) {
+  FILE *plan = fdopen(memfd_create("plan", MFD_CLOEXEC), "w");
+  if (plan == NULL) fail(REASON_DRIVER, "cannot create a file in memory: %s", strerror(errno));
+  if (!launch->has_image_variables) put(plan, PLAN_CLEAR_VARIABLES, "");
+  for (size_t i = 0; i < launch->image.variables.count; i++) put(plan, PLAN_VARIABLE, launch->image.variables.items[i]);
+  struct words variables = setting_variables();
+  char *defaults = formatted(" %s ", setting("DEFAULTS"));
+  for (size_t i = 0; i < variables.count; i++) {
+    char *variable = variables.items[i], *name = formatted(" %.*s ", (int)strcspn(variable, "="), variable);
+    put(plan, strstr(defaults, name) == NULL ? PLAN_VARIABLE : PLAN_FALLBACK_VARIABLE, variable);
+  }
+  put(plan, PLAN_FALLBACK_VARIABLE, "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin");
+  put(plan, PLAN_DIRECTORY, *setting("DIRECTORY") == 0 ? "/" : setting("DIRECTORY"));
+  put(plan, PLAN_GROUP, formatted("%d", getpgrp()));
+  for (; *command != NULL; command++) put(plan, PLAN_ARGUMENT, *command);
+  if (fseek(plan, 0, SEEK_SET) != 0) fail(REASON_DRIVER, "cannot write a file in memory: %s", strerror(errno));
+  return fileno(plan);
+}
+
+static noreturn void start_engine(struct launch *launch, int channel, int plan, int messages) {
+  setpgid(0, 0);
+  // The shutdown of a machine signals every process. The command must get its grace period then.
+  mask_signals(SIG_BLOCK);
+  // Through its descriptor, this program runs in the container without a mount.
+  int program = open("/proc/self/exe", O_PATH | O_CLOEXEC);
+  bool has_files = dup2(channel, CHANNEL) >= 0 && dup2(plan, PLAN) >= 0 && dup2(STDERR_FILENO, TASK_STDERR) >= 0
+                   && dup2(program, PROGRAM) >= 0 && dup2(messages, STDERR_FILENO) >= 0;
+  if (!has_files) fail(REASON_DRIVER, "cannot pass descriptors to the engine: %s", strerror(errno));
+  if (launch->prepare != NULL) launch->prepare(launch);
+  words_add_all(&launch->engine, WORDS(formatted("/proc/self/fd/%d", PROGRAM), LAUNCHER_INSIDE_OPTION));
+  execv(launch->engine.items[0], launch->engine.items);
+  fail(REASON_DRIVER, "cannot start %s: %s", launch->engine.items[0], strerror(errno));
+}
+
+/// Answers the container until it reports an end or a failure. `REPORT_READY`: the engine has ended without either.
+static struct report await_end(int channel) {
+  struct report last = {REPORT_READY, 0};
+  while (recv(channel, &last, sizeof last, 0) == sizeof last && last.kind == REPORT_READY) {
+    mask_signals(SIG_BLOCK);
+    send(channel, "", 1, MSG_NOSIGNAL);
+  }
+  return last;
+}
+
+static void ignore_signal(int number) { (void)number; }
+
+static noreturn void end_like(int status) {
+  if (WIFSIGNALED(status)) {
+    sigset_t only;
+    sigemptyset(&only);
+    sigaddset(&only, WTERMSIG(status));
+    setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0});
+    signal(WTERMSIG(status), SIG_DFL);
+    raise(WTERMSIG(status));
+    sigprocmask(SIG_UNBLOCK, &only, NULL);
+    _exit(128 + WTERMSIG(status));
+  }
+  int code = WEXITSTATUS(status);
+  if (code == EXIT_DRIVER_FAILED) failure_note("exit-code", "");
+  // The supervisor looks for a handler to learn that an exit with 0 may be the answer to a shutdown.
+  sigset_t pending;
+  if (sigpending(&pending) == 0 && sigismember(&pending, SIGTERM)) signal(SIGTERM, ignore_signal);
+  _exit(code);
+}
+
+static noreturn void end_without_command(const char *program, int error) {
+  char *message = error == ENOENT ? formatted("%s not found in the container: check the command and the image", program)
+                                  : formatted("cannot start %s in the container: %s", program, strerror(error));
+  dprintf(STDERR_FILENO, "%s\n", message);
+  failure_note("could-not-start", message);
+  _exit(error == ENOENT ? EXIT_NOT_FOUND : EXIT_NOT_EXECUTABLE);
+}
+
+static void check_mounts(void) {
+  struct task_mounts mounts = setting_mounts();
+  for (size_t i = 0; i < mounts.count; i++) {
+    if (access(mounts.items[i].source, F_OK) == 0) continue;
+    fail("could-not-start", "cannot mount %s: %s: check the path on the node", mounts.items[i].source, strerror(errno));
+  }
+}
+
+noreturn void launcher_run(struct launch launch, char **command) {
+  if (*command == NULL) command = launch.image.command.items;
+  if (command == NULL) fail("could-not-start", "the image has no command: add one after --");
+  check_mounts();
+  int plan = write_plan(&launch, command), messages = memfd_create("messages", MFD_CLOEXEC), channel[2];
+  bool has_files = messages >= 0 && socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, channel) == 0;
+  pid_t engine = has_files ? fork() : -1;
+  if (engine < 0) fail(REASON_DRIVER, "cannot start %s: %s", launch.engine.items[0], strerror(errno));
+  if (engine == 0) {
+    // Only the parent reports failures to the agent.
+    unsetenv("REEVE_DRIVER_ERROR");
+    start_engine(&launch, channel[1], plan, messages);
+  }
+  close(channel[1]);
+  struct report end = await_end(channel[0]);
+  int status = 0;
+  waitpid(engine, &status, 0);
+  switch (end.kind) {
+    case REPORT_END: end_like(end.value);
+    case REPORT_NO_COMMAND: end_without_command(command[0], end.value);
+    case REPORT_NO_DIRECTORY:
+      fail("could-not-start", "cannot enter %s in the container: %s", setting("DIRECTORY"), strerror(end.value));
+    case REPORT_NO_SETUP: fail(REASON_DRIVER, "cannot prepare the command in the container: %s", strerror(end.value));
+    case REPORT_READY: break;
+  }
+  lseek(messages, 0, SEEK_SET);
+  char *message = last_line(read_to_end(messages, NULL));
+  if (*message == 0) message = WIFSIGNALED(status) ? strsignal(WTERMSIG(status)) : "it has printed no message";
+  fail(REASON_DRIVER, "%s has failed: %s: check the image and the mounts", basename(launch.engine.items[0]), message);
+}
+
+void launcher_try(char *const *command) {
+  struct tool_result result = tool_run(command, false);
+  if (result.has_succeeded) return;
+  fail(REASON_DRIVER, "%s can't start containers: %s: allow user namespaces on this node", command[0], result.message);
+}
+
+int launcher_clean(const char *attempt) {
+  (void)attempt;
+  return 0;
+}
