@@ -12,7 +12,14 @@ install_missing() {
   [ "$(id -u)" = 0 ] || sudo=sudo
   echo "installing: ${reeve_missing[*]}"
   $sudo apt-get update -qq
-  DEBIAN_FRONTEND=noninteractive $sudo apt-get install -y -qq --no-install-recommends "${reeve_missing[@]}" >/dev/null
+  (
+    # The tests start their own etcd and Docker. This file keeps the packages from starting them as services.
+    if [ ! -e /usr/sbin/policy-rc.d ]; then
+      trap '$sudo rm -f /usr/sbin/policy-rc.d' EXIT
+      printf '#!/bin/sh\nexit 101\n' | $sudo install /dev/stdin /usr/sbin/policy-rc.d
+    fi
+    DEBIAN_FRONTEND=noninteractive $sudo apt-get install -y -qq --no-install-recommends "${reeve_missing[@]}" >/dev/null
+  )
 }
 
 prepare_build() {

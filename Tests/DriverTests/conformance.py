@@ -1,0 +1,404 @@
+"""The same tests for every driver. `run` starts this program."""
+
+import json
+import os
+import re
+import signal
+import subprocess
+import unittest
+from pathlib import Path
+
+import images
+import machine
+from machine import AS_USER, BASE, DRIVER, GID, HOME, TEAM, UID, wait_for
+
+HAS_DAEMON = DRIVER in ["docker", "podman"]
+PULLS = DRIVER != "example"
+needs_registry = unittest.skipUnless(PULLS, "the driver takes only directories")
+needs_cache = unittest.skipUnless(PULLS and not HAS_DAEMON, "the driver has no cache of its own")
+# A script that says that it runs, and then waits for the test.
+PAUSE = "touch started; until [ -e continue ]; do sleep 0.1; done"
+
+
+def setUpModule():
+    global public, private, root, image, digest, daemon, cluster
+    machine.prepare()
+    public, private = machine.start_registries()
+    root = images.make_busybox(BASE / "busybox")
+    image, digest = public.push("busybox", root, Entrypoint=["echo", "its own"], Cmd=["command"])
+    if not PULLS:
+        image = str(root)
+        # Then no driver of the nodes can pull images.
+        if os.path.exists("/usr/bin/skopeo"):
+            machine.call("mount", "--bind", "/dev/null", "/usr/bin/skopeo")
+    daemon = machine.Daemon() if HAS_DAEMON else None
+    cluster = machine.Cluster()
+
+
+class TaskTest(unittest.TestCase):
+    """Submits as an ordinary user, from a new directory. After each test, nothing may be left of its containers."""
+
+    def setUp(self):
+        self.job = self.id().split(".test_")[1].replace("_", "-")[:40].strip("-")
+        self.work = BASE / "work" / self.job
+        self.work.mkdir(parents=True)
+        os.chown(self.work, UID, GID)
+
+    def tearDown(self):
+        self.reeve("cancel", self.job)
+        wait_for(lambda: f"the removal of {self.remains()}", lambda: not self.remains())
+
+    def remains(self):
+        found = [words for _, user, words in machine.processes() if user == UID]
+        mounts = [line.split()[1] for line in Path("/proc/mounts").read_text().splitlines()]
+        found += [path for path in mounts if re.search(r"[0-9a-f]{64}|^/run/tests/(data|work)|^/run/reeve", path)]
+        # The supervisor keeps the groups of tasks for later ones. Groups below them belong to containers.
+        found += [path for group in cluster.groups for path, _, _ in os.walk(group) if Path(path).parent.parent == group]
+        found += BASE.glob("data/**/apptainer/attempts/*")
+        return found + (daemon.containers() if daemon else [])
+
+    def start(self, *command, stdin=subprocess.DEVNULL, **variables):
+        environment = {**os.environ, "HOME": str(HOME), **variables}
+        streams = {"stdin": stdin, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True}
+        return subprocess.Popen(command, cwd=self.work, env=environment, **streams, **AS_USER)
+
+    def finish(self, process, text=None):
+        output, errors = process.communicate(text, timeout=machine.PATIENCE_SECONDS)
+        return subprocess.CompletedProcess(process.args, process.returncode, output, errors)
+
+    def reeve(self, *words):
+        return self.finish(self.start("reeve", *words))
+
+    def output(self, process):
+        ended = self.finish(process)
+        self.assertEqual(ended.returncode, 0, ended.stdout + ended.stderr)
+        return ended.stdout
+
+    def submit(self, script, *options, using=None, job=None):
+        """Submits a shell script, a list of words, or `None` for the image's own command."""
+        command = ["--", "sh", "-c", script] if isinstance(script, str) else ["--", *script] if script else []
+        container = ["--driver", DRIVER, "--image", using or image]
+        self.output(self.start("reeve", "submit", "--id", job or self.job, *container, *options, *command))
+
+    def result(self, job=None):
+        """Waits for the only task of a job, and returns its fields."""
+        self.reeve("wait", job or self.job)
+        name = self.reeve("ps", job or self.job, "-o", "name").stdout.strip()
+        return json.loads(self.output(self.start("reeve", "show", name, "-o", "json")))
+
+    def expect(self, job=None, **fields):
+        task = self.result(job)
+        self.assertEqual({name: task[name] for name in fields}, fields, f"{task['message']} {task['stderrTail']}")
+        return task
+
+    def expect_output(self, text, job=None):
+        self.expect(job, state="completed")
+        self.assertEqual(self.reeve("logs", "--stdout", job or self.job).stdout, text)
+
+    def expect_signal(self, number, job=None, **fields):
+        """Docker and Podman don't tell a signal from an exit code above 128."""
+        task = self.expect(job, **fields)
+        allowed = [(None, number)] + [(128 + number, None)] * HAS_DAEMON
+        self.assertIn((task["exitCode"], task["signal"]), allowed)
+
+    def await_file(self, name="started"):
+        def exists():
+            return (self.work / name).exists()
+
+        def has_ended():
+            return self.reeve("ps", self.job, "--state", "failed", "-o", "name").stdout
+
+        wait_for(f"the file {name}", lambda: exists() or has_ended())
+        if not exists():
+            self.expect(state="running")
+
+    def node_of_task(self):
+        def node():
+            return json.loads(self.reeve("ps", self.job, "-o", "json").stdout)[0]["node"]
+
+        return wait_for("the node of the task", node)
+
+    def kill(self, matches):
+        victims = [pid for pid, _, words in machine.processes() if matches(words)]
+        self.assertTrue(victims, "no process to kill")
+        for pid in victims:
+            os.kill(pid, signal.SIGKILL)
+
+
+class Contract(TaskTest):
+    def test_reeve_driver_test_passes(self):
+        program = f"{BASE}/examples/driver/chroot" if DRIVER == "example" else DRIVER
+        command = ["reeve", "driver", "test", program, "--image", image]
+        output = images.output_of(*command) if HAS_DAEMON else self.output(self.start(*command))
+        self.assertRegex(output, r"\n\d\d passed, 0 failed\n$")
+
+    @unittest.skipUnless(DRIVER == "example", "one driver is enough")
+    def test_reeve_driver_test_finds_defects(self):
+        source = (BASE / "examples/driver/chroot").read_text()
+        for right, wrong, claim in [
+            ("exec unshare --map-root-user", "unshare --map-root-user", "signals reach the command"),
+            ('-o "$mode"', "-o rw", "a mount has its target"),
+            ("setpriv --no-new-privs", "", "the command has the user"),
+            ("exit 64", "exit 0", "an unknown verb"),
+        ]:
+            self.assertIn(right, source)
+            (self.work / "broken").write_text(source.replace(right, wrong))
+            (self.work / "broken").chmod(0o755)
+            ended = self.reeve("driver", "test", "./broken", "--image", image)
+            self.assertEqual(ended.returncode, 1, ended.stdout)
+            self.assertIn(f"FAILED  {claim}", ended.stdout)
+
+
+class Commands(TaskTest):
+    def test_streams_and_exit_code(self):
+        script = "cat - /etc/image-name; echo problem >&2; exit 7"
+        command = ["reeve", "run", "--driver", DRIVER, "--image", image, "--", "sh", "-c", script]
+        ended = self.finish(self.start(*command, stdin=subprocess.PIPE), "input\n")
+        self.assertEqual((ended.returncode, ended.stdout), (7, "input\nbusybox\n"), ended.stderr)
+        self.assertIn("problem\n", ended.stderr)
+
+    @unittest.skipIf(DRIVER == "example", "the example doesn't report reasons")
+    def test_exit_code_125_is_the_commands_own(self):
+        self.submit("exit 125")
+        self.expect(reason="exit-code", exitCode=125)
+
+    def test_signal(self):
+        self.submit("kill -SEGV $$; sleep 100")
+        self.expect_signal(signal.SIGSEGV, state="failed")
+
+    def test_missing_command(self):
+        self.submit(["no-such-command"])
+        task = self.expect(state="failed")
+        self.assertEqual(self.reeve("wait", self.job).returncode, 127)
+        self.assertIn("no-such-command", f"{task['message']} {task['stderrTail']}")
+
+    def test_user_and_rights(self):
+        (self.work / "of-team").write_text("readable\n")
+        (self.work / "of-root").write_text("secret\n")
+        os.chown(self.work / "of-team", 0, TEAM)
+        for name in ["of-team", "of-root"]:
+            (self.work / name).chmod(0o640)
+        self.submit(
+            "id -u; id -g; grep -E '^(CapPrm|CapEff|NoNewPrivs)' /proc/self/status | cut -f 2; cat of-team of-root;"
+            f"ls {HOME}/.docker; echo changed >/etc/image-name; cat /etc/image-name; touch made"
+        )
+        self.expect_output(f"{UID}\n{GID}\n{0:016}\n{0:016}\n1\nreadable\nbusybox\n")
+        made = (self.work / "made").stat()
+        self.assertEqual((made.st_uid, made.st_gid), (UID, GID))
+
+    def test_mounts(self):
+        for name in ["a, b", "results"]:
+            (self.work / name).mkdir()
+            os.chown(self.work / name, UID, GID)
+        (self.work / "a, b/file").write_text("content\n")
+        mounts = ["--mount", f"{self.work}/a, b:/data/in:ro", "--mount", f"{self.work}/results:/mnt/out"]
+        self.submit("cp /data/in/file /mnt/out; touch /data/in/new || echo protected", *mounts)
+        self.expect_output("protected\n")
+        self.assertEqual((self.work / "results/file").read_text(), "content\n")
+
+    def test_mounts_that_are_missing_or_closed(self):
+        closed = self.work / "closed"
+        (closed / "open").mkdir(parents=True)
+        closed.chmod(0o700)
+        for job, source in [("missing-mount", f"{self.work}/missing"), ("closed-mount", f"{closed}/open")]:
+            self.submit("touch started", "--mount", f"{source}:/data", job=job)
+            task = self.expect(job, state="failed")
+            self.assertIn(source, f"{task['message']} {task['stderrTail']}")
+        self.assertFalse((self.work / "started").exists() or (self.work / "missing").exists())
+
+    def test_network(self):
+        script = f"wget -q -O - http://127.0.0.1:{public.server_port}/v2/ || echo unreachable"
+        self.submit(script)
+        self.submit(script, "--network", "none", job="no-network")
+        self.expect_output("{}")
+        self.expect_output("unreachable\n", "no-network")
+
+
+class Limits(TaskTest):
+    def test_out_of_memory(self):
+        if not any(list(group.glob("memory.*")) for group in cluster.groups):
+            self.skipTest("this machine can't limit memory")
+        self.submit("dd if=/dev/zero of=/dev/null bs=600M count=1", "--memory", "128MiB")
+        self.expect(reason="out-of-memory")
+
+    def test_time_limit(self):
+        self.submit("sleep 1000", "--time", "1s", "--grace", "1s")
+        self.expect(reason="timed-out")
+
+    def test_cancel_waits_for_the_handler(self):
+        self.submit("trap 'sleep 0.3; touch saved; exit 3' TERM; " + PAUSE, "--grace", "100s")
+        self.await_file()
+        self.reeve("cancel", self.job)
+        self.expect(state="cancelled", exitCode=3)
+        self.assertTrue((self.work / "saved").exists())
+
+    def test_cancel_with_sigterm_ignored(self):
+        self.submit("trap '' TERM; setsid sleep 1000 & " + PAUSE, "--grace", "300ms")
+        self.await_file()
+        self.reeve("cancel", self.job)
+        self.expect_signal(signal.SIGKILL, state="cancelled")
+
+    def test_many_at_once(self):
+        count = int(os.environ["CONTAINERS_AT_ONCE"])
+        barrier = self.work / "barrier"
+        os.mkfifo(barrier)
+        os.chown(barrier, UID, GID)
+        with open(barrier, "r+b", buffering=0) as pipe:
+            script = "touch started-$REEVE_ARRAY_INDEX; dd if=barrier bs=1 count=1"
+            self.submit(script, "--array", f"1-{count}", "--cpus", "0.02")
+            for index in range(1, count + 1):
+                self.await_file(f"started-{index}")
+            pipe.write(b"." * count)
+            self.output(self.start("reeve", "wait", self.job))
+
+
+class Faults(TaskTest):
+    def test_agent_killed(self):
+        self.submit(f"echo before; {PAUSE}; echo after; exit 5")
+        self.await_file()
+        node = self.node_of_task()
+        self.kill(lambda words: words[1:2] == ["agent"] and node in words)
+        # The restarted agent cleans up unknown attempts. It has done so when it runs the next task.
+        cluster.operate("nodes", "drain", other := {"node-1": "node-2", "node-2": "node-1"}[node])
+        self.addCleanup(cluster.operate, "nodes", "resume", other)
+        self.submit("true", "--allow-pending", job="after-restart")
+        self.expect("after-restart", state="completed")
+        (self.work / "continue").touch()
+        self.expect(exitCode=5, attempts=1, stdoutTail="before\nafter\n")
+
+    def test_driver_killed(self):
+        self.submit(PAUSE)
+        self.await_file()
+        self.kill(lambda words: words[1:3] == [DRIVER, "run"] if PULLS else words[-1] == PAUSE)
+        self.expect(reason="signal", signal=signal.SIGKILL)
+
+    @unittest.skipUnless(HAS_DAEMON, "the engine has no daemon")
+    def test_engine_killed_and_restarted(self):
+        # The output is larger than a pipe, so the task would block if it passed through the engine.
+        self.submit(f"{PAUSE}; seq 100000; touch written; until [ -e end ]; do sleep 0.1; done; exit 5")
+        self.await_file()
+        daemon.kill()
+        try:
+            (self.work / "continue").touch()
+            self.await_file("written")
+        finally:
+            daemon.start()
+            cluster.wait_for_driver()
+        (self.work / "end").touch()
+        self.expect(exitCode=5, attempts=1)
+        self.assertEqual(len(self.reeve("logs", "--stdout", self.job).stdout.split()), 100000)
+
+    @unittest.skipUnless(DRIVER in ["bubblewrap", "apptainer"], "the engine has no process next to the command")
+    def test_engine_process_killed(self):
+        self.submit(PAUSE)
+        self.await_file()
+        self.kill(lambda words: words[0].endswith("/bwrap") or words[0].startswith("Apptainer runtime parent"))
+        if DRIVER == "bubblewrap":
+            (self.work / "continue").touch()
+            self.expect(state="completed")
+        else:
+            self.expect(reason="driver-failed")
+
+    def test_checkpoint_and_resume_on_another_node(self):
+        script = (
+            'if cat "$REEVE_CHECKPOINT/step"; then exit; fi; echo "from $REEVE_NODE" >"$REEVE_CHECKPOINT/step";'
+            f"reeve task checkpoint || exit; {PAUSE}"
+        )
+        self.submit(script, "--checkpoint", "state", "--directory", ".", "--grace", "1s")
+        self.await_file()
+        first = self.node_of_task()
+        cluster.operate("nodes", "drain", first)
+        self.addCleanup(cluster.operate, "nodes", "resume", first)
+        self.expect_output(f"from {first}\n")
+        self.assertNotEqual(self.result()["node"], first)
+
+
+class Images(TaskTest):
+    def test_missing_image(self):
+        for job, name in [(self.job, image.replace("busybox", "missing")), ("no-registry", "localhost:1/busybox:1")]:
+            self.submit("true", using=name, job=job)
+            task = self.expect(job, reason="image-missing")
+            self.assertIn(name.removesuffix(":1"), task["message"])
+
+    def test_image_without_a_driver(self):
+        self.assertEqual(self.reeve("run", "--image", image, "--", "cat", "/etc/image-name").stdout, "busybox\n")
+        if not PULLS:
+            ended = self.reeve("submit", "--image", "python:3.13", "--", "true")
+            self.assertEqual(ended.returncode, 3, "no driver can pull, so the job must be rejected")
+
+    @needs_registry
+    def test_command_and_variables_of_the_image(self):
+        self.submit(None)
+        self.submit('echo "$FROM_IMAGE"', job="image-variable")
+        self.submit('echo "$FROM_IMAGE"', "--env", "FROM_IMAGE=mine", job="own-variable")
+        self.expect_output("its own command\n")
+        self.expect_output("two words\n", "image-variable")
+        self.expect_output("mine\n", "own-variable")
+        self.assertIn(digest, json.dumps(self.result()))
+
+    @needs_registry
+    def test_no_command_in_the_image(self):
+        self.submit(None, using=public.push("silent", root)[0])
+        self.assertIn("command", self.expect(state="failed")["message"])
+
+    @needs_registry
+    def test_pull_policies(self):
+        name, _ = public.push("moving", root, Cmd=["echo", "old"])
+        self.submit(None, "--pull", "never", using=name, job="never")
+        self.expect("never", reason="image-missing")
+        self.submit(None, using=name, job="first")
+        self.expect_output("old\n", "first")
+        public.push("moving", root, Cmd=["echo", "new"])
+        self.submit(None, "--pull", "always", using=name)
+        self.expect_output("new\n")
+
+    @needs_registry
+    def test_password_of_the_user(self):
+        name, _ = private.push("private", root)
+        ended = subprocess.run(["reeve", "run", "-n", "--driver", DRIVER, "--image", name, "--", "true"], capture_output=True)
+        self.assertEqual(ended.returncode, 125, "root has no password")
+        self.submit("echo allowed", using=name)
+        self.expect_output("allowed\n")
+
+    @needs_cache
+    def test_parallel_fetches_share_one_download(self):
+        name, expected = public.push("parallel", root)
+        cache = {"REEVE_DRIVER_CACHE": str(self.work), "REEVE_DRIVER_ATTEMPT": "direct"}
+        fetches = [self.start("reeve-driver", DRIVER, "fetch", name, **cache) for _ in range(8)]
+        lines = [self.output(fetch).split() for fetch in fetches]
+        self.assertEqual({line[0] for line in lines}, {expected})
+        self.assertEqual((sum("new" in line for line in lines), public.downloads["parallel"]), (1, 1))
+
+        task = self.start("reeve-driver", DRIVER, "run", name, "sh", "-c", "echo; cat", stdin=subprocess.PIPE, **cache)
+        task.stdout.readline()
+        self.assertIn("a task uses", self.finish(self.start("reeve-driver", DRIVER, "remove", name, **cache)).stderr)
+        self.output(task)
+        self.output(self.start("reeve-driver", DRIVER, "remove", name, **cache))
+        self.assertEqual(list(self.work.glob("*/images/*")), [])
+
+    @needs_cache
+    def test_directory_as_image(self):
+        self.submit("cat /etc/image-name /bin/new/image-name", "--mount", f"{root}/etc:/bin/new:ro", using=str(root))
+        self.expect_output("busybox\nbusybox\n")
+
+    @unittest.skipUnless(DRIVER == "apptainer", "only Apptainer takes these files")
+    def test_sif_file_as_image(self):
+        machine.call("apptainer", "--silent", "build", self.work / "image.sif", f"docker://{image}")
+        self.submit(None, using=f"{self.work}/image.sif")
+        self.expect_output("its own command\n")
+
+    @unittest.skipUnless(DRIVER == "bubblewrap", "the other drivers need an image")
+    def test_no_image(self):
+        script = "ls /run/tests/work; python3 -c 'print(6 * 7)'; touch /var/tmp/new || echo protected"
+        ended = self.reeve("run", "--driver", DRIVER, "--", "sh", "-c", script)
+        self.assertEqual(ended.stdout, f"{self.job}\n42\nprotected\n", ended.stderr)
+
+    @needs_registry
+    def test_python_example(self):
+        name, _ = public.push("python", images.make_python(BASE / "python"))
+        output = self.output(self.start(f"{BASE}/examples/containers/run", name, DRIVER))
+        self.assertIn("78498 primes below 1000000", output)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2, failfast=True)
