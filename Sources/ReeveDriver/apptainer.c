@@ -85,7 +85,7 @@ static int run(const char *image, char **command) {
   words_add_all(engine, WORDS("--contain", "--workdir", directory, "--no-mount", "home,cwd"));
   if (!setting_has_network()) words_add_all(engine, WORDS("--net", "--network", "none"));
   if (setting_gpus().count > 0) words_add(engine, access("/dev/kfd", F_OK) == 0 ? "--rocm" : "--nv");
-  struct task_mounts mounts = setting_mounts_parents_first();
+  struct task_mounts mounts = setting_mounts();
   for (size_t i = 0; i < mounts.count; i++) add_mount(engine, mounts.items[i]);
   words_add(engine, launch.image.root);
   launcher_run(launch, command);

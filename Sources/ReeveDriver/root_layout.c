@@ -116,7 +116,7 @@ static void plan_mounts(struct planner *planner) {
   for (char **path = WORDS("/etc/hosts", "/etc/resolv.conf"); *path != NULL; path++) {
     if (access(*path, R_OK) == 0) mount_at(planner, LAYOUT_BIND_READ_ONLY, *path, *path);
   }
-  struct task_mounts mounts = setting_mounts_parents_first();
+  struct task_mounts mounts = setting_mounts();
   for (struct task_mount *mount = mounts.items; mount < mounts.items + mounts.count; mount++) {
     mount_at(planner, mount->is_read_only ? LAYOUT_BIND_READ_ONLY : LAYOUT_BIND, mount->source, mount->target);
   }

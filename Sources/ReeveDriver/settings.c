@@ -69,17 +69,6 @@ struct task_mounts setting_mounts(void) {
   return mounts;
 }
 
-struct task_mounts setting_mounts_parents_first(void) {
-  struct task_mounts mounts = setting_mounts();
-  for (size_t sorted = 1; sorted < mounts.count; sorted++) {
-    struct task_mount next = mounts.items[sorted];
-    size_t i = sorted;
-    for (; i > 0 && strlen(mounts.items[i - 1].target) > strlen(next.target); i--) mounts.items[i] = mounts.items[i - 1];
-    mounts.items[i] = next;
-  }
-  return mounts;
-}
-
 /// The highest number isn't an ID: system calls read it as "leave unchanged".
 static uint32_t parse_id(const char *name, const char *text) { return (uint32_t)parse_number(name, text, UINT32_MAX - 1); }
 

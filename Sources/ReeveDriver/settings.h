@@ -42,9 +42,6 @@ bool setting_has_network(void);
 
 struct task_mounts setting_mounts(void);
 
-/// The same, but sorted so that no mount hides one below it.
-struct task_mounts setting_mounts_parents_first(void);
-
 /// The user of the task. Without `UID`, it is the user of this process.
 struct task_user setting_user(void);
 

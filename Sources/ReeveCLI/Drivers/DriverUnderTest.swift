@@ -79,7 +79,7 @@ final class DriverUnderTest {
       "ATTEMPT": attempt, "DIGEST": digest, "DIRECTORY": work, "NETWORK": options.network,
       "MOUNTS": (["\(work)\t\(work)\trw"] + options.mounts).joined(separator: "\n"),
       "CPU_MILLIS": "1000", "MEMORY": "0", "GPUS": "", "DEFAULTS": "",
-      "TASK_MOUNTS": "\(options.mounts.count)", "ERROR": errorFile,
+      "TASK_MOUNTS": options.mounts.joined(separator: "\n"), "GRACE_MILLIS": "5000", "ERROR": errorFile,
       "VARIABLES": options.variables.keys.sorted().joined(separator: " "),
     ]
     for (name, value) in options.variables { variables["SET_\(name)"] = value }
