@@ -13,7 +13,6 @@
 #include "tools.h"
 
 #define RUNSCRIPT "/.singularity.d/runscript"
-#define DIGEST_LABEL "\"org.opencontainers.image.base.digest\""
 
 /// Keeps all temporary files and settings of Apptainer in a new directory.
 static void use_directory(const char *path) {
@@ -27,6 +26,7 @@ static char *pull(const char *name, const char *known_digest, const char *direct
   (void)known_digest;
   char *temporary = formatted("%s/temporary", directory), *root = formatted("%s/rootfs", directory);
   use_directory(temporary);
+  unsetenv("APPTAINER_DISABLE_CACHE");
   struct words command = {0};
   words_add_all(&command, WORDS("apptainer", "build", "--sandbox"));
   if (image_passwords() != NULL) words_add_all(&command, WORDS("--authfile", image_passwords()));
@@ -35,10 +35,10 @@ static char *pull(const char *name, const char *known_digest, const char *direct
   if (!result.has_succeeded) {
     fail(REASON_IMAGE, "cannot pull %s: %s: check the name, the registry and ~/.docker/config.json", name, result.message);
   }
+  // Apptainer prints no digest. But its cache was empty, so the index lists only this image.
+  const char *index = file_text(formatted("%s/cache/blob/index.json", temporary));
+  const char *digest = index == NULL ? NULL : strstr(index, "sha256:");
   remove_tree(temporary);
-  const char *labels = file_text(formatted("%s/.singularity.d/labels.json", root));
-  const char *label = labels == NULL ? NULL : strstr(labels, DIGEST_LABEL);
-  const char *digest = label == NULL ? NULL : strstr(label, "sha256:");
   if (digest == NULL) fail(REASON_IMAGE, "apptainer hasn't stored the digest of %s: use a .sif file", name);
   return formatted("%.*s", (int)strcspn(digest, "\""), digest);
 }
