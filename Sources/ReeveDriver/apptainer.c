@@ -74,7 +74,7 @@ static bool lacks_command(const char *root) {
 }
 
 static int run(const char *image, char **command) {
-  if (*image == 0) fail("could-not-start", "apptainer needs an image: add --image");
+  if (*image == 0) fail(REASON_START, "apptainer needs an image: add --image");
   struct launch launch = {.image = image_open(&store, image), .has_image_variables = true};
   if (!lacks_command(launch.image.root)) words_add(&launch.image.command, RUNSCRIPT);
   char *directory = formatted("%s/%s", attempts_path(), checked_attempt(setting_required("ATTEMPT")));

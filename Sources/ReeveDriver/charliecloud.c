@@ -102,7 +102,7 @@ static void assemble_root(const struct launch *launch) {
 }
 
 static int run(const char *image, char **command) {
-  if (*image == 0) fail("could-not-start", "charliecloud needs an image: add --image");
+  if (*image == 0) fail(REASON_START, "charliecloud needs an image: add --image");
   struct launch launch = {.image = image_open(&store, image), .prepare = assemble_root};
   words_add(&launch.engine, tool_required("ch-run"));
   // ch-run adds the user to these files, but can't create them.

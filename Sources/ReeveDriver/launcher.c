@@ -169,7 +169,7 @@ static noreturn void end_like(int status) {
     _exit(128 + WTERMSIG(status));
   }
   int code = WEXITSTATUS(status);
-  if (code == EXIT_DRIVER_FAILED) failure_note("exit-code", "");
+  if (code == EXIT_DRIVER_FAILED) failure_note(REASON_EXIT_CODE, "");
   // The supervisor looks for a handler to learn that an exit with 0 may be the answer to a shutdown.
   sigset_t pending;
   if (sigpending(&pending) == 0 && sigismember(&pending, SIGTERM)) signal(SIGTERM, ignore_signal);
@@ -180,7 +180,7 @@ static noreturn void end_without_command(const char *program, int error) {
   char *message = error == ENOENT ? formatted("%s not found in the container: check the command and the image", program)
                                   : formatted("cannot start %s in the container: %s", program, strerror(error));
   dprintf(STDERR_FILENO, "%s\n", message);
-  failure_note("could-not-start", message);
+  failure_note(REASON_START, message);
   _exit(error == ENOENT ? EXIT_NOT_FOUND : EXIT_NOT_EXECUTABLE);
 }
 
@@ -188,13 +188,13 @@ static void check_mounts(void) {
   struct task_mounts mounts = setting_mounts();
   for (size_t i = 0; i < mounts.count; i++) {
     if (access(mounts.items[i].source, F_OK) == 0) continue;
-    fail("could-not-start", "cannot mount %s: %s: check the path on the node", mounts.items[i].source, strerror(errno));
+    fail(REASON_START, "cannot mount %s: %s: check the path on the node", mounts.items[i].source, strerror(errno));
   }
 }
 
 noreturn void launcher_run(struct launch launch, char **command) {
   if (*command == NULL) command = launch.image.command.items;
-  if (command == NULL) fail("could-not-start", "the image has no command: add one after --");
+  if (command == NULL) fail(REASON_START, "the image has no command: add one after --");
   check_mounts();
   int plan = write_plan(&launch, command), messages = memfd_create("messages", MFD_CLOEXEC), channel[2];
   bool has_files = messages >= 0 && socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, channel) == 0;
@@ -213,7 +213,7 @@ noreturn void launcher_run(struct launch launch, char **command) {
     case REPORT_END: end_like(end.value);
     case REPORT_NO_COMMAND: end_without_command(command[0], end.value);
     case REPORT_NO_DIRECTORY:
-      fail("could-not-start", "cannot enter %s in the container: %s", setting("DIRECTORY"), strerror(end.value));
+      fail(REASON_START, "cannot enter %s in the container: %s", setting("DIRECTORY"), strerror(end.value));
     case REPORT_NO_SETUP: fail(REASON_DRIVER, "cannot prepare the command in the container: %s", strerror(end.value));
     case REPORT_READY: break;
   }
