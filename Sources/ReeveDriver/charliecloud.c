@@ -50,7 +50,11 @@ static void enter_namespaces(bool has_network) {
   require(ioctl(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0), SIOCSIFFLAGS, &loopback) == 0, "start", "the loopback");
 }
 
+/// ch-run fails without this variable.
+static void name_user(void) { setenv("USER", "user", 0); }
+
 static int check(void) {
+  name_user();
   struct tool_result version = tool_run(WORDS("ch-run", "--version"), false);
   if (!version.has_succeeded) fail(REASON_DRIVER, "ch-run --version has failed: %s", version.message);
   enter_namespaces(true);
@@ -97,13 +101,12 @@ static void assemble_root(const struct launch *launch) {
   for (size_t i = 0; i < layout.count; i++) perform(&layout.steps[i], root);
   // ch-run mounts this directory as /tmp.
   setenv("TMPDIR", formatted("%s/tmp", root), 1);
-  // ch-run fails without the variable.
-  setenv("USER", "user", 0);
 }
 
 static int run(const char *image, char **command) {
   if (*image == 0) fail(REASON_START, "charliecloud needs an image: add --image");
   struct launch launch = {.image = image_open(&store, image), .prepare = assemble_root};
+  name_user();
   words_add(&launch.engine, tool_required("ch-run"));
   // ch-run adds the user to these files, but can't create them.
   for (char **file = WORDS("passwd", "group"); *file != NULL; file++) {

@@ -95,12 +95,6 @@ class TaskTest(unittest.TestCase):
         self.expect(job, state="completed")
         self.assertEqual(self.reeve("logs", "--stdout", job or self.job).stdout, text)
 
-    def expect_signal(self, number, job=None, **fields):
-        """Docker and Podman don't tell a signal from an exit code above 128."""
-        task = self.expect(job, **fields)
-        allowed = [(None, number)] + [(128 + number, None)] * HAS_DAEMON
-        self.assertIn((task["exitCode"], task["signal"]), allowed)
-
     def await_file(self, name="started"):
         def exists():
             return (self.work / name).exists()
@@ -164,7 +158,7 @@ class Commands(TaskTest):
 
     def test_signal(self):
         self.submit("kill -SEGV $$; sleep 100")
-        self.expect_signal(signal.SIGSEGV, state="failed")
+        self.expect(reason="signal", signal=signal.SIGSEGV)
 
     def test_missing_command(self):
         self.submit(["no-such-command"])
@@ -236,7 +230,7 @@ class Limits(TaskTest):
         self.submit("trap '' TERM; setsid sleep 1000 & " + PAUSE, "--grace", "300ms")
         self.await_file()
         self.reeve("cancel", self.job)
-        self.expect_signal(signal.SIGKILL, state="cancelled")
+        self.expect(state="cancelled", signal=signal.SIGKILL)
 
     def test_many_at_once(self):
         count = int(os.environ["CONTAINERS_AT_ONCE"])
