@@ -1,4 +1,5 @@
 package import ReeveModel
+import SwiftProtobuf
 
 extension Reeve_V1_ContainerSpec {
   package init(_ container: ContainerSpec) {
