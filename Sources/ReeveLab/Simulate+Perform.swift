@@ -23,7 +23,7 @@ extension Simulate: Verb {
   }
 
   private func options(_ seed: UInt64) -> SimulationOptions {
-    SimulationOptions(seed: seed, nodes: nodes, racks: racks, jobs: jobs, trace: isTraced)
+    SimulationOptions(seed: seed, nodes: nodes, racks: racks, jobs: jobs, trace: isTraced, hasPools: hasPools)
   }
 
   /// Runs the seeds one by one, so that the lines of each simulation stay together.
@@ -50,6 +50,10 @@ extension Simulate: Verb {
       "events: " + CoverageMark.allCases.map { "\($0.name) \(tally[$0])" }.joined(separator: ", ")
     )
     StandardOutput.line("faults: " + Fault.allCases.map { "\($0.name) \(tally[$0])" }.joined(separator: ", "))
+    guard hasPools else { return }
+    StandardOutput.line(
+      "pools: " + PoolMark.allCases.map { "\($0.name) \(tally[$0])" }.joined(separator: ", ")
+    )
   }
 
   private func measure(_ bugs: [PlantedBug]) {

@@ -266,6 +266,8 @@ extension World {
       }
     }
     faults.deadline = now + .seconds(180) + workLeft
+    // Failed orders pause their pool for minutes.
+    if options.hasPools { faults.deadline = faults.deadline + .seconds(900) }
   }
 
   /// The longest time that all tasks together could run, one after the other and three times each.
@@ -287,7 +289,7 @@ extension World {
   var isAllOver: Bool {
     master.life.isUp && master.disk.isIdle && promises.ledger.unfinishedCount == 0
       && clients.allSatisfy(\.isDone) && frameworks.allSatisfy(\.isDone)
-      && agents.allSatisfy { $0.machine.running.isEmpty && $0.machine.ends.isEmpty }
+      && agents.allSatisfy { $0.machine.running.isEmpty && $0.machine.ends.isEmpty } && arePoolsEmpty
   }
 
   mutating func findLiveness() {
@@ -296,7 +298,7 @@ extension World {
       left += client.errands.filter { !$0.isDone }.map { "unanswered: \($0.request.summary)" }
     }
     left += frameworks.filter { !$0.isDone }.map { "framework \($0.info.id) with \($0.tasks)" }
-    left += promises.ledger.unfinished
+    left += promises.ledger.unfinished + poolLeftovers
     for agent in agents {
       left += agent.machine.running.map { "\(agent.name) runs \($0.spawn.attempt) of task \($0.spawn.task)" }
       left += agent.machine.ends.map { "\(agent.name) keeps the end of \($0.attempt) of task \($0.task)" }

@@ -13,6 +13,7 @@ enum Inbound: Sendable {
   case stored([HeldData])
   case fetched(DataItem)
   case fetchFailed(DataItem, from: String)
+  indirect case providerReplied(ProviderReply)
 }
 
 /// The state that all processes have in common.

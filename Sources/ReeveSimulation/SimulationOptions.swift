@@ -14,6 +14,8 @@ package struct SimulationOptions: Sendable {
   /// small simulations.
   package var checksEachStep: Bool
   package var faults: Bool
+  /// Whether the cluster also gets machines from pools.
+  package var hasPools: Bool
   /// The number of the event before which the master dies, in addition to other faults.
   package var masterDiesBefore: Int?
   package var bug: PlantedBug?
@@ -26,6 +28,7 @@ package struct SimulationOptions: Sendable {
     trace: Bool = false,
     checksEachStep: Bool = false,
     faults: Bool = true,
+    hasPools: Bool = false,
     masterDiesBefore: Int? = nil,
     bug: PlantedBug? = nil
   ) {
@@ -36,6 +39,7 @@ package struct SimulationOptions: Sendable {
     self.trace = trace
     self.checksEachStep = checksEachStep
     self.faults = faults
+    self.hasPools = hasPools
     self.masterDiesBefore = masterDiesBefore
     self.bug = bug
   }
@@ -56,6 +60,7 @@ package struct SimulationOptions: Sendable {
     if let nodes { words += " --nodes \(nodes)" }
     if let racks { words += " --racks \(racks)" }
     if let jobs { words += " --jobs \(jobs)" }
+    if hasPools { words += " --pools" }
     return words + " --trace"
   }
 }

@@ -181,7 +181,7 @@ struct Workload: Sendable {
   }
 
   /// Lets each task write a file, and read the files of its dependencies.
-  private mutating func addData(to spec: inout JobSpec) {
+  mutating func addData(to spec: inout JobSpec) {
     guard spec.arrays.isEmpty, spec.dependencyKinds.isEmpty, spec.hasDependencies else { return }
     for entry in 0..<spec.entryCount {
       var template = spec.templates[Int(spec.taskTemplates[entry])]

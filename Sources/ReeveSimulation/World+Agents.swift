@@ -111,6 +111,7 @@ extension World {
     case .fetched(let item): agents[i].core?.handle(.fetched(item), at: time, into: &effects)
     case .fetchFailed(let item, let address):
       agents[i].core?.handle(.fetchFailed(item, from: address, "as it happens"), at: time, into: &effects)
+    case .providerReplied: break
     case .closed(let id): lost(id, i, time, &effects)
     case .heard(let id, let message):
       noteHeard(id, by: .agent(i))

@@ -144,7 +144,7 @@ extension World {
       master.sessions.removeAll { $0.session == session }
       send(.rackRefused, on: id, from: .master)
       close(id, by: .master)
-    case .provider: break
+    case .provider(let call): callProvider(call)
     case .welcomed(let session, let welcome): tell(session, .welcome(welcome))
     case .offered(let session, let offers): tell(session, .offers(offers))
     case .rescinded(let session, let offers, _): tell(session, .rescinded(offers))
@@ -181,6 +181,7 @@ extension World {
       noteHeard(id, by: .master)
       return masterEvent(message, on: id)
     case .closed(let id): return masterClosed(id)
+    case .providerReplied(let reply): return .providerReplied(reply)
     case .born, .ended, .saved, .stored, .fetched, .fetchFailed: return nil
     }
   }

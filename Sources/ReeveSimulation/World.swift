@@ -17,6 +17,7 @@ struct World {
   var agents: [AgentProcess]
   var clients: [Client]
   var frameworks: [FrameworkProcess]
+  var cloud = SimulatedCloud()
   var promises: InvariantChecks
   let trace: Trace
   var steps = 0
@@ -40,6 +41,7 @@ struct World {
     case goOn(ProcessID, life: Int)
     case death(ProcessID, life: Int)
     case heal
+    indirect case cloud(CloudHappening)
   }
 
   struct Partition: Sendable {
@@ -58,6 +60,7 @@ struct World {
     rackNames = workload.racks.count
     racks = (workload.racks + workload.racks + spares).map(SimulatedRackProcess.init)
     agents = workload.nodes.map { AgentProcess($0) }
+    if options.hasPools { cloud = workload.addPools() }
     clients = workload.clients.map(Client.init)
     frameworks = workload.makeFrameworks()
     promises = InvariantChecks(options)
@@ -142,6 +145,7 @@ struct World {
     case .death(let process, let life): if !faults.isHealed, lives(process, life) { die(process) }
     case .goOn(let process, let life): if lives(process, life) { goOn(process) }
     case .heal: heal()
+    case .cloud(let happening): happen(happening)
     }
   }
 
@@ -154,7 +158,7 @@ struct World {
     switch process {
     case .master: startMaster()
     case .rack(let i): startRack(i)
-    case .agent(let i): startAgent(i)
+    case .agent(let i): if cloud.isOn(i) { startAgent(i) }
     case .client, .framework: begin(process)
     }
   }

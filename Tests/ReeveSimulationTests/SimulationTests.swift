@@ -60,6 +60,22 @@ import Testing
     for fault in Fault.allCases { #expect(tally[fault] > seeds / 10, "\(fault.name) in \(seeds) seeds") }
   }
 
+  @Test func `every invariant holds with pools, and all faults of providers occur`() async {
+    let seeds = Self.seeds(120)
+    let summary = await simulate(seeds.map { SimulationOptions(seed: $0, nodes: 2, jobs: 6, hasPools: true) })
+    for result in summary.failures { Issue.record("\(result.command): \(result.findings)") }
+    guard !Self.isQuick else { return }
+    #expect(summary.tally[.machineStopped] > seeds.count)
+    for mark in PoolMark.allCases { #expect(summary.tally[mark] > 0, "\(mark.name) in \(seeds.count) seeds") }
+  }
+
+  @Test func `a seed with pools gives the same world each time`() {
+    for seed in 1...3 as ClosedRange<UInt64> {
+      let options = SimulationOptions(seed: seed, nodes: 2, jobs: 6, trace: true, hasPools: true)
+      #expect(simulate(options).traceHash == simulate(options).traceHash)
+    }
+  }
+
   @Test(arguments: seedsThatFailed) func `seeds that once failed pass`(_ seed: UInt64) {
     let result = simulate(SimulationOptions(seed: seed, checksEachStep: true))
     #expect(result.findings == [], "\(result.command)")

@@ -43,7 +43,7 @@ struct Form: Sendable, CustomTestStringConvertible {
   /// Views of tasks leave this field out, because they list all attempts by name.
   private static let untold = ".details.end.past"
 
-  static let all: [Form] = jobs + columns + sessions + views + journal
+  static let all: [Form] = jobs + columns + sessions + views + journal + poolCommands
 }
 
 extension Form {
@@ -143,6 +143,15 @@ extension Form {
         return try Answer(wire: wire, to: random.query(kind))
       }
     }
+
+  static let poolCommands: [Form] = (0..<3).map { (kind: Int) -> Form in
+    Form(
+      "PoolCommand \(kind)",
+      { OperatorCommand.pools($0.poolCommand(kind)) },
+      { Reeve_V1_OrderRequest($0, of: []) },
+      OperatorCommand.init(wire:)
+    )
+  }
 
   static let journal: [Form] =
     RandomValues.factKinds.map { kind in

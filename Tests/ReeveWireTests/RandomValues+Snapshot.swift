@@ -2,7 +2,7 @@ import ReeveModel
 
 extension RandomValues {
   static let snapshotPartKinds = [
-    "head", "jobs", "active", "setbacks", "awaited", "unacknowledged", "outputs", "cancellations",
+    "head", "jobs", "active", "setbacks", "awaited", "unacknowledged", "outputs", "cancellations", "pools",
   ]
 
   mutating func snapshotPart(_ kind: String) -> SnapshotPart {
@@ -13,6 +13,7 @@ extension RandomValues {
     case "setbacks": .setbacks(list { NumberedTask(task: $0.task(), value: $0.setback()) })
     case "outputs": .outputs(list { NumberedTask(task: $0.task(), value: $0.outputs()) })
     case "cancellations": .cancellations(list { $0.commandRecord() })
+    case "pools": .pools(poolSnapshot())
     case "awaited": .awaited(list { NumberedTask(task: $0.task(), value: $0.node()) })
     default:
       .unacknowledged(

@@ -2,7 +2,7 @@ import ReeveModel
 
 /// Queries, answers and journal entries. `kind` chooses the case of the enum.
 extension RandomValues {
-  static let queryKinds = 0..<9
+  static let queryKinds = 0..<10
   mutating func query(_ kind: Int) -> Query {
     switch kind {
     case 0:
@@ -33,11 +33,12 @@ extension RandomValues {
     case 5: .policy
     case 6: .overview
     case 8: .fileNeeds(list { $0.job() }, withInputs: bool())
+    case 9: .pools
     default: .explain(selector())
     }
   }
 
-  static let answerKinds = 0..<10
+  static let answerKinds = 0..<11
   mutating func answer(_ kind: Int) -> Answer {
     switch kind {
     case 0: .jobs(list { $0.jobProgress() }, next: bits(62))
@@ -58,6 +59,7 @@ extension RandomValues {
           unknown: list { $0.job() }
         )
       )
+    case 9: .pools(poolsView())
     default: .refused(refusal())
     }
   }
@@ -243,7 +245,7 @@ extension RandomValues {
     return details
   }
 
-  static let factKinds = 0..<36
+  static let factKinds = 0..<44
   mutating func fact(_ kind: Int) -> JournalEntry {
     switch kind {
     case 0: .termBegan(term())
@@ -289,6 +291,7 @@ extension RandomValues {
     case 33: .accessChanged(.dropped(list { $0.bits(64) }))
     case 34: .accessChanged(.nameBlocked(word(), bool()))
     case 35: .commanded(commandRecord())
+    case 36...43: .poolChanged(poolChange(kind - 36))
     default: .roleForgotten(word())
     }
   }

@@ -34,6 +34,8 @@ package struct Simulate: ParsableCommand, Sendable {
   package var racks: Int?
   @Option(help: ArgumentHelp("Number of jobs in each cluster (default: by the seed)", valueName: "n")) package
     var jobs: Int?
+  @Flag(name: .customLong("pools"), help: "Add pools, whose machines come late, never or twice")
+  package var hasPools = false
   @Flag(name: .customLong("trace"), help: "Print a line for each event, with its simulated time")
   package var isTraced = false
   /// Measures how many seeds the checkers need to find a planted bug, from nine different first seeds. `all`:
@@ -50,7 +52,7 @@ package struct Simulate: ParsableCommand, Sendable {
     guard count >= 1, first.addingReportingOverflow(count - 1).overflow == false else {
       throw UsageError.outOfRange("--seeds", count, use: "1 or more, so that the last seed fits into 64 bits")
     }
-    let isOfWorlds = [seed, seeds].contains { $0 != nil } || jobs != nil || isTraced
+    let isOfWorlds = [seed, seeds].contains { $0 != nil } || jobs != nil || isTraced || hasPools
     try trace.check(isOfWorlds: isOfWorlds, nodes: nodes, racks: racks)
   }
 

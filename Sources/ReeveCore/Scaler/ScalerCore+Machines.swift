@@ -90,8 +90,24 @@ extension ScalerCore {
       )
       record(.machineSet(machine), into: &effects)
     }
+    removeOrphans(of: pool, at: now.boot, into: &effects)
     if !table.machines(of: pool.name).contains(where: { $0.phase == .stopping }) {
       providers[pool.name]?.stopFailure = nil
+    }
+  }
+
+  /// Removes lost nodes of a pool whose machine came and went between two lists.
+  private mutating func removeOrphans(
+    of pool: MachinePool,
+    at now: Instant,
+    into effects: inout [ScalerEffect]
+  ) {
+    let attribute = TaskTemplate.Variable(name: MachinePool.attribute, value: pool.name)
+    let lost = timers.lost.filter { now - $0.value >= pool.joinWithin }.keys.sorted()
+    for name in lost where nodes[name]?.status.attributes.contains(attribute) == true {
+      guard !isTaken(name), !table.hasMachine(ofNode: name, in: .starting) else { continue }
+      nodes[name] = nil
+      effects.append(.remove(node: name))
     }
   }
 

@@ -75,6 +75,7 @@ struct InvariantChecks: Sendable {
       Shown(), Outboxes(), Fences(),
       Replay(interval: options.checksEachStep ? 1 : 64),
     ]
+    if options.hasPools { checkers += [MachineOrders(), Shrinking()] as [any Checker] }
   }
 
   mutating func see(_ event: SimulationEvent, at time: Instant) {

@@ -1,0 +1,197 @@
+import ReeveCore
+import ReeveModel
+
+/// An event of pools that a simulation counts. All but the first four are faults.
+package enum PoolMark: Int, Sendable, CaseIterable {
+  case machineStarted
+  case machineStopped
+  /// A new leader has repeated a `start`.
+  case startRepeated
+  /// An agent has started although the master had given up its machine.
+  case joinedTooLate
+  case noCapacity
+  case startedTooFew
+  case startedTwice
+  /// The provider did its work, but didn't answer.
+  case providerHung
+  case listFailed
+  case stopFailed
+  case listedLate
+  case bootedLate
+  case neverBooted
+  case vanished
+
+  package var name: String { "\(self)" }
+}
+
+/// The provider of all pools. It outlives the masters.
+struct SimulatedCloud: Sendable {
+  /// Machines by the index of their agent, including those that are gone.
+  var machines: [Int: CloudMachine] = [:]
+  /// The number of machines that each key has started.
+  var keys: [String: Int] = [:]
+  /// The probability of each fault while faults last.
+  var faultRate = 0.0
+  /// A pool without capacity, even after all other faults have ended. Empty: none.
+  var exhausted = ""
+
+  struct CloudMachine: Sendable {
+    var pool: String
+    var key: String
+    var listedFrom: Instant
+    var hasBooted = false
+    var isStopping = false
+    var isGone = false
+  }
+
+  /// Whether an agent can run. Agents of no pool always can.
+  func isOn(_ agent: Int) -> Bool { machines[agent].map { $0.hasBooted && !$0.isGone } ?? true }
+
+  var living: [Int] { machines.filter { !$0.value.isGone }.keys.sorted() }
+}
+
+enum CloudHappening: Sendable {
+  /// A call reaches the provider, even if its master has died meanwhile.
+  case call(ProviderCall, life: Int)
+  case reply(ProviderReply, life: Int)
+  case boot(agent: Int)
+  case vanish(agent: Int)
+  case powerOff(agent: Int)
+}
+
+// The provider of pools, and the machines that it starts.
+extension World {
+  mutating func callProvider(_ call: ProviderCall) {
+    let time = now + chance.skewedSpan(.milliseconds(1), .seconds(1))
+    queue.schedule(.cloud(.call(call, life: master.life.number)), at: time)
+  }
+
+  mutating func happen(_ happening: CloudHappening) {
+    switch happening {
+    case .call(let call, let life):
+      var (reply, delay) = (answer(call), chance.skewedSpan(.milliseconds(1), .seconds(2)))
+      if occurs(.providerHung, times: 0.3) {
+        (reply, delay) = (
+          call.reply(ProviderFailure(.failed, "no answer")), chance.span(.seconds(5), .seconds(60))
+        )
+      }
+      note(.master, 70, "calls \(call.operation) of pool \(call.pool.name): \(reply) in \(delay)")
+      queue.schedule(.cloud(.reply(reply, life: life)), at: now + delay)
+    case .reply(let reply, let life):
+      if master.life.isUp, master.life.number == life { post(.providerReplied(reply), to: .master) }
+    case .boot(let i):
+      guard let machine = cloud.machines[i], !machine.isGone else { return }
+      if master.core.state.pools.table.machine("m\(i)", of: machine.pool)?.phase == .stopping {
+        promises.tally[.joinedTooLate] += 1
+      }
+      cloud.machines[i]?.hasBooted = true
+      restart(.agent(i))
+    case .vanish(let i): vanish(i)
+    case .powerOff(let i):
+      guard cloud.machines[i]?.isGone == false else { return }
+      cloud.machines[i]?.isGone = true
+      stopNode(i, wiped: true)
+    }
+  }
+
+  /// Ends a machine without a `stop`.
+  ///
+  /// A machine with a node waits until the journal has it. Otherwise a master may never learn that the node
+  /// was of a pool, and an operator has to forget it.
+  private mutating func vanish(_ i: Int) {
+    guard let machine = cloud.machines[i], !machine.isGone else { return }
+    let isKnown =
+      master.life.isUp && master.disk.isIdle
+      && master.core.state.pools.table.machine("m\(i)", of: machine.pool) != nil
+    guard machine.hasBooted, !isKnown else { return happen(CloudHappening.powerOff(agent: i)) }
+    queue.schedule(.cloud(.vanish(agent: i)), at: now + .seconds(1))
+  }
+
+  /// Draws whether a fault occurs, and counts it. `times` scales its probability.
+  private mutating func occurs(_ fault: PoolMark, times: Double = 1) -> Bool {
+    guard !faults.isHealed, chance.chance(cloud.faultRate * times) else { return false }
+    promises.tally[fault] += 1
+    return true
+  }
+
+  private mutating func answer(_ call: ProviderCall) -> ProviderReply {
+    let pool = call.pool.name
+    switch call.operation {
+    case .list:
+      if occurs(.listFailed, times: 0.3) {
+        return call.reply(ProviderFailure(.denied, "the token has expired"))
+      }
+      let listed = cloud.living.compactMap { i -> ListedMachine? in
+        guard let machine = cloud.machines[i], machine.pool == pool, machine.listedFrom <= now else {
+          return nil
+        }
+        return ListedMachine(
+          id: "m\(i)",
+          key: machine.key,
+          node: agents[i].name,
+          isStopping: machine.isStopping
+        )
+      }
+      return .listed(pool: pool, .success(listed))
+    case .start(let count, let key):
+      if let started = cloud.keys[key] {
+        promises.tally[.startRepeated] += 1
+        return .started(pool: pool, key: key, .success(started))
+      }
+      if pool == cloud.exhausted || occurs(.noCapacity) {
+        return call.reply(ProviderFailure(.capacity, "sold out"))
+      }
+      let started = occurs(.startedTwice) ? 2 * count : occurs(.startedTooFew) ? count / 2 : count
+      cloud.keys[key] = started
+      for _ in 0..<started { startMachine(of: call.pool, key: key) }
+      return .started(pool: pool, key: key, .success(started))
+    case .stop(let ids):
+      if occurs(.stopFailed) { return call.reply(ProviderFailure(.busy, "too many requests")) }
+      for i in cloud.living where ids.contains("m\(i)") && cloud.machines[i]?.isStopping == false {
+        cloud.machines[i]?.isStopping = true
+        promises.tally[.machineStopped] += 1
+        queue.schedule(
+          .cloud(.powerOff(agent: i)),
+          at: now + chance.skewedSpan(.milliseconds(1), .seconds(15))
+        )
+      }
+      return .stopped(pool: pool, nil)
+    }
+  }
+
+  private mutating func startMachine(of pool: MachinePool, key: String) {
+    let i = agents.count
+    let node = Workload.Node(
+      name: "n\(i)",
+      label: nil,
+      total: pool.resources,
+      attributes: pool.nodeAttributes,
+      turns: false,
+      units: pool.units
+    )
+    agents.append(AgentProcess(node))
+    let hidden = occurs(.listedLate) ? chance.span(.seconds(1), .seconds(20)) : .zero
+    cloud.machines[i] = SimulatedCloud.CloudMachine(pool: pool.name, key: key, listedFrom: now + hidden)
+    promises.tally[.machineStarted] += 1
+    if occurs(.vanished) {
+      queue.schedule(.cloud(.vanish(agent: i)), at: now + chance.span(.zero, .seconds(30)))
+    }
+    guard !occurs(.neverBooted) else { return }
+    let late = occurs(.bootedLate) ? pool.joinWithin : .zero
+    queue.schedule(.cloud(.boot(agent: i)), at: now + late + chance.span(.milliseconds(100), .seconds(5)))
+  }
+
+  /// Describes the machines, orders and nodes of pools that are left. At the end, there must be none.
+  var poolLeftovers: [String] {
+    let state = master.core.state
+    let nodes = cloud.machines.keys.sorted().map { agents[$0].name }.filter {
+      state.registry.node(named: $0) != nil
+    }
+    return cloud.living.map { "machine m\($0) still exists" } + nodes.map { "node \($0) is still listed" }
+      + state.pools.table.allMachines.map { "the master has \($0)" }
+      + state.pools.table.orders.map { "\($0) is open" }
+  }
+
+  /// Whether a simulation with pools has cleaned up. Others always have.
+  var arePoolsEmpty: Bool { !options.hasPools || cloud.living.isEmpty && poolLeftovers.isEmpty }
+}

@@ -1,0 +1,103 @@
+import ReeveModel
+
+/// Pools, with their commands, changes and views. `kind` chooses the case of the enum.
+extension RandomValues {
+  private mutating func price() -> Double { Double(u32()) / 8 }
+  private mutating func phase() -> PoolMachine.MachinePhase {
+    one(of: Array(PoolMachine.MachinePhase.allCases.dropFirst(isFull ? 1 : 0)))
+  }
+
+  private mutating func machinePool() -> MachinePool {
+    var pool = MachinePool(name: word(), provider: word(), resources: resources())
+    pool.attributes = list { $0.variable() }
+    pool.units = nodeUnits()
+    pool.machinesMax = Int(u32())
+    (pool.idle, pool.finishWithin, pool.joinWithin) = (span(), span(), span())
+    pool.keepOutputs = some { $0.span() }
+    pool.hourlyPrice = some { $0.price() }
+    pool.agentArguments = list { $0.word() }
+    (pool.options, pool.packageURL, pool.packageSHA256) = (word(), word(), word())
+    return pool
+  }
+
+  private mutating func poolLimit() -> PoolLimit {
+    var limit = PoolLimit()
+    limit.machines = Int(u32())
+    limit.machineTime = some { TimeSpan(microseconds: max(1, $0.amount())) }
+    limit.since = wall()
+    return limit
+  }
+
+  private mutating func poolRecord() -> PoolRecord {
+    var record = PoolRecord(machinePool())
+    (record.isRemoved, record.machineTime, record.cost) = (bool(), span(), price())
+    return record
+  }
+
+  private mutating func machineOrder() -> MachineOrder {
+    var order = MachineOrder(key: word(), pool: word(), count: Int(u32()), ordered: wall())
+    (order.expected, order.isAccepted) = (Int(u32()), bool())
+    return order
+  }
+
+  private mutating func poolMachine() -> PoolMachine {
+    PoolMachine(pool: word(), id: word(), key: word(), node: word(), phase: phase(), since: wall())
+  }
+
+  mutating func poolCommand(_ kind: Int) -> PoolCommand {
+    switch kind {
+    case 0: .set(list { $0.machinePool() })
+    case 1: .remove(word())
+    default: .limit(machines: some { Int($0.u32()) }, machineTime: some { $0.span() })
+    }
+  }
+
+  mutating func poolChange(_ kind: Int) -> PoolChange {
+    switch kind {
+    case 0: .poolSet(poolRecord())
+    case 1: .poolDeleted(word())
+    case 2: .limitSet(poolLimit())
+    case 3: .orderSet(machineOrder())
+    case 4: .orderClosed(key: word())
+    case 5: .machineSet(poolMachine())
+    case 6: .machineGone(pool: word(), id: word(), at: wall())
+    default: .filesReleased(list { JobNumber($0.u32()) })
+    }
+  }
+
+  mutating func poolSnapshot() -> PoolSnapshot {
+    var snapshot = PoolSnapshot()
+    snapshot.pools = list { $0.poolRecord() }
+    (snapshot.limit, snapshot.machineTime) = (poolLimit(), span())
+    snapshot.orders = list { $0.machineOrder() }
+    snapshot.machines = list { $0.poolMachine() }
+    snapshot.files = list { random in
+      var files = NodeJobFiles(node: random.node())
+      files.outputs = Set(random.list { JobNumber($0.u32()) })
+      files.checkpoints = Set(random.list { JobNumber($0.u32()) })
+      return files
+    }
+    return snapshot
+  }
+
+  mutating func poolsView() -> PoolsView {
+    var view = PoolsView()
+    view.pools = list { $0.poolView() }
+    (view.limit, view.machineTime) = (poolLimit(), span())
+    return view
+  }
+
+  private mutating func poolView() -> PoolView {
+    var view = PoolView(machinePool())
+    (view.isRemoved, view.ordered, view.neverJoined) = (bool(), Int(u32()), Int(u32()))
+    view.machines = list {
+      var machine = MachineView(id: $0.word(), node: $0.word(), phase: $0.phase(), since: $0.wall())
+      machine.keptBecause = $0.word()
+      return machine
+    }
+    (view.machineTime, view.retryIn, view.sentence) = (span(), span(), word())
+    view.cost = some { $0.price() }
+    view.failure = some { ProviderFailure($0.one(of: ProviderFailure.Cause.allCases), $0.word()) }
+    return view
+  }
+}
