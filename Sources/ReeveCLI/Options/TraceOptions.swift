@@ -73,7 +73,7 @@ package struct TraceOptions: ParsableArguments, Sendable {
     }
     if !logs.isEmpty, isOfWorlds {
       throw UsageError(
-        "--seed, --seeds, --jobs and --trace can't be used with a job log",
+        "--seed, --seeds, --jobs, --pools and --trace can't be used with a job log",
         hint: "leave out these options or the log"
       )
     }

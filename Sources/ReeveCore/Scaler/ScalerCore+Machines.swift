@@ -103,9 +103,11 @@ extension ScalerCore {
     into effects: inout [ScalerEffect]
   ) {
     let attribute = TaskTemplate.Variable(name: MachinePool.attribute, value: pool.name)
-    let lost = timers.lost.filter { now - $0.value >= pool.joinWithin }.keys.sorted()
-    for name in lost where nodes[name]?.status.attributes.contains(attribute) == true {
-      guard !isTaken(name), !table.hasMachine(ofNode: name, in: .starting) else { continue }
+    let absent = timers.absent.filter { now - $0.value >= pool.joinWithin }.keys.sorted()
+    for name in absent {
+      guard let status = nodes[name]?.status, status.state == .lost, status.attributes.contains(attribute),
+        !isTaken(name), !table.hasMachine(ofNode: name, in: .starting)
+      else { continue }
       nodes[name] = nil
       effects.append(.remove(node: name))
     }
@@ -195,7 +197,7 @@ extension ScalerCore {
         stop(machine, into: &effects)
         continue
       }
-      if timers.lost[machine.node] == now { providers[pool.name]?.watch(from: now) }
+      if timers.absent[machine.node] == now { providers[pool.name]?.watch(from: now) }
       let isFree = node.attempts.isEmpty && node.keptBecause.isEmpty
       if machine.phase == .draining, !isFree || !node.isDrained {
         move(machine, to: .running, into: &effects)
@@ -213,9 +215,9 @@ extension ScalerCore {
     }
   }
 
-  /// Whether a node has been idle for the pool's time, or lost for so long that it won't return.
+  /// Whether a node has been idle for the pool's time, or absent for so long that it won't return.
   private func isOverdue(_ node: String, in pool: MachinePool, at now: Instant) -> Bool {
-    if let since = timers.lost[node], now - since >= pool.joinWithin { return true }
+    if let since = timers.absent[node], now - since >= pool.joinWithin { return true }
     // Each new node gets one interval, so that it can take a task even without any idle time.
     return timers.idle[node].map { now - $0 >= max(pool.idle, Self.interval) } ?? false
   }

@@ -160,19 +160,20 @@ package struct ScalerCore: Core {
 struct ScalerTimers: Sendable {
   /// When each open order was made or taken over, by key.
   var orders: [String: Instant] = [:]
-  /// Since when each node has been idle or lost, by name.
+  /// Since when each node has been idle, and since when it has been lost or unheard, by name.
   private(set) var idle: [String: Instant] = [:]
-  private(set) var lost: [String: Instant] = [:]
+  private(set) var absent: [String: Instant] = [:]
   /// Since when some node hasn't reported. `nil`: all have.
   private(set) var unheardSince: Instant?
 
   mutating func note(_ nodes: [ObservedNode], at now: Instant) {
-    let (wasIdle, wasLost) = (idle, lost)
-    (idle, lost) = ([:], [:])
+    let (wasIdle, wasAbsent) = (idle, absent)
+    (idle, absent) = ([:], [:])
     for node in nodes {
       let name = node.status.name
-      if node.attempts.isEmpty { idle[name] = node.wasUsed ? now : wasIdle[name] ?? now }
-      if node.status.state == .lost { lost[name] = wasLost[name] ?? now }
+      let state = node.status.state
+      if node.attempts.isEmpty, state != .unknown { idle[name] = node.wasUsed ? now : wasIdle[name] ?? now }
+      if state == .lost || state == .unknown { absent[name] = wasAbsent[name] ?? now }
     }
     unheardSince = nodes.contains { $0.status.state == .unknown } ? unheardSince ?? now : nil
   }

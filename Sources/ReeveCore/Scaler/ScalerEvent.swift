@@ -24,7 +24,7 @@ package enum ScalerEffect: Equatable, Sendable {
 
 /// The part of the master's knowledge that the scaler decides by.
 package struct ScalerObservation: Sendable {
-  /// Ready tasks within the limit of their role, the first of the queue first.
+  /// Tasks that wait at racks, and then ready tasks within the limit of their role, in queue order.
   package var demands: [MachineDemand] = []
   /// All nodes of the registry, by number.
   package var nodes: [ObservedNode] = []

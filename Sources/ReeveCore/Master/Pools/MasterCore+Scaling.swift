@@ -8,7 +8,7 @@ extension MasterCore {
     var observation = ScalerObservation()
     observation.nodes = membership.observer.observe(cluster, at: now.wall)
     noteNeededFiles(on: &observation.nodes, at: now.wall)
-    if !leadership.isDiskLow { observation.demands = machineDemands() }
+    if !leadership.isDiskLow { observation.demands = backlogDemands() + queueDemands() }
     var decided: [ScalerEffect] = []
     membership.scaler.handle(.observed(observation), at: now, into: &decided)
     membership.scaler.decide(at: now, into: &decided)
@@ -51,10 +51,24 @@ extension MasterCore {
   private static let demandsMax = 256
   private static let sampledTasks = 1_000
 
+  /// The tasks that racks haven't started yet, by template. Those that are about to start fill free room.
+  private func backlogDemands() -> [MachineDemand] {
+    var counts: [TemplateNumber: Int] = [:]
+    for (task, attempt) in cluster.state.active
+    where !attempt.hasStarted && cluster.racks[attempt.rack].isSynchronized
+      && cluster.state.awaited[task] == nil
+    {
+      counts[attempt.template, default: 0] += 1
+    }
+    return counts.sorted { $0.key < $1.key }.prefix(Self.demandsMax).compactMap { template, count in
+      let shape = cluster.state.templates[template.index].shape
+      guard shape.placement.rackAntiAffinity == nil else { return nil }
+      return MachineDemand(shape, count: count, time: cluster.state.expectedRunTime(of: template))
+    }
+  }
+
   /// The ready tasks that some pool could run, in the order of the queue.
-  ///
-  /// Tasks in the backlogs of racks don't count. A rack only has a backlog of tasks that will start soon.
-  private func machineDemands() -> [MachineDemand] {
+  private func queueDemands() -> [MachineDemand] {
     var shapes: [ShapeNumber] = []
     var sums: [ShapeNumber: (count: Int, seconds: Double)] = [:]
     for run in queue.ready.runs.sorted() {
