@@ -175,7 +175,7 @@ let package = Package(
       dependencies: [
         "ReeveJobFile",
         "ReeveModel", "ReeveCore", "ReeveRuntime", "ReeveWire", "ReeveReplication", "ReeveEtcd",
-        "ReeveGateway", "ReeveAPI", "ReeveOutput",
+        "ReeveGateway", "ReeveAPI", "ReeveOutput", "ReeveProcess",
         collections[0], log, metrics,
       ] + grpc + protobuf
         + nio,
@@ -342,7 +342,7 @@ let package = Package(
       dependencies: [
         "ReeveAPI",
         "ReeveModel", "ReeveProcess", "ReeveRuntime", "ReeveClient", "ReeveFaults", "ReeveFramework",
-        "ReeveWire", "ReeveTestSupport",
+        "ReeveWire", "ReeveTestSupport", "ReeveMaster",
         // Not imported. The programs are then compiled beside the tests, and not afterwards on one CPU.
         "ReeveCLI", "ReeveBench",
       ] + grpc + protobuf,

@@ -83,6 +83,9 @@ static const unsigned char places_js[] = {
 static const unsigned char plot_js[] = {
 #embed "Files/plot.js"
 };
+static const unsigned char pools_js[] = {
+#embed "Files/pools.js"
+};
 static const unsigned char pulse_js[] = {
 #embed "Files/pulse.js"
 };
@@ -144,6 +147,7 @@ static const struct reeve_web_file files[] = {
     FILE("picture.js", picture_js),
     FILE("places.js", places_js),
     FILE("plot.js", plot_js),
+    FILE("pools.js", pools_js),
     FILE("pulse.js", pulse_js),
     FILE("queue.js", queue_js),
     FILE("rows.js", rows_js),

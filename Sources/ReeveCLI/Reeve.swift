@@ -31,9 +31,8 @@ package struct Reeve: ParsableCommand {
       CommandGroup(
         name: "Manage the cluster",
         subcommands: [
-          Nodes.self, Racks.self, Masters.self, Policy.self, Roles.self, Frameworks.self, Offers.self,
-          Tokens.self,
-          Store.self,
+          Nodes.self, Pools.self, Racks.self, Masters.self, Policy.self, Roles.self, Frameworks.self,
+          Offers.self, Tokens.self, Store.self,
         ]
       ),
       CommandGroup(

@@ -230,6 +230,11 @@ extension ReeveClient {
     return roles
   }
 
+  @concurrent package func pools() async throws -> PoolsView {
+    guard case .pools(let view) = try await ask(.pools) else { return PoolsView() }
+    return view
+  }
+
   @concurrent package func racks() async throws -> [RackView] {
     guard case .racks(let racks) = try await ask(.racks) else { return [] }
     return racks

@@ -17,6 +17,7 @@ extension MasterRuntime {
       if explanation.code == .ended { explanation.sentence = explanation.task.sentenceOfEnd }
       explanation.task.details = nil
       return .explained(explanation)
+    case .pools(let view): return .pools(complete(view))
     default: return answer
     }
   }

@@ -36,6 +36,8 @@ final class MasterRuntime: Sendable {
   let history: FileHistory
   let commitTimes = CommitTimes()
   let recentCommands = RecentCommands()
+  /// The address of this master, and all masters. `nil`: it doesn't listen yet.
+  let entrance = LatestValue<(own: Address, group: MasterGroup)>()
   private let offers = Metric.offers.counter
   private let refused = Metric.refused.counter
   private let room: JournalCapacity
@@ -316,7 +318,7 @@ final class MasterRuntime: Sendable {
       refused.increment()
       racks[session]?.post(.refused(reason))
     case .located(let request, let location): locations.remove(request)?.give(location)
-    case .provider: break
+    case .provider(let call): callProvider(call)
     case .holdersFound(let request, let found): holders.remove(request)?.give(found)
     case .submitted(let request, let result): answer(request, result)
     case .obeyed(let request, let result): commands.remove(request)?.give(result)

@@ -128,6 +128,7 @@ private struct Ending {
     )
     // If HTTP listens on all interfaces, others can reach it at the host name of `own`.
     keeper.listens(at: own, http: http.isAnywhere ? Address(host: own.host, port: http.port) : http)
+    runtime.entrance.value = (own, cluster.masterGroup)
     log.info("listening", metadata: ["address": "\(own)", "http": "\(http)"])
     defer { group.cancelAll() }
     try await group.next()

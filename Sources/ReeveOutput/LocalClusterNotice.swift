@@ -27,8 +27,12 @@ package enum LocalClusterNotice {
     let memory = "\(Amounts.size(resources.memory)) memory"
     let disk = "\(Amounts.size(resources.disk)) disk"
     let tasks = isVirtual ? "" : stopsTasks ? " (running tasks stop, too)" : " (running tasks continue)"
-    return ["reeve: the cluster is ready: \(place) with \(cpus), \(memory), \(disk)"]
-      + (isVirtual ? [] : ["  Run a command:      reeve run -- echo hello"])
+    let size = nodes == 0 ? place : "\(place) with \(cpus), \(memory), \(disk)"
+    let first =
+      nodes == 0
+      ? "  Add machines:       reeve nodes invite, or reeve pools set"
+      : "  Run a command:      reeve run -- echo hello"
+    return ["reeve: the cluster is ready: \(size)"] + (isVirtual ? [] : [first])
       + ["  Open the web page:  reeve ui" + (page.isEmpty ? "" : " (http://\(page))")]
       + ["  Stop the cluster:   Ctrl-C\(tasks)"]
   }

@@ -18,6 +18,7 @@ DONE = {"job_id": "done"}
 DONE_TASK = {"job_id": "done", "task_id": "task"}
 WAITING = {"job_id": "waiting"}
 SELECTED = {"selectors": [WAITING]}
+POOL = {"name": "tested", "provider": "/bin/true", "resources": {"cpus": 1, "memory_bytes": 1 << 30}, "max_machines": 0}
 
 # For each method: the least rank, a request, and the error code for callers of that rank. Empty: the call succeeds.
 CALLS = {
@@ -70,6 +71,11 @@ CALLS = {
     # The owner of the job is checked first. The job isn't a framework.
     "RemoveFramework": (OWNER, {"framework_id": "done"}, "not-found"),
     "ListOffers": (VIEWER, {}, ""),
+    "ListPools": (VIEWER, {}, ""),
+    "SetPools": (OPERATOR, {"pools": [POOL]}, ""),
+    "RemovePool": (OPERATOR, {"pool": "none"}, "not-found"),
+    "GetPoolLimit": (VIEWER, {}, ""),
+    "UpdatePoolLimit": (OPERATOR, {"max_machines": 3}, ""),
     "ListMasters": (VIEWER, {}, ""),
     "PromoteMaster": (OPERATOR, {"address": "127.0.0.1:1"}, "not-found"),
     "CreateToken": (OPERATOR, {"user": "nobody"}, ""),
@@ -168,6 +174,12 @@ class AccessTests(unittest.TestCase):
                     self.assertEqual("hunter2" in str(self.clients[rank].call(name, **fields)), rank >= OWNER)
             found = self.clients[rank].ListTasks(text="hunter2")
             self.assertEqual(bool(found.get("tasks")), rank >= OWNER, rank)
+
+    def test_only_operators_see_the_options_of_pools(self):
+        secrets = {"options_json": '{"a": "hunter2"}', "package_url": "https://hunter2", "agent_arguments": ["hunter2"]}
+        self.clients[OPERATOR].SetPools(pools=[{**POOL, **secrets, "package_sha256": "0" * 64}])
+        for rank in [VIEWER, OWNER, OPERATOR]:
+            self.assertEqual(str(self.clients[rank].ListPools()).count("hunter2"), 3 if rank == OPERATOR else 0)
 
     def test_a_framework_belongs_to_its_owner(self):
         own = Session(self.clients[OWNER], framework_id="owned", failover_timeout="3000s")

@@ -9,6 +9,7 @@ INVALID = ("INVALID_ARGUMENT", "invalid")
 NOT_FOUND = ("NOT_FOUND", "not-found")
 FCFS, RANKED = {"order": "QUEUE_ORDER_FCFS"}, {"order": "QUEUE_ORDER_PRIORITY"}
 AGE = {"factor": "PRIORITY_FACTOR_AGE"}
+POOL = {"name": "spot", "provider": "/bin/true", "resources": {"cpus": 1, "memory_bytes": "1073741824"}}
 
 # A method, a wrong request, the codes, and the field.
 WRONG = [
@@ -29,6 +30,17 @@ WRONG = [
     ("MoveNodes", {"nodes": ["node-0"] * 101, "rack": "a"}, INVALID, "nodes"),
     ("RemoveNode", {}, INVALID, "node"),
     ("MoveRack", {"rack": "rack-0"}, INVALID, "address"),
+    ("SetPools", {}, INVALID, "pools"),
+    ("SetPools", {"pools": [POOL, {**POOL, "name": "A"}]}, INVALID, "pools[1].name"),
+    ("SetPools", {"pools": [{**POOL, "provider": "aws"}]}, INVALID, "pools[0].provider"),
+    ("SetPools", {"pools": [{**POOL, "provider": "/no/script"}]}, INVALID, "pools[0].provider"),
+    ("SetPools", {"pools": [{**POOL, "resources": {"cpus": 1}}]}, INVALID, "pools[0].resources.memory_bytes"),
+    ("SetPools", {"pools": [{**POOL, "join_within": "0s"}]}, INVALID, "pools[0].join_within"),
+    ("SetPools", {"pools": [{**POOL, "options_json": "[]"}]}, INVALID, "pools[0].options_json"),
+    ("SetPools", {"pools": [{**POOL, "package_url": "https://a"}]}, INVALID, "pools[0].package_sha256"),
+    ("RemovePool", {"pool": "none"}, NOT_FOUND, "pool"),
+    ("UpdatePoolLimit", {}, INVALID, "max_machines"),
+    ("UpdatePoolLimit", {"max_machine_duration": "-1s"}, INVALID, "max_machine_duration"),
     ("GetQueue", {"limit": 10_001}, INVALID, "limit"),
     ("SetPolicy", {}, INVALID, "policy"),
     ("SetPolicy", {"policy": {"backfill": True, "placement": 2}}, INVALID, "policy.order"),
@@ -172,6 +184,22 @@ class ClusterTests(unittest.TestCase):
         spread = {"placement": "PLACEMENT_RULE_SPREAD"}
         self.assertEqual(api.SetPolicy(policy=spread), {**policy, "terms": terms, **spread})
         self.assertEqual(api.SetPolicy(policy=FCFS), {**FCFS, "terms": plain, **spread})
+
+    def test_a_pool_and_the_limits_are_returned_as_they_were_set(self):
+        spec = {
+            **POOL,
+            **{"custom_resources": {"gpu": "2"}, "attributes": {"zone": "a"}, "max_machines": 0, "hourly_price": 0.5},
+            **{"idle": "1s", "finish_within": "2s", "join_within": "3s", "keep_outputs": "4s", "options_json": "{}"},
+            **{"package_url": "https://a", "package_sha256": "0" * 64, "agent_arguments": ["--private-tmp"]},
+        }
+        self.assertEqual([pool["spec"] for pool in api.SetPools(pools=[spec])["pools"]], [spec])
+        # /bin/true prints no list.
+        until(lambda: api.ListPools()["pools"][0].get("error_code") == "failed")
+        self.assertEqual(api.RemovePool(pool="spot"), {})
+        self.assertEqual(api.UpdatePoolLimit(max_machine_duration="7200s")["max_machines"], 10)
+        self.assertEqual(api.UpdatePoolLimit(max_machines=3)["max_machine_duration"], "7200s")
+        self.assertEqual(api.GetPoolLimit()["max_machines"], 3)
+        self.assertNotIn("max_machine_duration", api.UpdatePoolLimit(max_machine_duration="0s"))
 
     def test_a_role_keeps_the_settings_that_a_request_leaves_out(self):
         def update(**fields):

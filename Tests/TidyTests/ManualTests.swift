@@ -68,6 +68,11 @@ import Testing
     try expectLines(for: DependencyKind.Condition.allCases.map(\.word), on: "guides/")
   }
 
+  @Test func `every key of a pool and every error of a provider is listed`() throws {
+    let words = PoolKey.allCases.map(\.rawValue) + ProviderFailure.Cause.allCases.map(\.rawValue)
+    try expectLines(for: words, on: "reference/providers.md")
+  }
+
   @Test func `every command is listed`() throws {
     let help = SourceTree.root.appending(path: "Tests/TidyTests/Help").path
     let names = try FileManager.default.contentsOfDirectory(atPath: help).map {

@@ -3,9 +3,9 @@ import Testing
 
 @Suite("Table headers") struct TableHeaderTests {
   private static let rows: [any Row.Type] = [
-    ClusterRow.self, FrameworkRow.self, JobRow.self, MasterRow.self, NodeRow.self, OfferRow.self,
-    RackRow.self,
-    RoleRow.self, TaskFileRow.self, TaskRow.self, TokenRow.self, UserRow.self,
+    ClusterRow.self, FrameworkRow.self, JobRow.self, MachineRow.self, MasterRow.self, NodeRow.self,
+    OfferRow.self, PoolRow.self, RackRow.self, RoleRow.self, TaskFileRow.self, TaskRow.self, TokenRow.self,
+    UserRow.self,
   ]
 
   @Test func `no header appears twice in a list`() {

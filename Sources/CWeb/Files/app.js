@@ -10,7 +10,7 @@ const routes = [
   [/^\/jobs\/([^/]+)\/tasks\/([^/]+)$/, 'task'],
   [/^\/jobs\/([^/]+)$/, 'job'],
   [/^\/nodes\/([^/]+)$/, 'node'],
-  [/^\/(jobs|tasks|nodes|queue|submit)$/, null],
+  [/^\/(jobs|tasks|nodes|pools|queue|submit)$/, null],
 ];
 
 const main = document.getElementById('page');

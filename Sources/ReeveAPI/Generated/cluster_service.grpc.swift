@@ -202,6 +202,71 @@ public enum Reeve_Api_V1_ClusterService: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "ListPools" metadata.
+        public enum ListPools: Sendable {
+            /// Request type for "ListPools".
+            public typealias Input = Reeve_Api_V1_ListPoolsRequest
+            /// Response type for "ListPools".
+            public typealias Output = Reeve_Api_V1_ListPoolsResponse
+            /// Descriptor for "ListPools".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.ClusterService"),
+                method: "ListPools",
+                type: .unary
+            )
+        }
+        /// Namespace for "SetPools" metadata.
+        public enum SetPools: Sendable {
+            /// Request type for "SetPools".
+            public typealias Input = Reeve_Api_V1_SetPoolsRequest
+            /// Response type for "SetPools".
+            public typealias Output = Reeve_Api_V1_SetPoolsResponse
+            /// Descriptor for "SetPools".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.ClusterService"),
+                method: "SetPools",
+                type: .unary
+            )
+        }
+        /// Namespace for "RemovePool" metadata.
+        public enum RemovePool: Sendable {
+            /// Request type for "RemovePool".
+            public typealias Input = Reeve_Api_V1_RemovePoolRequest
+            /// Response type for "RemovePool".
+            public typealias Output = Reeve_Api_V1_RemovePoolResponse
+            /// Descriptor for "RemovePool".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.ClusterService"),
+                method: "RemovePool",
+                type: .unary
+            )
+        }
+        /// Namespace for "GetPoolLimit" metadata.
+        public enum GetPoolLimit: Sendable {
+            /// Request type for "GetPoolLimit".
+            public typealias Input = Reeve_Api_V1_GetPoolLimitRequest
+            /// Response type for "GetPoolLimit".
+            public typealias Output = Reeve_Api_V1_PoolLimit
+            /// Descriptor for "GetPoolLimit".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.ClusterService"),
+                method: "GetPoolLimit",
+                type: .unary
+            )
+        }
+        /// Namespace for "UpdatePoolLimit" metadata.
+        public enum UpdatePoolLimit: Sendable {
+            /// Request type for "UpdatePoolLimit".
+            public typealias Input = Reeve_Api_V1_UpdatePoolLimitRequest
+            /// Response type for "UpdatePoolLimit".
+            public typealias Output = Reeve_Api_V1_PoolLimit
+            /// Descriptor for "UpdatePoolLimit".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.ClusterService"),
+                method: "UpdatePoolLimit",
+                type: .unary
+            )
+        }
         /// Namespace for "ListMasters" metadata.
         public enum ListMasters: Sendable {
             /// Request type for "ListMasters".
@@ -296,6 +361,11 @@ public enum Reeve_Api_V1_ClusterService: Sendable {
             ListFrameworks.descriptor,
             RemoveFramework.descriptor,
             ListOffers.descriptor,
+            ListPools.descriptor,
+            SetPools.descriptor,
+            RemovePool.descriptor,
+            GetPoolLimit.descriptor,
+            UpdatePoolLimit.descriptor,
             ListMasters.descriptor,
             PromoteMaster.descriptor,
             CreateToken.descriptor,
@@ -323,7 +393,7 @@ extension Reeve_Api_V1_ClusterService {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Shows and changes the cluster as a whole: its load, policy, shares, masters and tokens.
+    /// > Shows and changes the cluster as a whole: its load, policy, shares, pools, masters and tokens.
     /// > 
     /// > All users can read everything except tokens. Changes need the access level `operator`, unless a method
     /// > says otherwise.
@@ -662,6 +732,126 @@ extension Reeve_Api_V1_ClusterService {
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListOffersResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
+        /// Call the "ListPools" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Lists the pools with their machines. A cluster has at most 100 pools, so there are no pages.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_ListPoolsRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ListPoolsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_ListPoolsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func listPools<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ListPoolsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ListPoolsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ListPoolsResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListPoolsResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "SetPools" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Adds pools, or replaces those with the same names, and returns them. You can safely repeat the call.
+        /// > 
+        /// > Other pools stay. A pool that has failed is retried at once. Fails with INVALID_ARGUMENT if the leader
+        /// > can't execute a provider's script.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_SetPoolsRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_SetPoolsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_SetPoolsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func setPools<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_SetPoolsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_SetPoolsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_SetPoolsResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_SetPoolsResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "RemovePool" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Removes a pool. Its machines are stopped when they are idle, and the pool is listed until they are gone.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_RemovePoolRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_RemovePoolRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_RemovePoolResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func removePool<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_RemovePoolRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_RemovePoolRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_RemovePoolResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_RemovePoolResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "GetPoolLimit" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the limits of all pools together, and their use.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_GetPoolLimitRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_GetPoolLimitRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_PoolLimit` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func getPoolLimit<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_GetPoolLimitRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_GetPoolLimitRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_PoolLimit>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_PoolLimit>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "UpdatePoolLimit" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Changes the limits of all pools together, and returns them.
+        /// > 
+        /// > Each call with `max_machine_duration` restarts the count of the time.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_UpdatePoolLimitRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_UpdatePoolLimitRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_PoolLimit` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func updatePoolLimit<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_UpdatePoolLimitRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_UpdatePoolLimitRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_PoolLimit>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_PoolLimit>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
         /// Call the "ListMasters" method.
         ///
         /// > Source IDL Documentation:
@@ -815,7 +1005,7 @@ extension Reeve_Api_V1_ClusterService {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Shows and changes the cluster as a whole: its load, policy, shares, masters and tokens.
+    /// > Shows and changes the cluster as a whole: its load, policy, shares, pools, masters and tokens.
     /// > 
     /// > All users can read everything except tokens. Changes need the access level `operator`, unless a method
     /// > says otherwise.
@@ -1309,6 +1499,181 @@ extension Reeve_Api_V1_ClusterService {
             try await self.client.unary(
                 request: request,
                 descriptor: Reeve_Api_V1_ClusterService.Method.ListOffers.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "ListPools" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Lists the pools with their machines. A cluster has at most 100 pools, so there are no pages.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_ListPoolsRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ListPoolsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_ListPoolsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func listPools<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ListPoolsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ListPoolsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ListPoolsResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListPoolsResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_ClusterService.Method.ListPools.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "SetPools" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Adds pools, or replaces those with the same names, and returns them. You can safely repeat the call.
+        /// > 
+        /// > Other pools stay. A pool that has failed is retried at once. Fails with INVALID_ARGUMENT if the leader
+        /// > can't execute a provider's script.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_SetPoolsRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_SetPoolsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_SetPoolsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func setPools<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_SetPoolsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_SetPoolsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_SetPoolsResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_SetPoolsResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_ClusterService.Method.SetPools.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "RemovePool" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Removes a pool. Its machines are stopped when they are idle, and the pool is listed until they are gone.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_RemovePoolRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_RemovePoolRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_RemovePoolResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func removePool<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_RemovePoolRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_RemovePoolRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_RemovePoolResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_RemovePoolResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_ClusterService.Method.RemovePool.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "GetPoolLimit" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the limits of all pools together, and their use.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_GetPoolLimitRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_GetPoolLimitRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_PoolLimit` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func getPoolLimit<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_GetPoolLimitRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_GetPoolLimitRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_PoolLimit>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_PoolLimit>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_ClusterService.Method.GetPoolLimit.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "UpdatePoolLimit" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Changes the limits of all pools together, and returns them.
+        /// > 
+        /// > Each call with `max_machine_duration` restarts the count of the time.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_UpdatePoolLimitRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_UpdatePoolLimitRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_PoolLimit` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func updatePoolLimit<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_UpdatePoolLimitRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_UpdatePoolLimitRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_PoolLimit>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_PoolLimit>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_ClusterService.Method.UpdatePoolLimit.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -1942,6 +2307,156 @@ extension Reeve_Api_V1_ClusterService.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_ListOffersRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_ListOffersResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListPools" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Lists the pools with their machines. A cluster has at most 100 pools, so there are no pages.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_ListPoolsRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func listPools<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_ListPoolsRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListPoolsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.listPools(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_ListPoolsRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_ListPoolsResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "SetPools" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Adds pools, or replaces those with the same names, and returns them. You can safely repeat the call.
+    /// > 
+    /// > Other pools stay. A pool that has failed is retried at once. Fails with INVALID_ARGUMENT if the leader
+    /// > can't execute a provider's script.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_SetPoolsRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func setPools<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_SetPoolsRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_SetPoolsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.setPools(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_SetPoolsRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_SetPoolsResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "RemovePool" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Removes a pool. Its machines are stopped when they are idle, and the pool is listed until they are gone.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_RemovePoolRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func removePool<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_RemovePoolRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_RemovePoolResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.removePool(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_RemovePoolRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_RemovePoolResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "GetPoolLimit" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns the limits of all pools together, and their use.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_GetPoolLimitRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func getPoolLimit<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_GetPoolLimitRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_PoolLimit>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.getPoolLimit(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_GetPoolLimitRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_PoolLimit>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "UpdatePoolLimit" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Changes the limits of all pools together, and returns them.
+    /// > 
+    /// > Each call with `max_machine_duration` restarts the count of the time.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_UpdatePoolLimitRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func updatePoolLimit<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_UpdatePoolLimitRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_PoolLimit>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.updatePoolLimit(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_UpdatePoolLimitRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_PoolLimit>(),
             options: options,
             onResponse: handleResponse
         )
@@ -2597,6 +3112,176 @@ extension Reeve_Api_V1_ClusterService.ClientProtocol {
             metadata: metadata
         )
         return try await self.listOffers(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListPools" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Lists the pools with their machines. A cluster has at most 100 pools, so there are no pages.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func listPools<Result>(
+        _ message: Reeve_Api_V1_ListPoolsRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListPoolsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_ListPoolsRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.listPools(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "SetPools" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Adds pools, or replaces those with the same names, and returns them. You can safely repeat the call.
+    /// > 
+    /// > Other pools stay. A pool that has failed is retried at once. Fails with INVALID_ARGUMENT if the leader
+    /// > can't execute a provider's script.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func setPools<Result>(
+        _ message: Reeve_Api_V1_SetPoolsRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_SetPoolsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_SetPoolsRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.setPools(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "RemovePool" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Removes a pool. Its machines are stopped when they are idle, and the pool is listed until they are gone.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func removePool<Result>(
+        _ message: Reeve_Api_V1_RemovePoolRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_RemovePoolResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_RemovePoolRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.removePool(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "GetPoolLimit" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns the limits of all pools together, and their use.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func getPoolLimit<Result>(
+        _ message: Reeve_Api_V1_GetPoolLimitRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_PoolLimit>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_GetPoolLimitRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.getPoolLimit(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "UpdatePoolLimit" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Changes the limits of all pools together, and returns them.
+    /// > 
+    /// > Each call with `max_machine_duration` restarts the count of the time.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func updatePoolLimit<Result>(
+        _ message: Reeve_Api_V1_UpdatePoolLimitRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_PoolLimit>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_UpdatePoolLimitRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.updatePoolLimit(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -17,9 +17,9 @@ struct AttributeOptions: ParsableArguments {
   /// The options for another process of this program.
   var arguments: [String] { texts.flatMap { ["--attribute", $0] } }
 
-  /// The attributes of each node, sorted by name.
-  func ofNodes(_ count: Int) throws -> [[TaskTemplate.Variable]] {
-    let attributes = try texts.map { text in
+  /// Parses values of `--attribute`, and sorts them by name.
+  static func attributes(_ texts: [String]) throws -> [TaskTemplate.Variable] {
+    try texts.map { text in
       guard let attribute = TaskTemplate.Variable(parsing: text) else {
         throw UsageError(
           "invalid attribute \(text.quoted) for --attribute",
@@ -28,6 +28,11 @@ struct AttributeOptions: ParsableArguments {
       }
       return attribute
     }.sorted { $0.name < $1.name }
+  }
+
+  /// The attributes of each node, sorted by name.
+  func ofNodes(_ count: Int) throws -> [[TaskTemplate.Variable]] {
+    let attributes = try Self.attributes(texts)
     return try (0..<count).map { node in
       let own = count > 1 ? attributes.map { $0.inTurn(node) } : attributes
       try own.validateAttributes(field: "--attribute")

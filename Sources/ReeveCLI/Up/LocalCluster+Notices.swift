@@ -13,12 +13,10 @@ extension LocalCluster {
       var notice = WaitNotice()
       var seen: Set<String> = []
       while !roles.isEnding {
-        let up =
-          (try? await client.nodes())?.filter {
-            $0.status.state == .up && $0.status.name.hasPrefix("node-")
-          } ?? []
+        let all = try? await client.nodes()
+        let up = all?.filter { $0.status.state == .up && $0.status.name.hasPrefix("node-") } ?? []
         seen.formUnion(up.lazy.map(\.status.name))
-        if seen.count >= nodes {
+        if all != nil, seen.count >= nodes {
           // With a certificate, the page is at a host name that only `reeve ui` shows.
           let page = masterOptions.contains("--http-cert") ? nil : try? await client.masters().first?.http
           greet(up, page: page ?? "")
@@ -56,7 +54,7 @@ extension LocalCluster {
         isRoot: geteuid() == 0
       ) + LocalClusterNotice.unhealthy(up)
     StandardError.write(lines.joined(separator: "\n") + "\n")
-    if geteuid() != 0, virtual == nil { StandardError.write(LocalClusterNotice.oneAccount + "\n") }
+    if geteuid() != 0, !localNodes.isEmpty { StandardError.write(LocalClusterNotice.oneAccount + "\n") }
   }
 
   /// Prints the variables of the cluster.

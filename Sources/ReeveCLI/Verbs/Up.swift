@@ -14,6 +14,7 @@ struct Up: Verb {
       Examples:
         reeve up                 Start a cluster with one node
         reeve up --nodes 4       Divide this machine into four nodes
+        reeve up --nodes 0       Run tasks only on other machines
         reeve up --virtual 1000  Simulate 1,000 nodes
 
       Ctrl-C stops the cluster. Running tasks continue, and the next `reeve up` with the same data \
@@ -107,6 +108,7 @@ struct Up: Verb {
     if virtual.count != nil, let name = ofRealNodes.first {
       throw UsageError.conflict(name, "--virtual", hint: "leave out \(name): virtual nodes run no processes")
     }
+    if nodes == 0 { return try rejectOptionsOfNodes(besides: ofRealNodes) }
     guard (racks...VirtualOptions.most).contains(nodeCount) else {
       throw UsageError.outOfRange(
         virtual.count == nil ? "--nodes" : "--virtual",
@@ -114,6 +116,15 @@ struct Up: Verb {
         use: "\(racks) to \(VirtualOptions.most), because each rack needs a node"
       )
     }
+  }
+
+  private func rejectOptionsOfNodes(besides others: [String]) throws {
+    let given = [
+      ("--racks", racks > 1), ("--cpus", cpus != nil), ("--memory", memory != nil),
+      ("--attribute", !attributes.texts.isEmpty), ("--resource", !units.texts.isEmpty),
+    ]
+    guard let name = (given.filter(\.1).map(\.0) + others).first else { return }
+    throw UsageError.conflict(name, "--nodes 0", hint: "leave out \(name): it only applies to local nodes")
   }
 
   private var nodeCount: Int { virtual.count ?? nodes ?? 1 }
@@ -151,6 +162,7 @@ struct Up: Verb {
   }
 
   private func share(of directory: DataDirectory) throws -> Resources {
+    guard nodeCount > 0 else { return .zero }
     let machine = try discoverMachine(data: directory.path)
     let share = Resources(
       cpuMillis: cpus ?? max(1_000, machine.cpuMillis / Int64(nodeCount)),

@@ -9,7 +9,7 @@ struct Routes: Sendable {
 
   var endpoints: [Endpoint] {
     overviewEndpoints + jobEndpoints + pictureEndpoints + taskEndpoints + logEndpoints + clusterEndpoints
-      + orderEndpoints
+      + poolEndpoints + orderEndpoints
       + [eventsEndpoint, callerEndpoint]
   }
 

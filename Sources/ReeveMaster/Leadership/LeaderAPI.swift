@@ -43,6 +43,9 @@ struct LeaderAPI: ClusterAPI {
   func order(_ command: OperatorCommand, _ what: [TaskSelector], by user: String) async throws(Refusal) -> Int
   {
     try command.checkRecord()
+    if case .pools(.set(let pools)) = command {
+      for (i, pool) in pools.enumerated() { try ScriptProvider.check(pool, at: "pools[\(i)].") }
+    }
     let count = try await runtime.ask(runtime.commands) { .ordered($0, command, what, by: user) }.value.get()
     if command == .deleteFiles { try await runtime.deleteFiles(of: what.map { JobID($0.job) }) }
     return count

@@ -28,6 +28,15 @@ struct MasterGroup: Sendable {
     }
   }
 
+  /// The addresses at which other machines reach the masters, the leader first.
+  func reachableAddresses() async throws(Refusal) -> [Address] {
+    let known = await masters.compactMap { try? Address(parsing: $0.address) }.filter { $0.port != 0 }
+    guard !known.isEmpty else {
+      throw Refusal(.unavailable, "the master hasn't published its address yet", hint: "try again")
+    }
+    return known.map(\.reachable)
+  }
+
   /// Transfers the leadership to a standby. An empty address: to the one that is least behind.
   /// - Returns: The address of the next leader.
   func promote(_ address: String) async throws(Refusal) -> String {

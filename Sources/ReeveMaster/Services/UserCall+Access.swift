@@ -10,7 +10,7 @@ extension UserCall {
   {
     try TaskName.validate(user.user, of: "user", field: "user")
     let record = try Self.record(.user(user), lifetime: lifetime, field: field)
-    let addresses = try await addresses()
+    let addresses = try await masters.reachableAddresses()
     let object = "\(CredentialRecord.text(ofID: record.id)) user=\(user.user) access=\(user.access.rawValue)"
     try await change(.create(record), "create-token", object: object)
     let token = UserToken(id: record.id, caller: user, expires: record.expires.wholeSeconds)
@@ -22,7 +22,7 @@ extension UserCall {
     -> (CredentialRecord, Invitation)
   {
     let record = try Self.record(.invitation(usesLeft: count), lifetime: lifetime, field: field)
-    let addresses = try await addresses()
+    let addresses = try await masters.reachableAddresses()
     try await change(
       .create(record),
       "invite",
@@ -52,15 +52,6 @@ extension UserCall {
     try CredentialRecord.validate(lifetime: lifetime, field: field)
     let expires = WallTime(microseconds: WallTime.machine.microseconds + lifetime.microseconds)
     return CredentialRecord(id: CredentialRecord.randomID(), purpose, expires: expires)
-  }
-
-  /// The addresses at which other machines reach the masters, the leader first.
-  private func addresses() async throws(Refusal) -> [Address] {
-    let known = await masters.masters.compactMap { try? Address(parsing: $0.address) }.filter { $0.port != 0 }
-    guard !known.isEmpty else {
-      throw Refusal(.unavailable, "the master hasn't published its address yet", hint: "try again")
-    }
-    return known.map(\.reachable)
   }
 }
 

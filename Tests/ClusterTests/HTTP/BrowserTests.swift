@@ -30,6 +30,12 @@ extension ClusterTests {
           "sleep",
           "600"
         )
+        _ = try await cluster.reeve(
+          [
+            "pools", "set", "spot", "--provider", "/bin/false", "--cpus", "1", "--memory", "1GiB", "--price",
+            "1",
+          ]
+        )
         let used = try await browse(cluster, "browser.py")
         #expect(used.status == 0, "\(used.stdout)\(used.stderr)")
         let job = try #require(used.stdout.split(separator: "\n").last.map(String.init))

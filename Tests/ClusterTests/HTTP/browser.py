@@ -122,7 +122,7 @@ def main(link, folder):
         browser.wait("the graph is drawn", "document.querySelector('.graph canvas')")
         time.sleep(1)
         browser.picture("job")
-        for page in ["jobs", "tasks", "queue", "nodes", "nodes/node-0", "jobs/graph/tasks/first", ""]:
+        for page in ["jobs", "tasks", "queue", "nodes", "pools", "nodes/node-0", "jobs/graph/tasks/first", ""]:
             driver.get(f"{base}/{page}")
             browser.wait(f"/{page} is there", "document.querySelector('main').innerText.length > 20")
             time.sleep(0.5)
@@ -130,6 +130,9 @@ def main(link, folder):
             check_narrow_screens(browser)
 
         check_job_page(browser, base)
+        driver.get(base + "/pools")
+        browser.see("0 of 10 machines in use")
+        browser.see("`list` exited with code 1")
 
         log = [line["message"] for line in driver.get_log("browser") if line["level"] == "SEVERE"]
         # Before the login, and the mistake in the form.

@@ -57,7 +57,7 @@ final class TemporaryCluster: Sendable {
     let directory = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
     let options =
       [virtual == nil ? "--nodes" : "--virtual", "\(nodes)", "--racks", "\(racks)"]
-      + ["--cpus", "\(cpus)", "--memory", "4GiB"] + (virtual ?? [])
+      + (nodes == 0 ? [] : ["--cpus", "\(cpus)", "--memory", "4GiB"]) + (virtual ?? [])
     let cluster = TemporaryCluster(directory: directory, options: options)
     var failure: (any Error)?
     do { try await body(cluster) } catch { failure = error }
@@ -66,8 +66,12 @@ final class TemporaryCluster: Sendable {
     let left = await withCheckedContinuation { continuation in
       DispatchQueue.global().async { continuation.resume(returning: cluster.endAll()) }
     }
-    for node in (try? FileManager.default.contentsOfDirectory(atPath: "\(cluster.data)/agent")) ?? [] {
-      removeControlGroups(of: "\(cluster.data)/agent/\(node)")
+    func entries(of path: String) -> [String] {
+      ((try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []).map { "\(path)/\($0)" }
+    }
+    // The manual's pool keeps its nodes in `work/machines`.
+    for data in [cluster.data] + entries(of: "\(directory)/work/machines") {
+      for node in entries(of: "\(data)/agent") { removeControlGroups(of: node) }
     }
     if left.isEmpty { try? FileManager.default.removeItem(atPath: directory) }
     if let failure { throw failure }

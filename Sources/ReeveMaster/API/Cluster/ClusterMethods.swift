@@ -9,7 +9,7 @@ import SwiftProtobuf
 enum ClusterMethods {
   typealias Method = Reeve_Api_V1_ClusterService.Method
 
-  static let all = status + sharing + access
+  static let all = status + sharing + pools + access
 
   private static let status: [PublicMethod] = [
     .unary(Method.GetVersion.descriptor, .view) { (_: Reeve_Api_V1_GetVersionRequest, _) in

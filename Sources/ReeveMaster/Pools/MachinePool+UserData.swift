@@ -1,0 +1,64 @@
+package import ReeveModel
+import ReeveOutput
+
+extension MachinePool {
+  /// The shell script that makes a new Linux machine a node of this pool.
+  ///
+  /// The invitation reaches the agent in a variable, because all users of a machine can read command lines.
+  package func userData(invitation: String) -> String {
+    """
+    #!/bin/sh
+    # Starts the Reeve agent of a machine of the pool \(name). Arguments are passed on to the agent.
+    set -eu
+    data=${REEVE_DATA:-/var/lib/reeve-agent}
+    name=${REEVE_NODE_NAME:-$(uname -n | cut -d . -f 1)}
+    mkdir -p "$data"
+    \(packageURL.isEmpty ? "reeve=reeve" : download)
+    export REEVE_JOIN=\(invitation.shellWord)
+    exec "$reeve" agent --name "$name" --data "$data" \(agentOptions.map(\.shellWord).joined(separator: " ")) "$@"
+
+    """
+  }
+
+  /// It tries several times, because the network of a new machine may not be ready.
+  private var download: String {
+    """
+    url=\(packageURL.shellWord)
+    download() {
+      if command -v curl >/dev/null; then curl -fsSL --connect-timeout 20 -o "$1" -- "$url"
+      else wget -q -T 20 -O "$1" -- "$url"; fi
+    }
+    for pause in 1 2 4 8 16 none; do
+      if download "$data/package.tar.gz"; then break; fi
+      if [ $pause = none ]; then echo "reeve: can't download the package with curl or wget" >&2; exit 1; fi
+      sleep $pause
+    done
+    sum=$(sha256sum <"$data/package.tar.gz" | cut -d ' ' -f 1)
+    if [ "$sum" != \(packageSHA256.lowercased().shellWord) ]; then
+      echo "reeve: the package has the SHA-256 $sum, which isn't that of the pool" >&2
+      exit 1
+    fi
+    mkdir -p "$data/package"
+    tar -xzf "$data/package.tar.gz" -C "$data/package" --strip-components 1
+    rm "$data/package.tar.gz"
+    reeve=$data/package/bin/reeve
+    """
+  }
+
+  /// The node offers exactly the resources for which its machine was ordered.
+  private var agentOptions: [String] {
+    var words = ["--cpus", Amounts.cpus(resources.cpuMillis), "--memory", "\(resources.memory)B"]
+    if resources.disk > 0 { words += ["--disk", "\(resources.disk)B"] }
+    for unit in units {
+      // Tasks find their GPUs by IDs.
+      let needsIDs = unit.name == "gpu" && unit.ids.isEmpty && unit.count > 0
+      words += ["--resource", needsIDs ? "gpu=[0-\(unit.count - 1)]" : unit.text]
+    }
+    // An agent must not claim drivers that it hasn't found.
+    let detected = [ContainerSpec.driverAttribute, ContainerSpec.imagesAttribute]
+    for attribute in nodeAttributes where !detected.contains(attribute.name) {
+      words += ["--attribute", "\(attribute.name)=\(attribute.value)"]
+    }
+    return words + agentArguments
+  }
+}
