@@ -36,7 +36,7 @@ struct Dependencies: Checker {
           guard edge.targets.contains(number) || edge.whole == ledger.tasks[number - 1].job else {
             return false
           }
-          return edge.condition == .succeeded
+          return edge.condition == .succeeded && (edge.whole == nil || reason != .notNeeded)
             || edge.condition == .failed && reason == .notNeeded && edge.targets == [number]
         }
         guard isLost else { continue }

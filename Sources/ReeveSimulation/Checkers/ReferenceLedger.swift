@@ -116,6 +116,8 @@ struct ReferenceLedger: Sendable {
     let (states, areOver) = states(of: edge)
     guard areOver else { return false }
     return switch edge.condition {
+    case .succeeded where edge.whole != nil && states.contains(.succeeded):
+      states.allSatisfy { $0 == .succeeded || $0 == .skipped }
     case .succeeded: states.allSatisfy { $0 == .succeeded }
     case .failed: states.contains(.failed)
     case .ended: true
@@ -124,8 +126,9 @@ struct ReferenceLedger: Sendable {
 
   func isUnmeetable(_ edge: Edge) -> Bool {
     let (states, areOver) = states(of: edge)
+    if areOver { return !isMet(edge) }
     return edge.condition == .succeeded
-      ? states.contains { $0.isTerminal && $0 != .succeeded } : areOver && !isMet(edge)
+      && states.contains { $0 == .failed || $0 == .cancelled || $0 == .skipped && edge.whole == nil }
   }
 
   /// The tasks that depend on a task or on its whole job.

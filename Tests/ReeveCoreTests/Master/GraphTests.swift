@@ -158,6 +158,66 @@ import Testing
     #expect(master.core.violations().isEmpty && master.replayed == master.core.state)
   }
 
+  /// Task 1 and a handler for its failure. With `count` 2, task 2 is independent of both.
+  private static func withHandler(count: Int = 1) -> JobSpec {
+    var spec = JobSpec.of(count, id: "first")
+    spec.append(name: "alarm", template: 0, arguments: [], after: [])
+    spec.appendDependency(0, DependencyKind(.failed))
+    return spec
+  }
+
+  private static func job(_ id: String, after job: JobID) -> JobSpec {
+    var spec = JobSpec.of(1, id: id)
+    spec.externalDependencies = [ExternalDependency(entry: 0, job: job)]
+    return spec
+  }
+
+  @Test(arguments: [1, 2])
+  mutating func `a job that completes without its failure handler meets a dependency`(_ count: Int) {
+    begin(Self.withHandler(count: count))
+    master.submit(Self.job("next", after: "first"))
+    for task in 1...count {
+      #expect(master.state(count + 2) == .blocked)
+      end(task)
+    }
+    #expect(master.state(count + 1) == .skipped && master.state(count + 2) == .assigned)
+    master.submit(Self.job("late", after: "first"))
+    #expect(master.state(count + 3) == .assigned)
+    #expect(master.core.violations().isEmpty && master.replayed == master.core.state)
+  }
+
+  @Test mutating func `a job that fails after its handler was skipped fails its dependents`() {
+    begin(Self.withHandler(count: 2))
+    master.submit(Self.job("next", after: "first"))
+    end(1)
+    end(2, .exitCode)
+    #expect(master.state(4) == .failed && master.reason(4) == .dependencyFailed)
+  }
+
+  @Test mutating func `a job whose tasks were all skipped skips its dependents`() {
+    begin(.of(1, id: "first"))
+    var alarm = Self.job("alarm", after: "first")
+    alarm.externalDependencies[0].kind = DependencyKind(.failed)
+    master.submit(alarm)
+    master.submit(Self.job("next", after: "alarm"))
+    end(1)
+    master.submit(Self.job("late", after: "alarm"))
+    #expect((2...4).map { master.state($0) } == [.skipped, .skipped, .skipped])
+    #expect(master.core.violations().isEmpty && master.replayed == master.core.state)
+  }
+
+  @Test mutating func `an old journal that skips the dependent of a completed job is replayed`() {
+    begin(Self.withHandler(), room: 1)
+    var next = Self.job("next", after: "first")
+    next.isHeld = true
+    master.submit(next)
+    end(1)
+    #expect(master.state(3) == .queued)
+    let old = JournalEntry.calledOff([TaskRange(first: TaskNumber(3), count: 1)], .notNeeded, at: .none)
+    master = MasterStory(after: master.entries + [old])
+    #expect(master.state(3) == .skipped && master.core.violations().isEmpty)
+  }
+
   @Test mutating func `a skipped task can run in the next round`() {
     var spec = JobSpec.of(1)
     spec.append(name: "alarm", template: 0, arguments: [], after: [])

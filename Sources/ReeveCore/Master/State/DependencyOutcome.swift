@@ -2,7 +2,7 @@ import ReeveModel
 
 /// Counts results of tasks that an edge waits for, and decides if it's met.
 ///
-/// The same rules apply to one task, an array and a whole job.
+/// The same rules apply to one task, an array and a whole job, except for `excuseSkipped`.
 struct DependencyOutcome: Equatable, Sendable {
   private var succeeded = 0
   private var failed = 0
@@ -29,6 +29,13 @@ struct DependencyOutcome: Equatable, Sendable {
     case .skipped: skipped += change
     case .blocked, .queued, .assigned, .running: break
     }
+  }
+
+  /// Stops counting tasks that weren't needed, such as failure handlers, because their job still completes.
+  ///
+  /// They count if the job is over and none of its tasks has succeeded, because then it hasn't completed.
+  mutating func excuseSkipped(isOver: Bool) {
+    if succeeded > 0 || !isOver { skipped = 0 }
   }
 
   /// Whether the condition is met. Only valid when all tasks have ended.

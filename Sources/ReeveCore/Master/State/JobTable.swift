@@ -178,6 +178,7 @@ extension JobTable {
   func outcomes(of head: JobNumber) -> DependencyOutcome {
     var outcomes = DependencyOutcome(counts(of: head))
     if let open = openJobs[head], open.isStopped { outcomes.count(.cancelled, 1) }
+    outcomes.excuseSkipped(isOver: isOver(head))
     return outcomes
   }
 

@@ -130,7 +130,9 @@ struct DependencyCascade {
     _ lost: Lost,
     in state: ClusterState
   ) -> FailureReason {
-    lost.reason == .none
+    // A job can complete without a task that isn't needed. The next cascade decides when the job is over.
+    if target.isWhole, lost.reason == .notNeeded { return .none }
+    return lost.reason == .none
       ? state.verdict(condition, by: target)
       : DependencyOutcome(lost.reason.outcome).verdict(condition, isOver: target.count == 1)
   }
