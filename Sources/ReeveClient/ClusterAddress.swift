@@ -24,9 +24,9 @@ package struct ClusterAddress: Sendable {
   /// Finds the cluster of this user. The first of these sources counts:
   ///
   /// 1. `REEVE_TOKEN_FILE`, with a login or the cluster's token.
-  /// 2. The stored login that `REEVE_CLUSTER` names, unless the name is `local`.
+  /// 2. The stored login or the configured cluster that `REEVE_CLUSTER` names, unless the name is `local`.
   /// 3. Inside a task, the login socket of its node.
-  /// 4. The default login, unless `REEVE_DATA` or `REEVE_CLUSTER` is set.
+  /// 4. The default cluster, unless `REEVE_DATA` or `REEVE_CLUSTER` is set.
   /// 5. The data directory: its token, or else its login socket.
   /// 6. The login socket of the system's service, if no cluster is up in the default data directory.
   ///
@@ -37,14 +37,15 @@ package struct ClusterAddress: Sendable {
   ) throws(Refusal) -> ClusterAddress {
     if let path = environment("REEVE_TOKEN_FILE") { return try read(file: path, environment) }
     let named = environment("REEVE_CLUSTER")
-    if let named, named != localName {
-      return try read(file: try loginFile(of: named, environment: environment), environment)
-    }
+    if let named, named != localName { return try find(named: named, environment) }
     if let path = environment("REEVE_LOGIN_SOCKET") { return try read(socket: path, environment) }
     let data = dataDirectory(environment: environment)
     if environment("REEVE_DATA") == nil {
       let installed = loginFile(environment: environment)
       if named == nil, exists(installed) { return try read(file: installed, environment) }
+      if named == nil, let name = defaultName(environment: environment) {
+        return try find(named: name, environment)
+      }
       let service = "\(LoginSocket.serviceDirectory)/\(LoginSocket.name)"
       if !exists("\(data)/address"), exists(service) { return try read(socket: service, environment) }
     }
@@ -56,6 +57,30 @@ package struct ClusterAddress: Sendable {
     // A missing cluster is reported before a missing token.
     _ = try findMasters(environment: environment)
     return try read(file: "\(data)/token", environment)
+  }
+
+  /// Uses the stored login with a name, or else the cluster in the configuration file.
+  private static func find(named name: String, _ environment: (String) -> String?) throws(Refusal)
+    -> ClusterAddress
+  {
+    if !exists("\(clustersDirectory(environment: environment))/\(name)"),
+      let configured = try ClusterConfiguration(environment: environment)[name]
+    {
+      var cluster = try find { configured.variable($0, in: environment) }
+      cluster.advice = "start the cluster \(name), or correct it in ~/.config/reeve/config.yaml"
+      return cluster
+    }
+    return try read(file: try loginFile(of: name, environment: environment), environment)
+  }
+
+  /// The name in the link to the default cluster. For a configured cluster, the link's target doesn't exist.
+  /// - Returns: `nil` if commands use the cluster on this machine.
+  package static func defaultName(environment: (String) -> String? = ClusterAddress.variable) -> String? {
+    var target = [CChar](repeating: 0, count: Int(PATH_MAX))
+    let count = readlink(loginFile(environment: environment), &target, target.count)
+    guard count > 0 else { return nil }
+    let path = String(decoding: target[..<count].map(UInt8.init(bitPattern:)), as: UTF8.self)
+    return path.split(separator: "/").last.map(String.init)
   }
 
   private static func exists(_ path: String) -> Bool { access(path, F_OK) == 0 }

@@ -31,7 +31,7 @@ API_PROTOS = $(API) google/protobuf/duration google/protobuf/timestamp
 API_C = $(API_PROTOS:%=$(GENERATED)/%.pb-c.c)
 PB_H = $(PB_C:.c=.h) $(API_C:.c=.h)
 
-SOURCES = client cluster connection incoming inside job_calls login news offers outbox requests session slices stream tasks unix_socket
+SOURCES = client cluster configuration connection incoming inside job_calls login news offers outbox requests session slices stream tasks unix_socket
 
 all: $(BUILD)/libreeve.a $(BUILD)/libreeve.so
 

@@ -5,12 +5,14 @@
 #include <fcntl.h>
 #include <grpc/support/alloc.h>
 #include <grpc/support/string_util.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "configuration.h"
 #include "login.h"
 #include "reeve.h"
 
@@ -210,14 +212,81 @@ static int use_socket(struct cluster *cluster, const char *path, const char *add
   return take_login(cluster, &login, addresses, why, why_size);
 }
 
-/// Uses the installed login, the service of this machine, or the data directory.
+/// Uses a token file without a login, with the addresses in the file `address` next to it.
+static int use_token_with_address_file(struct cluster *cluster, const char *token, char *why, size_t why_size) {
+  char *path = NULL;
+  gpr_asprintf(&path, "%.*saddress", (int)(strrchr(token, '/') - token) + 1, token);
+  struct stat status;
+  char *addresses = read_text(path, &status);
+  int result = REEVE_UNAVAILABLE;
+  if (addresses != NULL) {
+    result = use_file(cluster, token, addresses, why, why_size);
+  } else {
+    snprintf(why, why_size, "no cluster found: \"%s\" doesn't exist; start it, or set its address in config.yaml", path);
+  }
+  gpr_free(addresses);
+  gpr_free(path);
+  return result;
+}
+
+/// Uses a cluster of the configuration file.
+static int use_configured(struct cluster *cluster, const struct configured_cluster *found, const char *addresses, char *why,
+                          size_t why_size) {
+  if (addresses == NULL) addresses = variable("REEVE_ADDRESS") != NULL ? variable("REEVE_ADDRESS") : found->address;
+  char *token = gpr_strdup(found->token_file), *login_socket = NULL;
+  if (found->data != NULL) {
+    gpr_asprintf(&token, "%s/token", found->data);
+    gpr_asprintf(&login_socket, "%s/login.sock", found->data);
+  }
+  struct stat status;
+  char *text = read_text(token, &status);
+  int result;
+  if (text == NULL && login_socket != NULL && can_access(login_socket, F_OK)) {
+    result = use_socket(cluster, login_socket, addresses, why, why_size);
+  } else if (addresses != NULL || text == NULL || login_is_one(text)) {
+    result = use_file(cluster, token, addresses, why, why_size);
+  } else {
+    result = use_token_with_address_file(cluster, token, why, why_size);
+  }
+  gpr_free(text);
+  gpr_free(token);
+  gpr_free(login_socket);
+  return result;
+}
+
+/// Uses the login that `reeve login` has stored under a name, or else the cluster in the configuration file.
+static int use_named(struct cluster *cluster, const char *name, const char *addresses, char *why, size_t why_size) {
+  char *installed = installed_login_path(), *path = NULL, *configuration = NULL;
+  int directory_length = (int)(strlen(installed) - strlen("login")), result;
+  gpr_asprintf(&path, "%.*sclusters/%s", directory_length, installed, name);
+  gpr_asprintf(&configuration, "%.*sconfig.yaml", directory_length, installed);
+  if (*name != '.' && strchr(name, '/') == NULL && can_access(path, F_OK)) {
+    result = use_file(cluster, path, addresses, why, why_size);
+  } else {
+    struct configured_cluster found;
+    result = configuration_find(&found, configuration, name, variable("HOME") == NULL ? "" : variable("HOME"), why, why_size);
+    if (result == 0) result = use_configured(cluster, &found, addresses, why, why_size);
+    configuration_free(&found);
+  }
+  gpr_free(installed);
+  gpr_free(path);
+  gpr_free(configuration);
+  return result;
+}
+
+/// Uses the default cluster, the service of this machine, or the data directory.
 static int use_defaults(struct cluster *cluster, const char *addresses, char *why, size_t why_size) {
   char *installed = installed_login_path(), *address = path_in_data_directory("address");
   char *token = path_in_data_directory("token"), *login_socket = path_in_data_directory("login.sock");
   bool is_chosen = variable("REEVE_DATA") != NULL;
+  bool wants_default = !is_chosen && variable("REEVE_CLUSTER") == NULL;
+  char target[PATH_MAX] = "";
   int result;
-  if (!is_chosen && variable("REEVE_CLUSTER") == NULL && can_access(installed, F_OK)) {
+  if (wants_default && can_access(installed, F_OK)) {
     result = use_file(cluster, installed, addresses, why, why_size);
+  } else if (wants_default && readlink(installed, target, sizeof target - 1) > 0) {
+    // If the default is a cluster of the configuration file, the link has only its name.
+    result = use_named(cluster, basename(target), addresses, why, why_size);
   } else if (!is_chosen && !can_access(address, F_OK) && can_access(SERVICE_SOCKET, F_OK)) {
     result = use_socket(cluster, SERVICE_SOCKET, addresses, why, why_size);
   } else if (can_access(token, R_OK)) {
@@ -234,21 +303,6 @@ static int use_defaults(struct cluster *cluster, const char *addresses, char *wh
   gpr_free(address);
   gpr_free(token);
   gpr_free(login_socket);
-  return result;
-}
-
-/// Uses the login that `reeve login` has stored under a name.
-static int use_named(struct cluster *cluster, const char *name, const char *addresses, char *why, size_t why_size) {
-  char *installed = installed_login_path(), *path = NULL;
-  gpr_asprintf(&path, "%.*sclusters/%s", (int)(strlen(installed) - strlen("login")), installed, name);
-  int result = REEVE_UNAVAILABLE;
-  if (*name != '.' && strchr(name, '/') == NULL && can_access(path, F_OK)) {
-    result = use_file(cluster, path, addresses, why, why_size);
-  } else {
-    snprintf(why, why_size, "REEVE_CLUSTER: cluster \"%s\" not found; list your clusters with `reeve clusters`", name);
-  }
-  gpr_free(installed);
-  gpr_free(path);
   return result;
 }
 

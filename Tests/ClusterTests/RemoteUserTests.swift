@@ -85,6 +85,50 @@ extension ClusterTests.ParallelTests {
       }
     }
 
+    @Test func `the configuration file names clusters`() async throws {
+      try await TemporaryCluster.run(nodes: 1) { cluster in
+        let ended = try await cluster.shell(
+          """
+          unset REEVE_ADDRESS REEVE_TOKEN_FILE REEVE_DATA
+          mkdir -p ~/.config/reeve; file=~/.config/reeve/config.yaml
+          cat > $file <<YAML
+          # My clusters
+          clusters:
+            lab:
+              address: "\(cluster.address)"  # fixed
+              tokenFile: \(cluster.token)
+
+            test:
+              data: ~/data
+            gone:
+              data: /nowhere
+          YAML
+          reeve submit --cluster lab --id mine --hold -q -- true
+          REEVE_CLUSTER=test reeve ps -o name
+          reeve clusters use lab; reeve ps -o name; reeve clusters -o name | xargs
+          reeve ps --cluster gone; echo $?
+          reeve logout lab; echo $?
+          sed -i s/lab:/renamed:/ $file; reeve ps; echo $?
+          echo '    adress: a:1' >> $file; reeve clusters 2>&1 | sed 's/.*yaml, //'
+          """
+        )
+        let expected = """
+          mine
+          mine
+          the default cluster is now lab
+          mine
+          local lab test gone
+          6
+          2
+          4
+          line 11: unknown key "adress"
+          hint: did you mean "address"?
+
+          """
+        #expect(ended.stdout == expected, "\(ended.stderr)")
+      }
+    }
+
     @Test func `a truncated, expired or foreign login isn't installed`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         func login(of token: Token, expires: Int64) throws -> String {

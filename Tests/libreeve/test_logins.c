@@ -140,6 +140,26 @@ static void each_source_of_credentials_takes_precedence_over_the_later_ones(void
   end(&s);
 }
 
+static void the_configuration_file_names_clusters(void) {
+  struct story s;
+  begin(&s);
+  CHECK(system("mkdir -p .config/reeve && ln -s clusters/lab .config/reeve/login") == 0);
+  write_login(&s, "lab.login", "of-lab");
+  write_file(&s, "address", s.master.address);
+  write_file(
+      &s, ".config/reeve/config.yaml",
+      "# Mine\nclusters:\n  lab:\n    tokenFile: '~/lab.login' # new\n\n  test:\n    data: ~/\n  typo:\n    adress: a:1\n");
+  expect_login(&s, "of-lab");
+  setenv("REEVE_CLUSTER", "test", 1);
+  expect_login(&s, "0123456789abcdef");
+  setenv("REEVE_CLUSTER", "typo", 1);
+  expect_no_login(&s, REEVE_INVALID, "line 9");
+  setenv("REEVE_CLUSTER", "data", 1);
+  expect_no_login(&s, REEVE_UNAVAILABLE, "not found");
+  unsetenv("REEVE_CLUSTER");
+  end(&s);
+}
+
 static void the_address_variable_replaces_the_addresses_of_a_login_and_the_user_is_empty(void) {
   struct story s;
   begin(&s);
@@ -277,6 +297,7 @@ static void a_node_on_the_port_of_the_master_gets_no_token(void) { expect_distru
 
 void run_login_tests(void) {
   RUN(each_source_of_credentials_takes_precedence_over_the_later_ones);
+  RUN(the_configuration_file_names_clusters);
   RUN(the_address_variable_replaces_the_addresses_of_a_login_and_the_user_is_empty);
   RUN(each_connection_gets_a_new_token_from_a_socket_with_a_long_path);
   RUN(a_session_outlasts_a_login_socket_that_is_away);

@@ -5,7 +5,8 @@ import ReeveRuntime
 
 /// The named clusters of this user.
 ///
-/// Each one is a login file in `~/.config/reeve/clusters`. `~/.config/reeve/login` links to the default.
+/// Each one is a login file in `~/.config/reeve/clusters`. `~/.config/reeve/login` links to the default. The
+/// default can also be a cluster of `ClusterConfiguration`.
 struct LoginStore {
   private let link = ClusterAddress.loginFile()
   private let directory = ClusterAddress.clustersDirectory()
@@ -35,10 +36,7 @@ struct LoginStore {
   }
 
   /// `nil`: commands use the cluster on this machine.
-  var defaultName: String? {
-    let target = try? FileManager.default.destinationOfSymbolicLink(atPath: link)
-    return target.map { TaskOptions.lastPart(of: $0) }
-  }
+  var defaultName: String? { ClusterAddress.defaultName() }
 
   func path(of name: String) -> String { "\(directory)/\(name)" }
 
@@ -48,19 +46,22 @@ struct LoginStore {
 
   /// Stores a login in place of any other with this name.
   func store(_ login: ClusterLogin, as name: String) throws {
+    try Self.checkNotConfigured(name, hint: "choose another name with --name")
     try makeDirectory(directory)
     // Names never start with a dot, so the temporary files can't replace another login.
     try writeWhole(login.text, to: path(of: ".\(name)"))
     guard rename(path(of: ".\(name)"), path(of: name)) == 0 else { throw Self.unchangeable(path(of: name)) }
   }
 
-  /// Makes a stored cluster the default. `nil`: the cluster on this machine.
+  /// Makes a stored or configured cluster the default. `nil`: the cluster on this machine.
   func setDefault(_ name: String?) throws {
     guard let name else {
       guard unlink(link) == 0 || errno == ENOENT else { throw Self.unchangeable(link) }
       return
     }
-    _ = try ClusterAddress.loginFile(of: name)
+    if try names.contains(name) || ClusterConfiguration()[name] == nil {
+      _ = try ClusterAddress.loginFile(of: name)
+    }
     // Other commands must never find the link missing, or they would use another cluster.
     let temporary = "\(link).\(getpid())"
     guard symlink("clusters/\(name)", temporary) == 0, rename(temporary, link) == 0 else {
@@ -69,11 +70,18 @@ struct LoginStore {
   }
 
   func remove(_ name: String) throws {
+    if !names.contains(name) { try Self.checkNotConfigured(name, hint: "remove it from that file") }
     let isDefault = defaultName == name
     // The file of the default may be missing, if it was deleted by hand.
     let path = isDefault ? path(of: name) : try ClusterAddress.loginFile(of: name)
     guard unlink(path) == 0 || errno == ENOENT else { throw Self.unchangeable(path) }
     if isDefault { try setDefault(nil) }
+  }
+
+  private static func checkNotConfigured(_ name: String, hint: String) throws {
+    let configuration = try ClusterConfiguration()
+    guard configuration[name] != nil else { return }
+    throw UsageError("cluster \(name.quoted) is defined in \(configuration.path)", hint: hint)
   }
 
   private static func read(_ path: String) throws -> ClusterLogin {

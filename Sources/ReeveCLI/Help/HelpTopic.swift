@@ -52,7 +52,7 @@ struct HelpTopic: Sendable {
       ("REEVE_JOIN", "Default of `reeve agent --join`"),
       ("REEVE_STORE", "Default of --store"),
       ("REEVE_SPAWN", "Default of `reeve agent --supervisor`"),
-      ("XDG_CONFIG_HOME", "Replaces ~/.config, where logins are stored"),
+      ("XDG_CONFIG_HOME", "Replaces ~/.config, with logins and config.yaml"),
       ("XDG_STATE_HOME", "Replaces ~/.local/state"),
       ("NO_COLOR", "Turns colours off"),
     ],

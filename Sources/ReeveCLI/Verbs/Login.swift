@@ -142,11 +142,19 @@ struct Clusters: ParsableCommand {
     abstract: "List your clusters, or choose the default",
     discussion: """
       Examples:
-        reeve clusters           List the clusters that you have logged in to
+        reeve clusters           List your clusters
         reeve clusters use prod  Make prod the default
         reeve ps --cluster test  Use another cluster for one command
 
-      The name `local` stands for the cluster on this machine.
+      The name `local` stands for the cluster on this machine. `reeve login` adds a cluster. You can also name \
+      clusters in ~/.config/reeve/config.yaml:
+
+        clusters:
+          lab:
+            address: 10.0.0.1:7070
+            tokenFile: ~/lab/token
+          test:
+            data: ~/test-cluster
       """,
     subcommands: [ListClusters.self, UseCluster.self],
     defaultSubcommand: ListClusters.self
@@ -156,7 +164,7 @@ struct Clusters: ParsableCommand {
 struct ListClusters: Verb {
   static let configuration = CommandConfiguration(
     commandName: "list",
-    abstract: "List the clusters that you have logged in to"
+    abstract: "List your stored logins and configured clusters"
   )
 
   @OptionGroup var list: ListOptions
@@ -181,10 +189,27 @@ struct ListClusters: Verb {
       }
       rows.append(row)
     }
+    rows += try configuredRows(besides: store.names, default: chosen)
     let output = ListOutput<ClusterRow>(list.format)
     output.page(rows)
     output.end()
     return ExitStatus.done
+  }
+
+  private func configuredRows(besides logins: [String], default chosen: String?) throws -> [ClusterRow] {
+    let configuration = try ClusterConfiguration()
+    return configuration.clusters.compactMap { cluster in
+      guard !logins.contains(cluster.name) else {
+        StandardError.notice(
+          "a stored login hides the cluster \(cluster.name) in \(configuration.path)",
+          hint: "rename it there, or run `reeve logout \(cluster.name)`"
+        )
+        return nil
+      }
+      var row = ClusterRow(name: cluster.name, isDefault: cluster.name == chosen)
+      row.addresses = (cluster.address ?? "").split { $0 == "," || $0 == " " }.map(String.init)
+      return row
+    }
   }
 }
 

@@ -71,6 +71,34 @@ def test_the_name_of_a_cluster_takes_precedence_over_all_variables(tmp_path: Pat
             Cluster.find(environment, name=name)
 
 
+def test_the_configuration_file_names_clusters(tmp_path: Path) -> None:
+    write_private(tmp_path / "data/token", "0123456789abcdef.file")
+    write_private(tmp_path / "data/ca.pem", authority().certificate)
+    write_private(tmp_path / "data/address", "data:1")
+    text = """# My clusters
+clusters:
+  lab:
+    address: "lab:1"  # through the tunnel
+    tokenFile: ~/data/token
+
+  test:
+    data: ~/data
+  typo:
+    adress: a:1
+  empty:
+"""
+    write_private(tmp_path / ".config/reeve/config.yaml", text)
+    environment = {"HOME": str(tmp_path)}
+    assert Cluster.find(environment, name="lab").addresses == ["lab:1"]
+    assert Cluster.find({**environment, "REEVE_CLUSTER": "test", "REEVE_DATA": "/nowhere"}).addresses == ["data:1"]
+    assert Cluster.find({**environment, "REEVE_CLUSTER": "lab", "REEVE_ADDRESS": "b:1"}).addresses == ["b:1"]
+    (tmp_path / ".config/reeve/login").symlink_to("clusters/lab")
+    assert Cluster.find(environment).addresses == ["lab:1"]
+    for name, problem in (("typo", "line 10"), ("empty", "either tokenFile or data"), ("data", "not found")):
+        with pytest.raises(ReeveError, match=problem):
+            Cluster.find(environment, name=name)
+
+
 def test_the_certificate_is_next_to_the_token_after_resolving_links(tmp_path: Path) -> None:
     (tmp_path / "link").symlink_to(write_private(tmp_path / "data/token", TOKEN))
     environment = {"REEVE_ADDRESS": "a:1", "REEVE_TOKEN_FILE": str(tmp_path / "link")}

@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from .configuration import configured_variables
 from .errors import ReeveError
 from .login import Login, certificate, is_login, is_token
 
@@ -38,7 +39,7 @@ class Cluster:
         1. `REEVE_TOKEN_FILE`: a login, or the cluster's `token` with `ca.pem` next to it.
         2. `REEVE_CLUSTER`: a name from `reeve clusters`. The name `local` only skips step 4.
         3. Inside a task: the agent, at `REEVE_LOGIN_SOCKET`.
-        4. Without `REEVE_DATA`: the default login from `reeve login`.
+        4. Without `REEVE_DATA`: the default of `reeve clusters`.
         5. Without `REEVE_DATA`, and if the data directory has no `address`: the service on this machine.
         6. The data directory: its `token` if you can read it, else its `login.sock`.
 
@@ -49,19 +50,23 @@ class Cluster:
         `not-found` for an unknown name.
         """
         if name is not None:
-            if name != _LOCAL:
-                return _from_file(_named_login(name, environment), {})
             environment = {**environment, "REEVE_CLUSTER": name, "REEVE_ADDRESS": "", "REEVE_TOKEN_FILE": ""}
+            if name != _LOCAL:
+                return _from_name(name, environment)
         if named := environment.get("REEVE_TOKEN_FILE"):
             return _from_file(Path(named), environment)
         if (name := environment.get("REEVE_CLUSTER")) and name != _LOCAL:
-            return _from_file(_named_login(name, environment), environment)
+            return _from_name(name, environment)
         if named := environment.get("REEVE_LOGIN_SOCKET"):
             return _from_socket(Path(named), environment)
         data = _data_directory(environment)
         if not environment.get("REEVE_DATA"):
-            if name != _LOCAL and os.path.exists(installed := _installed_login(environment)):
+            installed = _installed_login(environment)
+            if name != _LOCAL and os.path.exists(installed):
                 return _from_file(installed, environment)
+            # If the default is a cluster of `config.yaml`, the link has only its name.
+            if name != _LOCAL and os.path.islink(installed):
+                return _from_name(installed.readlink().name, environment)
             if not os.path.exists(data / "address") and os.path.exists(SERVICE_SOCKET):
                 return _from_socket(SERVICE_SOCKET, environment)
         if not os.access(data / "token", os.R_OK, effective_ids=True):
@@ -111,11 +116,16 @@ def _installed_login(environment: Mapping[str, str]) -> Path:
     return Path(environment.get("XDG_CONFIG_HOME") or f"{environment.get('HOME', '')}/.config", "reeve/login")
 
 
-def _named_login(name: str, environment: Mapping[str, str]) -> Path:
-    path = _installed_login(environment).with_name("clusters") / name
-    if "/" in name or name.startswith(".") or not os.path.isfile(path):
+def _from_name(name: str, environment: Mapping[str, str]) -> Cluster:
+    directory = _installed_login(environment).parent
+    if "/" not in name and not name.startswith(".") and os.path.isfile(path := directory / "clusters" / name):
+        return _from_file(path, environment)
+    variables = configured_variables(name, directory / "config.yaml", environment.get("HOME", ""))
+    if variables is None:
         raise ReeveError("not-found", f'cluster "{name}" not found', hint="list your clusters with `reeve clusters`")
-    return path
+    if address := environment.get("REEVE_ADDRESS"):
+        variables["REEVE_ADDRESS"] = address
+    return Cluster.find(variables)
 
 
 def _data_directory(environment: Mapping[str, str]) -> Path:
