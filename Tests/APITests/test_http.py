@@ -98,6 +98,11 @@ class HTTPTests(unittest.TestCase):
         self.assertEqual(self.failure("POST", "/v1/jobs", "[]")[:2], (400, "invalid"))
         self.assertEqual(self.failure("GET", "/v1/jobs/wrong")[:2], (404, "not-found"))
 
+    def test_the_error_for_yaml_says_where_a_job_file_goes(self):
+        for status, headers in [(400, {}), (415, {"Content_Type": "application/yaml"})]:
+            self.assertEqual(self.failure("POST", "/v1/jobs", "tasks:\n- command: ls\n", **headers)[0], status)
+            self.assertIn('"jobFile"', self.error["hint"])
+
     def test_no_part_of_a_request_is_ignored(self):
         cancel = ("POST", "/v1/jobs/held:cancel")
         self.assertEqual(self.failure(*cancel, {"jobId": "done"}), (400, "invalid", "job_id"))

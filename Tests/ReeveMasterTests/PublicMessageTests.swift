@@ -129,6 +129,10 @@ import Testing
     #expect(
       problem(PageTokens(listing: [1], cluster: ClusterID(value: 2)), token).contains("another cluster")
     )
+    #expect(
+      try tokens.text(of: tokens.token(after: "n-1 é\t", at: Self.time(10)), at: Self.time(10)) == "n-1 é\t"
+    )
+    #expect(problem(tokens, tokens.token(after: "n-1", at: Self.time(10))).contains("invalid"))
     // The core would overflow with this number.
     #expect(
       problem(tokens, tokens.token(for: ListPosition(number: .max), at: Self.time(10))).contains("invalid")

@@ -158,7 +158,7 @@ public nonisolated struct Reeve_Api_V1_ListRolesRequest: Sendable {
   /// The most roles to return. Larger values than 10,000 mean 10,000. Default: 1,000.
   public var pageSize: Int32 = 0
 
-  /// The `next_page_token` of the previous page. Empty: the first page.
+  /// The `next_page_token` of the previous page. It is valid for 24 hours. Empty: the first page.
   public var pageToken: String = String()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -265,7 +265,7 @@ public nonisolated struct Reeve_Api_V1_ListUsersRequest: Sendable {
   /// The most users to return. Larger values than 10,000 mean 10,000. Default: 1,000.
   public var pageSize: Int32 = 0
 
-  /// The `next_page_token` of the previous page. Empty: the first page.
+  /// The `next_page_token` of the previous page. It is valid for 24 hours. Empty: the first page.
   public var pageToken: String = String()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -299,7 +299,7 @@ public nonisolated struct Reeve_Api_V1_ListFrameworksRequest: Sendable {
   /// The most frameworks to return. Larger values than 10,000 mean 10,000. Default: 1,000.
   public var pageSize: Int32 = 0
 
-  /// The `next_page_token` of the previous page. Empty: the first page.
+  /// The `next_page_token` of the previous page. It is valid for 24 hours. Empty: the first page.
   public var pageToken: String = String()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -361,7 +361,7 @@ public nonisolated struct Reeve_Api_V1_ListOffersRequest: Sendable {
   /// The most offers to return. Larger values than 10,000 mean 10,000. Default: 1,000.
   public var pageSize: Int32 = 0
 
-  /// The `next_page_token` of the previous page. Empty: the first page.
+  /// The `next_page_token` of the previous page. It is valid for 24 hours. Empty: the first page.
   public var pageToken: String = String()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -559,7 +559,7 @@ public nonisolated struct Reeve_Api_V1_ListTokensRequest: Sendable {
   /// The most tokens to return. Larger values than 10,000 mean 10,000. Default: 1,000.
   public var pageSize: Int32 = 0
 
-  /// The `next_page_token` of the previous page. Empty: the first page.
+  /// The `next_page_token` of the previous page. It is valid for 24 hours. Empty: the first page.
   public var pageToken: String = String()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()

@@ -45,8 +45,8 @@ public nonisolated struct Reeve_Api_V1_CreateJobRequest: Sendable {
   public var jobID: String = String()
 
   /// A unique text of at most 128 bytes, such as a UUID. If you repeat the call with it, you get the job of the first
-  /// call, also after a restart of the master. This applies to jobs without a chosen ID. A chosen ID identifies the
-  /// job by itself, so a call with another ID creates another job. Default: each call without an ID creates a job.
+  /// call, also after a restart of the master. With another spec or another `job_id`, you get ALREADY_EXISTS.
+  /// Default: each call without a `job_id` creates a job.
   public var requestID: String = String()
 
   /// Only with `job_file`: the directory and variables that tasks take over, as with `reeve submit`. Default: none.

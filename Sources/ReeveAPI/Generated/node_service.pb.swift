@@ -425,7 +425,8 @@ public nonisolated struct Reeve_Api_V1_ListNodesRequest: Sendable {
   /// The most nodes to return. Larger values than 10,000 mean 10,000. Default: 1,000.
   public var pageSize: Int32 = 0
 
-  /// The `next_page_token` of the previous page. Keep the filters and `order_by`. Empty: the first page.
+  /// The `next_page_token` of the previous page. It is valid for 24 hours, and only with the same filters and
+  /// `order_by`. Empty: the first page.
   public var pageToken: String = String()
 
   /// "name" (default) or "name desc". Numbers in names count by value: "node-9" comes before "node-10".
@@ -627,7 +628,7 @@ public nonisolated struct Reeve_Api_V1_ListRacksRequest: Sendable {
   /// The most racks to return. Larger values than 10,000 mean 10,000. Default: 1,000.
   public var pageSize: Int32 = 0
 
-  /// The `next_page_token` of the previous page. Empty: the first page.
+  /// The `next_page_token` of the previous page. It is valid for 24 hours. Empty: the first page.
   public var pageToken: String = String()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()

@@ -114,8 +114,8 @@ public nonisolated struct Reeve_Api_V1_ListTasksRequest: Sendable {
   /// Only tasks that have this label, or whose job has it. Write it as "key=value".
   public var label: String = String()
 
-  /// Only tasks whose "JOB/TASK" or command contains this text. The case of ASCII letters is ignored. Private commands
-  /// of other users aren't searched. It can't be combined with `task_id`.
+  /// Only tasks whose "JOB/TASK" or command contains this text. The case of ASCII letters is ignored.
+  /// Private commands of other users aren't searched. This filter can't be combined with `task_id`.
   public var text: String = String()
 
   /// Only tasks that were submitted at this time or later.

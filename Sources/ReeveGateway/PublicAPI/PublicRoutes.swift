@@ -114,7 +114,7 @@ struct PublicRoutes: RouterMiddleware {
     guard !match.route.body.isEmpty else {
       throw Refusal(.invalid, "\(match.method.name) takes no body", hint: "use query parameters")
     }
-    try Self.checkType(of: request)
+    try Self.checkType(of: request, hint: binding.formatHint)
     let most = match.handler.action == .submit ? messageBytesMax : Self.smallBodyMax
     let pass = min(length, most) > Self.smallBodyMax ? await cluster.admitLargeJob() : nil
     defer { pass?.release() }
@@ -141,7 +141,7 @@ struct PublicRoutes: RouterMiddleware {
     }.filter { $0.name != RequestAuthenticator.keyParameter }
   }
 
-  private static func checkType(of request: Request) throws(APIFailure) {
+  private static func checkType(of request: Request, hint: String) throws(APIFailure) {
     // The second type is the default of curl.
     let types = ["application/json", "application/x-www-form-urlencoded"]
     let type = request.headers[.contentType]?.lowercased() ?? types[0]
@@ -151,7 +151,7 @@ struct PublicRoutes: RouterMiddleware {
       .invalid,
       field: isCompressed ? "Content-Encoding" : "Content-Type",
       isCompressed ? "the body is compressed" : "unsupported type \(type.quoted)",
-      hint: "send application/json without compression"
+      hint: isCompressed ? "send application/json without compression" : hint
     )
     throw APIFailure(refusal, status: .unsupportedMediaType)
   }

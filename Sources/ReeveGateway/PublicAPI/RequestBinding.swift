@@ -37,6 +37,22 @@ struct RequestBinding: Sendable {
     return fields(of: schema.message(type.protoMessageName), in: [])
   }
 
+  /// The next step for a body that isn't JSON.
+  var formatHint: String {
+    schema.message(type.protoMessageName).field(named: "job_file") == nil
+      ? "send application/json"
+      : "send application/json; a job file in YAML goes into the text field \"jobFile\""
+  }
+
+  private func parse(_ body: [UInt8]) throws(Refusal) -> Document {
+    do { return try JSONParser.parse(body) } catch {
+      var refusal = error
+      let isObject = body.first { $0 > UInt8(ascii: " ") } == UInt8(ascii: "{")
+      if !isObject || refusal.hint.isEmpty { refusal.hint = formatHint }
+      throw refusal
+    }
+  }
+
   /// The fields that lead to a variable of the path.
   func fields(to variable: String) -> [FieldSchema] {
     var parent = type.protoMessageName
@@ -59,7 +75,7 @@ struct RequestBinding: Sendable {
     -> [UInt8]
   {
     var request: [UInt8] = []
-    let json = body.isEmpty ? nil : try JSONParser.parse(body)
+    let json = body.isEmpty ? nil : try parse(body)
     if json != nil {
       let whole = route.body == "*" ? body : Array("{\"\(route.body)\":".utf8) + body + Array("}".utf8)
       request = try schema.transcode(whole, as: type)

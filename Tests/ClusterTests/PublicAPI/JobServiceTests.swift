@@ -175,6 +175,9 @@ extension ClusterTests.ParallelTests {
       await JobAPI.expect(.alreadyExists, "request_id") {
         try await api.create("'requestId': 'r 1', 'spec': {'tasks': [\(second)]}")
       }
+      await JobAPI.expect(.alreadyExists, "request_id") {
+        try await api.create("'jobId': 'again', \(request)")
+      }
       try await JobAPI.run(cluster, as: .other) { other in
         #expect(try await other.create(request).jobID != id)
         #expect(try await other.task("array", "t.0").details.redacted)

@@ -62,6 +62,15 @@ import Testing
     #expect(master.core.state.jobs.jobs.count == 1)
   }
 
+  @Test mutating func `a key can't create a second job with another ID`() {
+    #expect(id("a", key: "k") == "a")
+    #expect(id("b", key: "k") == nil)
+    #expect(id(key: "k") == "a")
+    #expect(id(key: "n") == "1")
+    #expect(id("c", key: "n") == nil)
+    #expect(master.core.state.jobs.jobs.count == 2)
+  }
+
   @Test mutating func `the next leader continues to number, and knows the keys`() throws {
     _ = id(key: "a")
     _ = id(key: "b")

@@ -144,7 +144,7 @@ private struct TargetFinder {
       .unknownDependency,
       field: "tasks[\(external.entry)].after",
       "job \(id.text.quoted) not found",
-      hint: "submit that job first, or list all jobs with `reeve ps --all`"
+      hint: jobs.arrayHint(for: id.text) ?? "submit that job first, or list all jobs with `reeve ps --all`"
     )
   }
 

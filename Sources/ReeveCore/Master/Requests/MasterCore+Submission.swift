@@ -23,10 +23,18 @@ extension MasterCore {
 
   /// Gives a job without a chosen ID its number. A repeated call gets the number of the first one.
   private func withID(_ spec: JobSpec) throws(Refusal) -> JobSpec {
-    guard spec.id.text.isEmpty else { return spec }
+    let known = cluster.state.jobs.ids.job(withKey: spec.key).map { cluster.state.jobs[$0].spec.id }
+    guard spec.id.text.isEmpty else {
+      guard let known, known != spec.id, spec.addition.isEmpty else { return spec }
+      throw Refusal(
+        .conflict,
+        field: "key",
+        "the key was already used for job \(known.text.quoted)",
+        hint: "use a new key for each job"
+      )
+    }
     var spec = spec
-    let known = cluster.state.jobs.ids.job(withKey: spec.key)
-    spec.id = known.map { cluster.state.jobs[$0].spec.id } ?? cluster.state.jobs.ids.next
+    spec.id = known ?? cluster.state.jobs.ids.next
     // The user can only mean an earlier job. Otherwise the job would wait for itself.
     if let external = spec.externalDependencies.first(where: { $0.job == spec.id }) {
       throw Refusal(
@@ -162,7 +170,7 @@ extension MasterCore {
       .notFound,
       field: "job",
       "job \(id.quoted) not found",
-      hint: "list all jobs with `reeve ps --all`"
+      hint: cluster.state.jobs.arrayHint(for: id) ?? "list all jobs with `reeve ps --all`"
     )
   }
 
@@ -216,5 +224,15 @@ extension MasterCore {
     var refusal = nodes.neverFits(shape, field: field)
     refusal?.message += ", and no pool has such machines"
     return refusal
+  }
+}
+
+extension JobTable {
+  /// The hint for Slurm's name of an array task, such as `12_3`. `nil`: the ID isn't one of an existing job.
+  func arrayHint(for id: String) -> String? {
+    guard let separator = id.lastIndex(of: "_"), let index = UInt32(id[separator...].dropFirst()),
+      self[JobID(String(id[..<separator]))] != nil
+    else { return nil }
+    return "for a task of an array, write \(id[..<separator]).\(index)"
   }
 }

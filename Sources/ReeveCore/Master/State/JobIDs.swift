@@ -3,14 +3,14 @@ package import ReeveModel
 /// Finds jobs by their ID, and assigns numbers to jobs without a chosen ID.
 package struct JobIDs: Equatable, Sendable {
   private var numbers: [JobID: JobNumber] = [:]
-  /// Jobs with an assigned ID, by the key of their submission.
+  /// Jobs by the key of their submission.
   private var keyed: [String: JobNumber] = [:]
   /// The last number that was assigned as an ID. No number is assigned twice, even if its job is deleted.
   package private(set) var last: UInt64 = 0
 
   package subscript(id: JobID) -> JobNumber? { numbers[id] }
 
-  /// Finds the job that was submitted with a key and without an ID.
+  /// Finds the job that was submitted with a key.
   package func job(withKey key: String) -> JobNumber? { key.isEmpty ? nil : keyed[key] }
 
   /// The ID for the next job without a chosen one.
@@ -22,8 +22,8 @@ package struct JobIDs: Equatable, Sendable {
   /// - Returns: `false` if another job has the same ID.
   mutating func append(_ spec: JobSpec, _ number: JobNumber) -> Bool {
     let isNew = numbers.updateValue(number, forKey: spec.id) == nil
-    guard spec.id.isNumber else { return isNew }
     if !spec.key.isEmpty { keyed[spec.key] = number }
+    guard spec.id.isNumber else { return isNew }
     // Older versions let users choose such IDs, so the next numbers may be taken.
     if spec.id == next { repeat { last += 1 } while numbers[next] != nil }
     return isNew

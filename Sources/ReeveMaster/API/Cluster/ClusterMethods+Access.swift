@@ -50,7 +50,7 @@ extension ClusterMethods {
   private static func listTokens(_ request: Reeve_Api_V1_ListTokensRequest, _ call: UserCall) async throws
     -> Reeve_Api_V1_ListTokensResponse
   {
-    let pager = try NamePager("tokens", size: request.pageSize, token: request.pageToken)
+    let pager = try NamePager("tokens", size: request.pageSize, token: request.pageToken, for: call)
     let page = pager.page(of: try await call.tokens()) { String($0.id) }
     return .with { ($0.tokens, $0.nextPageToken) = (page.items.map { Reeve_Api_V1_Token($0) }, page.next) }
   }

@@ -22,7 +22,7 @@ extension ClusterMethods {
   private static func listRoles(_ request: Reeve_Api_V1_ListRolesRequest, _ call: UserCall) async throws
     -> Reeve_Api_V1_ListRolesResponse
   {
-    let pager = try NamePager("roles", size: request.pageSize, token: request.pageToken)
+    let pager = try NamePager("roles", size: request.pageSize, token: request.pageToken, for: call)
     let page = pager.page(of: try await roles(call), name: \.role.name)
     return .with { ($0.roles, $0.nextPageToken) = (page.items.map { Reeve_Api_V1_Role($0) }, page.next) }
   }
@@ -53,7 +53,7 @@ extension ClusterMethods {
   private static func listUsers(_ request: Reeve_Api_V1_ListUsersRequest, _ call: UserCall) async throws
     -> Reeve_Api_V1_ListUsersResponse
   {
-    let pager = try NamePager("users", size: request.pageSize, token: request.pageToken)
+    let pager = try NamePager("users", size: request.pageSize, token: request.pageToken, for: call)
     let users = try await call.fetch(.users) { if case .users(let users) = $0 { users } else { nil } }
     let page = pager.page(of: users, name: \.name)
     return .with { ($0.users, $0.nextPageToken) = (page.items.map { Reeve_Api_V1_User($0) }, page.next) }
@@ -63,7 +63,7 @@ extension ClusterMethods {
     async throws
     -> Reeve_Api_V1_ListFrameworksResponse
   {
-    let pager = try NamePager("frameworks", size: request.pageSize, token: request.pageToken)
+    let pager = try NamePager("frameworks", size: request.pageSize, token: request.pageToken, for: call)
     let all = try await call.fetch(.frameworks) { if case .frameworks(let all) = $0 { all } else { nil } }
     let page = pager.page(of: all, name: \.info.id.text)
     return .with {
@@ -83,7 +83,7 @@ extension ClusterMethods {
   private static func listOffers(_ request: Reeve_Api_V1_ListOffersRequest, _ call: UserCall) async throws
     -> Reeve_Api_V1_ListOffersResponse
   {
-    let pager = try NamePager("offers", size: request.pageSize, token: request.pageToken)
+    let pager = try NamePager("offers", size: request.pageSize, token: request.pageToken, for: call)
     let offers = try await call.fetch(.offers) { if case .offers(let offers) = $0 { offers } else { nil } }
     let page = pager.page(of: offers) { String($0.id.rawValue) }
     return .with {

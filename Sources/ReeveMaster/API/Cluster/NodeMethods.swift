@@ -55,7 +55,7 @@ enum NodeMethods {
     if !request.rack.isEmpty { try TaskName.validate(request.rack, of: "rack", field: "rack") }
     let (isDescending, states) = (request.orderBy == "name desc", Set(request.states))
     let list = "nodes \(isDescending) \(states.map(\.rawValue).sorted()) \(request.rack)"
-    let pager = try NamePager(list, size: request.pageSize, token: request.pageToken)
+    let pager = try NamePager(list, size: request.pageSize, token: request.pageToken, for: call)
     let matching = try await nodes(call).filter {
       (request.rack.isEmpty || $0.rack == request.rack)
         && (states.isEmpty || states.contains(Reeve_Api_V1_NodeState($0)))
@@ -111,7 +111,7 @@ enum NodeMethods {
   private static func listRacks(_ request: Reeve_Api_V1_ListRacksRequest, _ call: UserCall) async throws
     -> Reeve_Api_V1_ListRacksResponse
   {
-    let pager = try NamePager("racks", size: request.pageSize, token: request.pageToken)
+    let pager = try NamePager("racks", size: request.pageSize, token: request.pageToken, for: call)
     let racks = try await call.fetch(.racks) { if case .racks(let racks) = $0 { racks } else { nil } }
     let page = pager.page(of: racks, name: \.name)
     return .with { ($0.racks, $0.nextPageToken) = (page.items.map { Reeve_Api_V1_Rack($0) }, page.next) }

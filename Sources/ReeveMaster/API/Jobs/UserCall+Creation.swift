@@ -138,7 +138,8 @@ extension UserCall {
   private func submit(_ spec: JobSpec, locate: (Refusal) -> Refusal) async throws(Refusal) -> JobID {
     do throws(Refusal) { return try await submit(spec).value.get().id } catch {
       switch error.field {
-      case "id" where spec.id.text.isEmpty && error.code == .conflict, "addition": throw .reusedRequestID
+      case "id" where spec.id.text.isEmpty && error.code == .conflict, "addition", "key":
+        throw .reusedRequestID
       case "id", "job": throw (spec.addition.isEmpty ? error : error.forExistingJob).at("job_id")
       // The message names the input, but the core doesn't report its task.
       case "inputs": throw locate(error.at("tasks"))
