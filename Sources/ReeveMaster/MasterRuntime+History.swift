@@ -1,6 +1,7 @@
 import Logging
 import ReeveCore
 import ReeveModel
+import ReeveOutput
 import ReeveReplication
 import ReeveRuntime
 
@@ -104,6 +105,11 @@ extension TaskView {
   fileprivate var sentenceOfEnd: String {
     let location = node.isEmpty ? "" : " on node \(node.quoted)"
     let message = details?.end?.message ?? ""
+    let lastLine = TailText.lastLine(of: details?.end?.stderrTail ?? [])
+    let failure = [
+      sentenceOfFailure, message, permissionHint ?? "",
+      lastLine.isEmpty ? "" : "Last line of stderr: \(lastLine)",
+    ]
     return switch state {
     case .succeeded: "The task completed\(location)."
     case .cancelled:
@@ -111,7 +117,7 @@ extension TaskView {
     case .skipped: "The task wasn't needed, because it only runs after a failure that didn't happen."
     case .failed where isSkipped:
       "The task was \(message.isEmpty ? "not run: a dependency failed" : message)."
-    default: message.isEmpty ? sentenceOfFailure : "\(sentenceOfFailure) \(message)"
+    default: failure.filter { !$0.isEmpty }.joined(separator: " ")
     }
   }
 }

@@ -68,6 +68,14 @@ package struct ExplanationSheet: Sendable {
         "It requests \(Amounts.size(memory)) of memory, and can get up to \(Amounts.size(most))."
       )
     }
+    let task = explanation.task
+    if task.state == .failed, !task.isSkipped, task.reason != .couldNotStart {
+      lines.append("Read its output with `reeve logs \(selector.shellWord)`.")
+    }
+    // The sentence for the code `priority` has this number already.
+    if explanation.ahead > 0, explanation.code != .priority {
+      lines.append("The queue has \(Amounts.count(explanation.ahead, "task")) ahead of it.")
+    }
     for ancestor in explanation.waitsFor {
       lines.append("  \(ancestor.selector)  \(ancestor.shown)")
     }
@@ -79,7 +87,7 @@ package struct ExplanationSheet: Sendable {
     let text = lines.joined(separator: "\n") + "\n"
     guard !explanation.racks.isEmpty else { return text }
     var table = Table(Self.columns)
-    return text + "\(Amounts.count(explanation.ahead, "task")) ahead of it.\n\n" + table.page(rows)
+    return text + "\n" + table.page(rows)
   }
 
   /// A table of the terms and their sum.

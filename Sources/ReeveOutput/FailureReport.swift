@@ -33,7 +33,7 @@ package struct FailureReport: Sendable {
     // The message about a command that ended by itself is mostly about its checkpoint.
     let hasOwnWords = task.reason == .exitCode || task.reason == .signal
     let words = (hasOwnWords ? [lastLine, message] : [message, lastLine]).first { !$0.isEmpty }
-    return task.outcome + (words.map { ": \($0)" } ?? "")
+    return task.outcome + (words.map { ": \($0)" } ?? "") + (task.permissionHint.map { " \($0)" } ?? "")
   }
 
   private static func command(showing task: TaskView) -> String {
@@ -61,7 +61,7 @@ package enum TailText {
   }
 
   /// Drops colours and other characters that would control the terminal.
-  private static func plain(_ line: Substring) -> String {
+  static func plain(_ line: Substring) -> String {
     var text = ""
     var scalars = line.unicodeScalars[...]
     while let scalar = scalars.popFirst() {

@@ -7,6 +7,7 @@ package struct Listing<R: Row>: Sendable {
   private let now: WallTime
   private var table: Table
   private var count = 0
+  private var hasOptionalColumn = false
 
   /// - Parameters:
   ///   - format: the output format.
@@ -16,7 +17,11 @@ package struct Listing<R: Row>: Sendable {
     self.format = format
     self.colours = colours
     self.now = now
-    table = Table(format == .wide ? R.columns + R.wideColumns : R.columns)
+    table = Table(Self.columns(of: format))
+  }
+
+  private static func columns(of format: Format) -> [Table.Column] {
+    format == .wide ? R.columns + R.wideColumns : R.columns
   }
 
   package mutating func page(_ rows: [R], into bytes: inout [UInt8]) {
@@ -51,7 +56,14 @@ package struct Listing<R: Row>: Sendable {
 
   private mutating func tablePage(_ rows: [R]) -> String {
     if rows.isEmpty { return "" }
-    let cells = rows.map { $0.cells(wide: format == .wide, at: now) }
+    if count == 0, rows.contains(where: { !$0.optionalCell.isEmpty }) {
+      hasOptionalColumn = true
+      table = Table(Self.columns(of: format) + [Table.Column(R.optionalColumn)])
+    }
+    var cells = rows.map { $0.cells(wide: format == .wide, at: now) }
+    if hasOptionalColumn {
+      for i in rows.indices { cells[i].append(Cell.word(rows[i].optionalCell)) }
+    }
     let colours = colours
     return table.page(cells) { column, cell, padded in
       colours && column == R.stateColumn ? Colour.paint(padded, state: cell) : padded

@@ -29,6 +29,7 @@ package struct Summary: Sendable {
     add("task", task.fullName)
     add("state", Self.state(of: task, phase: row.phase, at: now))
     add("message", task.details?.end?.message ?? "")
+    add("hint", task.permissionHint ?? "")
     addCancellers([task.details?.cancelledBy ?? ""].filter { !$0.isEmpty })
     if let progress = task.details?.live?.progress {
       add(
@@ -36,7 +37,8 @@ package struct Summary: Sendable {
         "\(Int(progress.fraction * 100))%" + (progress.message.isEmpty ? "" : " \(progress.message)")
       )
     }
-    fields.append(Field("command", .strings(task.details?.command ?? [])))
+    let command = task.details?.command ?? []
+    fields.append(Field("command", .strings(ScriptCall.words(in: command) ?? command)))
     add("node", task.node.isEmpty || task.rack.isEmpty ? task.node : "\(task.node) (\(task.rack))")
     addRequest(of: task)
     add("used", Self.use(of: task))

@@ -36,7 +36,7 @@ extension ClusterTests.ParallelTests {
         _ = try cluster.write("", to: "go")
         #expect(try await cluster.reeve("wait", "moved").status == 0)
         let why = try await cluster.reeve("explain", "long/sh")
-        #expect(why.stdout.contains("suitable node is drained"), "\(why)")
+        #expect(why.stdout.contains("\" is drained."), "\(why)")
 
         let resumed = try await cluster.reeve("nodes", "resume", first, second)
         #expect(resumed.status == 0 && resumed.stdout.contains("resumed 1 node"), "\(resumed)")

@@ -24,9 +24,9 @@ extension ClusterTests.ParallelTests {
         let expected = """
           nothing to retry: no selected task has failed
 
-          running again: 3 tasks
+          running again: 3 tasks (same command and settings)
           j/a.1 j/b.1 j/c
-          running again: 3 tasks
+          running again: 3 tasks (same command and settings)
           j/a.1 j/a.2 j/b.1 j/b.2 j/c j/d
 
           """
@@ -66,6 +66,14 @@ extension ClusterTests.ParallelTests {
           whole.stdout.hasPrefix("study/prepare ") && whole.stderr.contains("2 other tasks"),
           "\(whole)"
         )
+        let advice = "Last line of stderr: no such sample\nRead its output with `reeve logs study/prepare`.\n"
+        #expect(whole.stdout.hasSuffix(advice), "\(whole)")
+        let listed = try await cluster.reeve("ps").stdout
+        #expect(listed.contains(/study .* failed +0\/3 +1\b/), "\(listed)")
+        _ = try cluster.write("#!/bin/sh\n", to: "plain.sh")
+        let submit = "cd ..; chmod -x plain.sh; reeve submit --id plain --wait -- ./plain.sh 2>&1"
+        let hints = try await cluster.shell(submit + "; reeve explain plain; reeve show plain").stdout
+        #expect(hints.ranges(of: "`chmod +x ./plain.sh`").count == 3, "\(hints)")
       }
     }
 
@@ -79,6 +87,10 @@ extension ClusterTests.ParallelTests {
         #expect(!shown.contains("%{"), "\(shown)")
         #expect(!waited.stderr.contains("isn't replaced"), "\(waited)")
         #expect(try await cluster.reeve("explain", "lines").stdout.hasPrefix("lines/sh.1 "))
+        let listed = try await cluster.reeve("ps", "lines").stdout
+        #expect(listed.contains(/REASON +VALUE\n.* a b\n.* exit-code +c\n/), "\(listed)")
+        let slurm = try await cluster.reeve("show", "lines_1")
+        #expect(slurm.status == 4 && slurm.stderr.contains("write lines.1\n"), "\(slurm)")
       }
     }
 
@@ -93,6 +105,7 @@ extension ClusterTests.ParallelTests {
         ] {
           let ended = try await cluster.shell("echo a | reeve submit --hold " + words)
           #expect(ended.status == 0 && ended.stderr.contains(warning), "\(ended)")
+          #expect(!warning.hasSuffix("replaced") || ended.stderr.contains("was submitted anyway"), "\(ended)")
         }
         try await cluster.submit(
           JobFile([.init(id: "a", command: "sleep 600"), .init(id: "b", command: "true", after: ["a"])]),

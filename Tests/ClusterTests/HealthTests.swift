@@ -42,7 +42,7 @@ extension ClusterTests {
         try await waitUntil("it is explained") {
           let why = try await cluster.reeve("explain", "next")
           return why.stdout.contains("next/true is pending: unhealthy")
-            && why.stdout.contains("the only suitable node is unhealthy")
+            && why.stdout.contains("\" is unhealthy.")
         }
         // The task that ran there was left alone.
         #expect(try await cluster.job("long").running == 1)

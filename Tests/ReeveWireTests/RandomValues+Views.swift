@@ -216,6 +216,7 @@ extension RandomValues {
     view.isHeld = bool()
     view.isInBackOff = bool()
     view.index = some { UInt32($0.bits(31)) }
+    view.shortValue = word()
     view.labels = list { $0.variable() }
     view.inputs = list { $0.word() }
     view.outputs = list { $0.word() }

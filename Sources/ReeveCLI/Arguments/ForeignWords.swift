@@ -38,7 +38,7 @@ enum ForeignWords {
 
   /// Options of other programs, with an example of the task option here.
   private static let options = [
-    "--mem": "--memory 4GiB", "--mem-per-cpu": "--memory 4GiB", "--ram": "--memory 4GiB",
+    "--mem": "--memory 4GiB", "--mem-per-cpu": "--memory SIZE for the whole task", "--ram": "--memory 4GiB",
     "--cpus-per-task": "--cpus 4", "--cores": "--cpus 4", "--threads": "--cpus 4",
     "--job-name": "--name NAME", "-n": "--name NAME for a name, or --array 1-4 for several tasks",
     "--ntasks": "--cpus 4 for one task, or `reeve submit --array 1-4` for several",
@@ -50,6 +50,23 @@ enum ForeignWords {
     "--gpu": "--resource gpu=1", "-G": "--resource gpu=1", "--export": "--env NAME, or --env-all",
     "--time-limit": "--time 10m", "--timeout": "--time 10m", "--walltime": "--time 10m",
   ]
+
+  /// Translates an option of another program with its value. `nil`: the value has no safe translation.
+  private static func translate(_ name: String, _ value: String) -> String? {
+    switch name {
+    case "--mem", "--ram":
+      // Slurm's units are powers of 1024, and its default is MiB.
+      guard let size = value.uppercased().wholeMatch(of: /([0-9.]{1,12})(?:([KMGT])I?B?)?/) else {
+        return nil
+      }
+      return "--memory \(size.1)\(size.2 ?? "M")iB"
+    case "--cpus-per-task", "--cores", "--threads": return UInt16(value).map { "--cpus \($0)" }
+    case "--gpus", "--gpu", "-G": return UInt16(value).map { "--resource gpu=\($0)" }
+    case "--time-limit", "--timeout", "--walltime":
+      return (try? Quantity.duration(value, field: "")).map { "--time \(Quantity.text($0))" }
+    default: return nil
+    }
+  }
 
   /// Checks a command line that the parser hasn't accepted.
   /// - Throws: `UsageError` if `reeve run` has no `--` before its command, or for an option of another program.
@@ -68,7 +85,9 @@ enum ForeignWords {
   }
 
   /// The error for an option that a command doesn't have, with the option that the user probably meant.
-  static func unknownOption(_ word: String, of path: CommandPath) -> UsageError {
+  ///
+  /// `words` is the whole line, which has the value of the option.
+  static func unknownOption(_ word: String, in words: [String], of path: CommandPath) -> UsageError {
     let name = String(word.prefix { $0 != "=" })
     let known = CommandPage(path).optionNames
     let bare = String(name.drop { $0 == "-" })
@@ -77,7 +96,10 @@ enum ForeignWords {
       options[name] ?? (name.hasPrefix("--") || known.contains(bare) ? nil : options[String(name.prefix(2))])
     var hint = path.helpHint
     if ["run", "submit"].contains(path.names.last), let foreign {
-      hint = "use \(foreign)"
+      let rest = words.drop { $0 != name && !$0.hasPrefix(name + "=") }
+      let value =
+        rest.first == name ? rest.dropFirst().first : rest.first.map { String($0.dropFirst(name.count + 1)) }
+      hint = "use \(value.flatMap { translate(name, $0) } ?? foreign)"
     } else if ["--context", "-M"].contains(name), path.isRoot || known.contains("cluster") {
       hint = "use --cluster NAME"
     } else if let near = likelyWord(for: bare, among: known) {

@@ -48,4 +48,9 @@ struct LikelyMistake {
   }
 
   func report() { StandardError.notice(message, hint: hint) }
+
+  /// Also says that the mistake hasn't stopped the submission.
+  func report(submitted job: String) {
+    StandardError.notice("\(message); job \(job) was submitted anyway", hint: hint)
+  }
 }

@@ -5,7 +5,7 @@ extension UsageError {
   /// Converts an error of the parser to a problem and a hint. `nil`: the error has another source.
   ///
   /// The parser's error types aren't public, so this reads its messages. `BadInputTests` has a case for each.
-  init?(fromParser error: any Error, in path: CommandPath) {
+  init?(fromParser error: any Error, in path: CommandPath, words: [String] = CommandLine.arguments) {
     guard String(describing: type(of: error)) == "CommandError" else { return nil }
     let cause = Self.cause(in: error, depth: 6)
     guard cause != nil || Reeve.exitCode(for: error) == .validationFailure else { return nil }
@@ -16,7 +16,7 @@ extension UsageError {
       self = cause ?? Self.invalid(value, for: label, in: path)
       if cause != nil, label.first == "-" { field = label }
     } else {
-      self = cause ?? Self.translated(text, in: path)
+      self = cause ?? Self.translated(text, in: path, words: words)
     }
   }
 
@@ -46,11 +46,13 @@ extension UsageError {
     )
   }
 
-  private static func translated(_ text: String, in path: CommandPath) -> UsageError {
+  private static func translated(_ text: String, in path: CommandPath, words: [String]) -> UsageError {
     let subject = text.split(separator: "'", omittingEmptySubsequences: false).dropFirst().first ?? ""
     let name = subject.prefix { $0 != " " }
     var usage: String { "use `\(CommandPage(path).usage[0])`" }
-    if text.hasPrefix("Unknown option") { return ForeignWords.unknownOption(String(subject), of: path) }
+    if text.hasPrefix("Unknown option") {
+      return ForeignWords.unknownOption(String(subject), in: words, of: path)
+    }
     if text.hasPrefix("Missing value") {
       return UsageError("missing value for \(name)", hint: "write \(subject)")
     }

@@ -86,7 +86,7 @@ extension SubmitOptions {
       return try LineOptions.parse(line.value)
     } catch {
       let problem =
-        UsageError(fromParser: error, in: CommandPath(Reeve.self, ["submit"]))
+        UsageError(fromParser: error, in: CommandPath(Reeve.self, ["submit"]), words: line.value)
         ?? UsageError("--help works only on the command line", hint: "remove it from the script")
       let option = problem.field.isEmpty ? "" : "\(problem.field): "
       throw Refusal(.invalid, "line \(line.line): #REEVE: \(option)\(problem.message)", hint: problem.hint)

@@ -106,6 +106,17 @@ struct AgentRole: Verb {
   @OptionGroup var health: NodeHealthOptions
   @OptionGroup var virtual: VirtualOptions
   @OptionGroup var locator: MasterLocator
+  @Option(
+    help: ArgumentHelp(
+      "Address to listen on (default: any free port)",
+      discussion: "By default, an agent that has joined listens on the IP address from which it reaches the "
+        + "master. Other agents listen on 127.0.0.1.",
+      valueName: "host:port"
+    ),
+    transform: { try Address(parsing: $0) }
+  )
+  var address = RoleOptions.defaultAddress
+
   @OptionGroup var role: RoleOptions
   @OptionGroup var reach: AdvertiseOption
   @OptionGroup var metrics: MetricsOption
@@ -193,6 +204,6 @@ struct AgentRole: Verb {
   }
 
   private var agentReach: AgentReach {
-    AgentReach(address: role.address, advertised: reach.advertise)
+    AgentReach(address: address, advertised: reach.advertise)
   }
 }

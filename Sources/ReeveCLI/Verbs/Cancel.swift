@@ -80,6 +80,9 @@ struct Retry: Verb {
 
       Tasks that never ran because of the failures run, too. Completed tasks don't run again. A retried \
       task keeps its ID, waits for its dependencies again, and gets its full number of retries.
+
+      The command and the settings stay as you submitted them, and so does the text of a submitted script. To \
+      change them, submit a new job.
       """
   )
 
@@ -99,7 +102,7 @@ struct Retry: Verb {
       output,
       nothing: "nothing to retry: no selected task has failed"
     ) {
-      "running again: \($0)"
+      "running again: \($0) (same command and settings)"
     }
   }
 }

@@ -15,7 +15,8 @@ struct Ps: Verb {
         reeve ps nightly --state failed  List the failed tasks of a job
 
       Without --all, you see jobs that haven't ended, and jobs that ended within the last hour. DONE \
-      counts the completed tasks. AGE is the time since the submission, and TIME stops at the job's end.
+      counts the completed tasks. FAILED leaves out tasks that were skipped because a dependency failed. \
+      AGE is the time since the submission, and TIME stops at the job's end.
       """
   )
 

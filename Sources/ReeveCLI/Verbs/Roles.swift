@@ -12,14 +12,17 @@ import ReeveOutput
 import ReeveReplication
 import ReeveRack
 
-/// Options of all roles.
-struct RoleOptions: ParsableArguments {
+/// The address of a master or a rack scheduler.
+struct ListenOption: ParsableArguments {
   @Option(
     help: ArgumentHelp("Address to listen on (default: 127.0.0.1, any free port)", valueName: "host:port"),
     transform: { try Address(parsing: $0) }
   )
   var address = RoleOptions.defaultAddress
+}
 
+/// Options of all roles.
+struct RoleOptions: ParsableArguments {
   static let defaultAddress = Address(host: "127.0.0.1", port: 0)
 
   @OptionGroup var log: LogOption
@@ -200,6 +203,7 @@ struct MasterRole: Verb {
   @OptionGroup var retention: RetentionOptions
   @OptionGroup var web: WebOptions
   @OptionGroup var local: LocalAccessOption
+  @OptionGroup var listening: ListenOption
   @OptionGroup var role: RoleOptions
 
   @concurrent func perform() async throws -> Int32 {
@@ -215,7 +219,7 @@ struct MasterRole: Verb {
   private var options: MasterOptions {
     get throws {
       MasterOptions(
-        address: role.address,
+        address: listening.address,
         data: data ?? ClusterAddress.dataDirectory(),
         localAccess: local.level,
         http: web.http,
@@ -269,6 +273,7 @@ struct RackRole: Verb {
 
   @OptionGroup var locality: LocalityOptions
   @OptionGroup var locator: MasterLocator
+  @OptionGroup var listening: ListenOption
   @OptionGroup var role: RoleOptions
   @OptionGroup var reach: AdvertiseOption
   @OptionGroup var metrics: MetricsOption
@@ -282,7 +287,7 @@ struct RackRole: Verb {
       names: name,
       masters: masters,
       token: token,
-      address: role.address,
+      address: listening.address,
       advertised: reach.advertise,
       locality: locality.locality ?? .prefer,
       localityWait: locality.localityWait ?? LocalityOptions.defaultWait

@@ -55,6 +55,7 @@ struct Submit: Verb {
     try upload?.add(to: &job)
     let inputs = try Upload(ofInputsIn: &job)
     if options.dryRun {
+      wrongPlaceholder?.report()
       output.report(
         [Field("valid", .flag(true)), Field("tasks", .integer(job.count))],
         line: "valid: \(Amounts.count(job.count, "task"))"
@@ -70,10 +71,15 @@ struct Submit: Verb {
       try await inputs.send(client, isQuiet: options.quiet || output.json)
       let submitted = try await client.submit(job)
       report(submitted, job, try await client.earlierJob(submitted, job))
+      if !submitted.known { wrongPlaceholder?.report(submitted: submitted.id.text) }
       if !output.json, job.givesPriorities { await client.noticeIgnoredPriorities() }
       guard options.wait else { return ExitStatus.done }
       return try await JobWait(jobs: [submitted.id], quiet: options.quiet || output.json).perform(client)
     }
+  }
+
+  private var wrongPlaceholder: LikelyMistake? {
+    words.first == "--" && !output.json ? .placeholder(in: Array(words.dropFirst()), many) : nil
   }
 
   /// Creates the job. If it depends on `last`, the master is asked for that job first.
@@ -92,7 +98,7 @@ struct Submit: Verb {
     if first == "--help" || first == "-h" { throw CleanExit.helpRequest(Self.self) }
     guard first == "--" || first == "-" || first.first != "-" else {
       // With `.captureForPassthrough`, the parser accepts unknown options as words.
-      throw ForeignWords.unknownOption(first, of: CommandPath(Reeve.self, ["submit"]))
+      throw ForeignWords.unknownOption(first, in: words, of: CommandPath(Reeve.self, ["submit"]))
     }
     if options.file != nil { throw UsageError.conflict("-f", "a command or script") }
     try options.checkStandardInput(script: first)
@@ -107,9 +113,7 @@ struct Submit: Verb {
           hint: "to use its #SBATCH or #REEVE lines, run `reeve submit \(script.shellWord)`"
         )
       }
-      job = try whole(job, addition)
-      if !output.json { LikelyMistake.placeholder(in: rest, many)?.report() }
-      return job
+      return try whole(job, addition)
     }
     let (scripted, notices) = try options.job(fromScript: first, arguments: rest)
     var job = scripted

@@ -46,7 +46,8 @@ extension JobFileReader {
   private func key(at node: Int, of owner: FieldOwner) throws(Refusal) -> TaskKey {
     let word = document.string(node)
     guard let key = TaskKey(rawValue: word) else {
-      let hint = suggestion(for: word, among: TaskKey.allCases.map(\.rawValue))
+      let meant = TaskKey(foreignWord: word)?.rawValue ?? word
+      let hint = suggestion(for: meant, among: TaskKey.allCases.map(\.rawValue))
       throw document.refusal(
         .unknownKey,
         at: node,

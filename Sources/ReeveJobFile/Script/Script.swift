@@ -71,11 +71,8 @@ extension Script {
   ///   - signal: the name of a signal that the script ignores, such as `USR1`. `nil`: none.
   /// - Returns: a program and its arguments. The variable `REEVE_SANDBOX` must be set where it runs.
   package func command(name: String, arguments: [String], ignoring signal: String? = nil) -> [String] {
-    let start =
-      interpreter.count == 1
-      ? #"i=$2; shift 2; exec "$i" "$f" "$@""# : #"i=$2 a=$3; shift 3; exec "$i" "$a" "$f" "$@""#
     let trap = signal.map { "trap '' \($0); " } ?? ""
-    let line = trap + #"f=$REEVE_SANDBOX/.reeve-$0; printf %s "$1" >"$f" || exit 126; "# + start
+    let line = trap + ScriptCall.line(hasOption: interpreter.count > 1)
     return writer + ["-c", line, name, text] + interpreter + arguments
   }
 

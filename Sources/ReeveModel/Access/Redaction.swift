@@ -5,7 +5,7 @@ extension TaskView {
   ///
   /// An empty command shows that the details were redacted, because each task has one.
   package mutating func redact() {
-    (inputs, outputs, outputFiles) = ([], [], .none)
+    (inputs, outputs, outputFiles, shortValue) = ([], [], .none, "")
     guard let all = details else { return }
     // Only the listed fields are copied, so that a new field is private until it is added here.
     var shown = Details(command: [], environment: [], after: all.after, end: nil, attempts: all.attempts)

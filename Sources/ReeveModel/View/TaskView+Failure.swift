@@ -41,5 +41,13 @@ extension TaskView {
       + (isShort ? command[0].shellWord : "'…'")
   }
 
+  /// The next step if the node wasn't allowed to execute the program. `nil`: the failure has another reason.
+  package var permissionHint: String? {
+    guard reason == .couldNotStart, status == 126, let program = details?.command.first,
+      details?.end?.message.hasSuffix("Permission denied.") == true, program.contains("/")
+    else { return nil }
+    return "Make it executable with `chmod +x \(program.shellWord)`."
+  }
+
   private static let shellSyntax = Set(" \t\n|&;<>()$`*?\"'".unicodeScalars)
 }

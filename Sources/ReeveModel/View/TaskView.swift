@@ -5,6 +5,8 @@ package struct TaskView: Hashable, Sendable {
   package var job: JobID
   /// Array index. `nil`: the task isn't part of an array.
   package var index: UInt32?
+  /// The array value for tables, from `shortened`. Empty: the task has none.
+  package var shortValue = ""
   package var state: TaskState
   package var reason: FailureReason
   /// The exit code, or the negated signal number.
@@ -49,6 +51,14 @@ package struct TaskView: Hashable, Sendable {
     package var task: String
 
     package init(priority: Int32, task: String) { (self.priority, self.task) = (priority, task) }
+  }
+
+  /// Shortens a value to at most 60 characters. Both ends remain, because paths differ at their end.
+  package static func shortened(_ value: String) -> String {
+    let (length, start) = (60, 20)
+    guard value.utf8.count > length, !value.unicodeScalars.dropFirst(length).isEmpty else { return value }
+    let scalars = value.unicodeScalars
+    return "\(Substring(scalars.prefix(start)))…\(Substring(scalars.suffix(length - start - 1)))"
   }
 
   package var shape: Shape { Shape(resources, constraints, placement) }

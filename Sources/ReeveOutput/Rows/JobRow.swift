@@ -37,21 +37,22 @@ package struct JobRow: Row {
   }
 
   package static var wideColumns: [Table.Column] {
-    ["PENDING", "RUNNING", "CANCELLED"].map { Table.Column($0, isNumber: true) }
+    ["PENDING", "RUNNING", "CANCELLED", "SKIPPED"].map { Table.Column($0, isNumber: true) }
       + ["USER", "SUBMITTED", "ENDED", "LABELS"].map { Table.Column($0) }
   }
 
   package func cells(at now: WallTime) -> [String] {
     [
       job.id.text, Cell.word(job.name), job.shown, "\(job.counts[.succeeded])/\(job.counts.total)",
-      "\(job.counts[.failed])", Cell.length(from: job.submitted, to: .none, now: now),
+      "\(job.ownFailures)", Cell.length(from: job.submitted, to: .none, now: now),
       Cell.length(from: job.submitted, to: job.ended, now: now),
     ]
   }
 
   package func wideCells(at now: WallTime) -> [String] {
     [
-      "\(job.counts.pending)", "\(job.counts.running)", "\(job.counts.shownCancelled)", job.user,
+      "\(job.counts.pending)", "\(job.counts.running)", "\(job.counts[.cancelled])", "\(job.skipped)",
+      job.user,
       Cell.time(job.submitted), Cell.time(job.ended), Cell.words(job.labels.map { "\($0.name)=\($0.value)" }),
     ]
   }

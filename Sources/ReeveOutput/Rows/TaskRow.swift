@@ -159,6 +159,11 @@ package struct TaskRow: Row {
     ]
   }
 
+  package static var optionalColumn: String { "VALUE" }
+
+  /// Line breaks and escape sequences would damage the table.
+  package var optionalCell: String { TailText.plain(task.shortValue[...]) }
+
   /// The exit code, or the number of the signal.
   package var exit: String {
     guard task.state.isTerminal, task.started != .none else { return "-" }

@@ -21,6 +21,7 @@ extension Reeve_V1_TaskViewColumns {
     memoryPeak = sparse(tasks) { $0.usage.memoryPeak }
     readBytes = sparse(tasks) { $0.usage.readBytes }
     writeBytes = sparse(tasks) { $0.usage.writeBytes }
+    if tasks.contains(where: { !$0.shortValue.isEmpty }) { shortValues = column(tasks) { $0.shortValue } }
     for i in tasks.indices {
       guard let known = tasks[i].details else { continue }
       details.append(Reeve_V1_TaskDetails(known, at: UInt32(i)))
@@ -60,6 +61,7 @@ extension Array where Element == TaskView {
     let (counts, attempts, statuses) = (wire.attemptCounts, wire.attempts, wire.statuses)
     let (started, ended, cpu) = (wire.startedMicros, wire.endedMicros, wire.cpuMicros)
     let (memory, read, written) = (wire.memoryPeak, wire.readBytes, wire.writeBytes)
+    let values = wire.shortValues
     self = numbers.indices.map { i in
       let kind = kinds[Int(entry(i, of: kindIndices))]
       var task = TaskView(number: TaskNumber(numbers[i]), name: names[i], job: kind.job, state: states[i])
@@ -72,6 +74,7 @@ extension Array where Element == TaskView {
       task.priority = entry(i, of: priorities)
       task.attempts = Int(entry(i, of: counts))
       task.attempt = AttemptID(entry(i, of: attempts))
+      if !values.isEmpty { task.shortValue = values[i] }
       if !reasons.isEmpty { task.reason = reasons[i] }
       task.status = entry(i, of: statuses)
       task.started = WallTime(microseconds: entry(i, of: started))
@@ -135,6 +138,7 @@ extension Reeve_V1_TaskViewColumns {
     try check("memory_peak", sparse: memoryPeak.count, is: count)
     try check("read_bytes", sparse: readBytes.count, is: count)
     try check("write_bytes", sparse: writeBytes.count, is: count)
+    try check("short_values", sparse: shortValues.count, is: count)
   }
 
   fileprivate func checkValues() throws(WireError) {

@@ -2199,6 +2199,12 @@ package nonisolated struct Reeve_V1_TaskViewColumns: @unchecked Sendable {
     set {_uniqueStorage()._details = newValue}
   }
 
+  /// of array tasks, for tables; empty: no task has one
+  package var shortValues: [String] {
+    get {_storage._shortValues}
+    set {_uniqueStorage()._shortValues = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -6548,7 +6554,7 @@ nonisolated extension Reeve_V1_JobProgress: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_TaskViewColumns: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".TaskViewColumns"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}numbers\0\u{1}names\0\u{1}states\0\u{1}kinds\0\u{3}kind_places\0\u{1}marks\0\u{1}indices\0\u{1}priorities\0\u{3}attempt_counts\0\u{1}attempts\0\u{1}reasons\0\u{1}statuses\0\u{3}node_names\0\u{1}nodes\0\u{3}rack_names\0\u{1}racks\0\u{3}started_micros\0\u{3}ended_micros\0\u{3}cpu_micros\0\u{3}memory_peak\0\u{3}read_bytes\0\u{3}write_bytes\0\u{1}details\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}numbers\0\u{1}names\0\u{1}states\0\u{1}kinds\0\u{3}kind_places\0\u{1}marks\0\u{1}indices\0\u{1}priorities\0\u{3}attempt_counts\0\u{1}attempts\0\u{1}reasons\0\u{1}statuses\0\u{3}node_names\0\u{1}nodes\0\u{3}rack_names\0\u{1}racks\0\u{3}started_micros\0\u{3}ended_micros\0\u{3}cpu_micros\0\u{3}memory_peak\0\u{3}read_bytes\0\u{3}write_bytes\0\u{1}details\0\u{4}\u{11}short_values\0")
 
   fileprivate class _StorageClass {
     var _numbers: [UInt64] = []
@@ -6574,6 +6580,7 @@ nonisolated extension Reeve_V1_TaskViewColumns: SwiftProtobuf.Message, SwiftProt
     var _readBytes: [Int64] = []
     var _writeBytes: [Int64] = []
     var _details: [Reeve_V1_TaskDetails] = []
+    var _shortValues: [String] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -6607,6 +6614,7 @@ nonisolated extension Reeve_V1_TaskViewColumns: SwiftProtobuf.Message, SwiftProt
       _readBytes = source._readBytes
       _writeBytes = source._writeBytes
       _details = source._details
+      _shortValues = source._shortValues
     }
   }
 
@@ -6648,6 +6656,7 @@ nonisolated extension Reeve_V1_TaskViewColumns: SwiftProtobuf.Message, SwiftProt
         case 21: try { try decoder.decodeRepeatedInt64Field(value: &_storage._readBytes) }()
         case 22: try { try decoder.decodeRepeatedInt64Field(value: &_storage._writeBytes) }()
         case 23: try { try decoder.decodeRepeatedMessageField(value: &_storage._details) }()
+        case 40: try { try decoder.decodeRepeatedStringField(value: &_storage._shortValues) }()
         default: break
         }
       }
@@ -6729,6 +6738,9 @@ nonisolated extension Reeve_V1_TaskViewColumns: SwiftProtobuf.Message, SwiftProt
       if !_storage._details.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._details, fieldNumber: 23)
       }
+      if !_storage._shortValues.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._shortValues, fieldNumber: 40)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -6761,6 +6773,7 @@ nonisolated extension Reeve_V1_TaskViewColumns: SwiftProtobuf.Message, SwiftProt
         if _storage._readBytes != rhs_storage._readBytes {return false}
         if _storage._writeBytes != rhs_storage._writeBytes {return false}
         if _storage._details != rhs_storage._details {return false}
+        if _storage._shortValues != rhs_storage._shortValues {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -92,6 +92,7 @@ def test_an_unreachable_cluster_is_reported_with_its_address() -> None:
         (lambda client: client.submit(["true"], memory="2 gigs"), 'memory: invalid size "2 gigs"'),
         (lambda client: client.submit(["true"], directory="a", sandbox=True), "both directory and sandbox"),
         (lambda client: client.submit(["true"], memroy=1), "Did you mean 'memory'"),
+        (lambda client: client.submit(["true"], time="1m"), "Did you mean 'time_limit'"),
         (lambda client: list(client.tasks(state="done")), "use one of pending, running, completed"),
         (lambda client: client.cancel(""), "invalid job or task"),
         (lambda client: client.cancel(None), "invalid job or task"),

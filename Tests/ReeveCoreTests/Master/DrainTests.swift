@@ -157,7 +157,8 @@ import Testing
     master.turn(.asked(master.request(), .explain(TaskSelector(job: "k", task: "t0"))))
     guard case .answered(_, .explained(let why))? = master.sent.first else { return #expect(Bool(false)) }
     #expect(why.code == .drained)
-    #expect(why.sentence.contains("the only suitable node is drained"))
+    #expect(why.sentence.contains("the only suitable node is out of service. Node \"n1\" is drained."))
+    #expect(why.sentence.hasSuffix("`reeve nodes resume n1`."))
     master.turn(.asked(master.request(), .nodes))
     guard case .answered(_, .nodes(let nodes))? = master.sent.first else { return #expect(Bool(false)) }
     #expect(nodes.map(\.drain) == [Drain()])
@@ -172,7 +173,7 @@ import Testing
       return why
     }
     #expect(why()?.code == .unhealthy)
-    #expect(why()?.sentence.contains("the only suitable node is unhealthy") == true)
+    #expect(why()?.sentence.contains("Node \"n1\" is unhealthy.") == true)
     #expect(why()?.racks.map(\.unhealthy) == [1] && why()?.racks.map(\.nodes) == [0])
     master.turn(.asked(master.request(), .nodes))
     guard case .answered(_, .nodes(let nodes))? = master.sent.first else { return #expect(Bool(false)) }

@@ -41,6 +41,22 @@ import Testing
     #expect(code("t0")?.code == .ended)
   }
 
+  @Test mutating func `explain names the busy and the drained nodes`() {
+    master.connect()
+    let nodes = ["e", "d", "c", "b", "a", "small"].map { name in
+      let total = Resources.cores(name == "small" ? 1 : 4, memory: 64)
+      return NodeStatus(number: master.place(name), name: name, state: .up, total: total, free: .zero)
+    }
+    master.report { $0.nodes = nodes }
+    master.order(.drain(["b"], within: nil))
+    master.submit(.of(2, cores: 2))
+    master.offer(.cores(0), largest: .cores(4, memory: 64))
+    for task in ["t0", "t1"] {
+      let sentence = code(task)?.sentence ?? ""
+      #expect(sentence.hasSuffix(#". Nodes "a", "c", "d" and 1 more are busy. Node "b" is drained."#))
+    }
+  }
+
   @Test mutating func `explain counts the nodes that are large enough`() {
     master.connect()
     up(.cores(2, memory: 64), total: .cores(4, memory: 64))

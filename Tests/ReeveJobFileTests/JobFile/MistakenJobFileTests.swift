@@ -54,6 +54,8 @@ import Testing
     .job("tasks: []", 3, "tasks", "at least one"),
     .job("tasks: [{id: a}]", 3, "tasks[0].command", "has no \"command\""),
     .job("task: [{command: x}]", 3, "line 1, column 1", #"unknown job key "task""#, "\"tasks\""),
+    .job(task("mem: 1GiB"), 3, "tasks[0].mem", "did you mean \"memory\"?"),
+    .job(task("depends_on: [a]"), 3, "tasks[0].depends_on", "did you mean \"after\"?"),
     .job(task("memroy: 1GiB"), 3, "tasks[0].memroy", "line 3, column 3", "\"memory\""),
     .job(task("memory: 512"), 3, "tasks[0].memory", "line 3, column 11", "512B is out of range"),
     .job(task("constraints: {gpu: a100}"), 3, "tasks[0].constraints", "a list of constraints", "gpu=a100"),

@@ -110,7 +110,7 @@ extension MasterCore {
         code: .waitsAtRack,
         sentence:
           "Waiting for a free slot in rack \(view.rack.quoted) (tasks with the same request waiting "
-          + "there: \(waiting))."
+          + "there: \(waiting))." + suitableNodes(for: view.shape, only: rack).withoutRoom
       )
       : Explanation(task: view, code: .starting, sentence: "Rack \(view.rack.quoted) is starting the task.")
   }

@@ -187,7 +187,13 @@ extension MasterCore {
     view.number = job.task(place)
     view.name = job.name(at: place)
     view.state = job.states[place]
-    view.index = job.spec.arrayIndex(at: place, job.layout)
+    if let array = job.layout.array(at: place) {
+      let element = place - job.layout.arrays[array].start
+      view.index = job.spec.arrays[array].index(element)
+      if !job.spec.arrays[array].values.isEmpty {
+        view.shortValue = TaskView.shortened(job.spec.arrays[array].values[element])
+      }
+    }
     view.priority = job.priority(at: place)
     view.isHeld = job.states.isHeld(place)
     view.isInBackOff = view.state == .queued && queue.backoffs.contains(view.number)

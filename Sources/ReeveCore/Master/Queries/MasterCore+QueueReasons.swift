@@ -47,13 +47,15 @@ extension MasterCore {
       return isNext(view, gathered)
     }
     if let why = beyondLimit(view) ?? reserved(view, racks) { return why }
+    let hasRoom = racks.contains { $0.fitsNow > 0 }
     if ahead > 0 {
+      let nodes = suitableNodes(for: view.shape)
       return Explanation(
         task: view,
         code: .priority,
         sentence:
           "Waiting in the queue: \(ahead == 1 ? "1 task" : "\(ahead) tasks") ahead, "
-          + "\(cluster.state.policy.order.words)."
+          + "\(cluster.state.policy.order.words)." + (hasRoom ? nodes.outOfService : nodes.withoutRoom)
       )
     }
     if isLocatingData(of: view, job, at: now) {
@@ -63,24 +65,23 @@ extension MasterCore {
         sentence: "The task is next. The master is asking the racks for the location of its inputs."
       )
     }
-    if racks.contains(where: { $0.fitsNow > 0 }) {
+    if hasRoom {
       return Explanation(
         task: view,
         code: .notYetConsidered,
         sentence: "The task is next, and enough resources are free."
       )
     }
-    return onTrial(view, racks) ?? offered(view) ?? waitsForRoom(view, racks)
+    return onTrial(view, racks) ?? offered(view) ?? waitsForRoom(view)
   }
 
-  private func waitsForRoom(_ view: TaskView, _ racks: [Explanation.RackFunnel]) -> Explanation {
-    let large = racks.reduce(0) { $0 + $1.largeEnough }
-    return Explanation(
+  private func waitsForRoom(_ view: TaskView) -> Explanation {
+    Explanation(
       task: view,
       code: .resources,
       sentence:
-        "The task is next. Waiting for \(Self.text(view)) to become free (nodes that are large "
-        + "enough: \(large))."
+        "The task is next. Waiting for \(Self.text(view)) to become free."
+        + suitableNodes(for: view.shape).withoutRoom
     )
   }
 
@@ -132,18 +133,21 @@ extension MasterCore {
     guard drained + unhealthy > 0, !racks.contains(where: { $0.largeEnough > 0 }) else { return nil }
     let all = drained + unhealthy
     let which = all == 1 ? "the only suitable node is" : "all \(all) suitable nodes are"
-    let (state, remedy) =
+    let nodes = suitableNodes(for: view.shape)
+    let first = nodes.drained.min()?.shellWord ?? "NODE"
+    let remedy =
       if unhealthy == 0 {
-        ("drained", "Put a node back into service with `reeve nodes resume`.")
+        "An operator can end this with `reeve nodes resume \(first)`."
       } else if drained == 0 {
-        ("unhealthy", "`reeve nodes` shows the reason. A node returns to service when its checks pass.")
+        "`reeve nodes` shows the reason. A node returns to service when its checks pass."
       } else {
-        ("drained or unhealthy", "`reeve nodes` shows the reasons.")
+        "`reeve nodes` shows the reasons."
       }
     return Explanation(
       task: view,
       code: drained > 0 ? .drained : .unhealthy,
-      sentence: "The task requests \(Self.text(view)), but \(which) \(state). \(remedy)"
+      sentence:
+        "The task requests \(Self.text(view)), but \(which) out of service.\(nodes.outOfService) \(remedy)"
     )
   }
 

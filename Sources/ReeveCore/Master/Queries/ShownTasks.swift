@@ -22,8 +22,9 @@ struct ShownTasks {
       + 4
   }
 
-  /// Counts the details of the last view, if it has any.
+  /// Counts the value and the details of the last view.
   mutating func countDetails() {
+    bytes += views[views.count - 1].shortValue.utf8.count
     guard let details = views.last?.details else { return }
     bytes +=
       Self.bytes(details.command) + Self.bytes(details.after) + JobSpec.bytesMax(of: details.environment)

@@ -944,7 +944,7 @@ class TaskSelector(_message.Message):
     def __init__(self, job: _Optional[str] = ..., task: _Optional[str] = ..., state: _Optional[str] = ..., label: _Optional[_Union[_job_pb2.Variable, _Mapping]] = ..., user: _Optional[str] = ...) -> None: ...
 
 class TaskViewColumns(_message.Message):
-    __slots__ = ["attempt_counts", "attempts", "cpu_micros", "details", "ended_micros", "indices", "kind_places", "kinds", "marks", "memory_peak", "names", "node_names", "nodes", "numbers", "priorities", "rack_names", "racks", "read_bytes", "reasons", "started_micros", "states", "statuses", "write_bytes"]
+    __slots__ = ["attempt_counts", "attempts", "cpu_micros", "details", "ended_micros", "indices", "kind_places", "kinds", "marks", "memory_peak", "names", "node_names", "nodes", "numbers", "priorities", "rack_names", "racks", "read_bytes", "reasons", "short_values", "started_micros", "states", "statuses", "write_bytes"]
     ATTEMPTS_FIELD_NUMBER: _ClassVar[int]
     ATTEMPT_COUNTS_FIELD_NUMBER: _ClassVar[int]
     CPU_MICROS_FIELD_NUMBER: _ClassVar[int]
@@ -964,6 +964,7 @@ class TaskViewColumns(_message.Message):
     RACK_NAMES_FIELD_NUMBER: _ClassVar[int]
     READ_BYTES_FIELD_NUMBER: _ClassVar[int]
     REASONS_FIELD_NUMBER: _ClassVar[int]
+    SHORT_VALUES_FIELD_NUMBER: _ClassVar[int]
     STARTED_MICROS_FIELD_NUMBER: _ClassVar[int]
     STATES_FIELD_NUMBER: _ClassVar[int]
     STATUSES_FIELD_NUMBER: _ClassVar[int]
@@ -987,11 +988,12 @@ class TaskViewColumns(_message.Message):
     racks: _containers.RepeatedScalarFieldContainer[int]
     read_bytes: _containers.RepeatedScalarFieldContainer[int]
     reasons: _containers.RepeatedScalarFieldContainer[int]
+    short_values: _containers.RepeatedScalarFieldContainer[str]
     started_micros: _containers.RepeatedScalarFieldContainer[int]
     states: bytes
     statuses: _containers.RepeatedScalarFieldContainer[int]
     write_bytes: _containers.RepeatedScalarFieldContainer[int]
-    def __init__(self, numbers: _Optional[_Iterable[int]] = ..., names: _Optional[_Union[_job_pb2.PackedStrings, _Mapping]] = ..., states: _Optional[bytes] = ..., kinds: _Optional[_Iterable[_Union[TaskKind, _Mapping]]] = ..., kind_places: _Optional[_Iterable[int]] = ..., marks: _Optional[bytes] = ..., indices: _Optional[_Iterable[int]] = ..., priorities: _Optional[_Iterable[int]] = ..., attempt_counts: _Optional[_Iterable[int]] = ..., attempts: _Optional[_Iterable[int]] = ..., reasons: _Optional[_Iterable[int]] = ..., statuses: _Optional[_Iterable[int]] = ..., node_names: _Optional[_Iterable[str]] = ..., nodes: _Optional[_Iterable[int]] = ..., rack_names: _Optional[_Iterable[str]] = ..., racks: _Optional[_Iterable[int]] = ..., started_micros: _Optional[_Iterable[int]] = ..., ended_micros: _Optional[_Iterable[int]] = ..., cpu_micros: _Optional[_Iterable[int]] = ..., memory_peak: _Optional[_Iterable[int]] = ..., read_bytes: _Optional[_Iterable[int]] = ..., write_bytes: _Optional[_Iterable[int]] = ..., details: _Optional[_Iterable[_Union[TaskDetails, _Mapping]]] = ...) -> None: ...
+    def __init__(self, numbers: _Optional[_Iterable[int]] = ..., names: _Optional[_Union[_job_pb2.PackedStrings, _Mapping]] = ..., states: _Optional[bytes] = ..., kinds: _Optional[_Iterable[_Union[TaskKind, _Mapping]]] = ..., kind_places: _Optional[_Iterable[int]] = ..., marks: _Optional[bytes] = ..., indices: _Optional[_Iterable[int]] = ..., priorities: _Optional[_Iterable[int]] = ..., attempt_counts: _Optional[_Iterable[int]] = ..., attempts: _Optional[_Iterable[int]] = ..., reasons: _Optional[_Iterable[int]] = ..., statuses: _Optional[_Iterable[int]] = ..., node_names: _Optional[_Iterable[str]] = ..., nodes: _Optional[_Iterable[int]] = ..., rack_names: _Optional[_Iterable[str]] = ..., racks: _Optional[_Iterable[int]] = ..., started_micros: _Optional[_Iterable[int]] = ..., ended_micros: _Optional[_Iterable[int]] = ..., cpu_micros: _Optional[_Iterable[int]] = ..., memory_peak: _Optional[_Iterable[int]] = ..., read_bytes: _Optional[_Iterable[int]] = ..., write_bytes: _Optional[_Iterable[int]] = ..., details: _Optional[_Iterable[_Union[TaskDetails, _Mapping]]] = ..., short_values: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class TasksQuery(_message.Message):
     __slots__ = ["after", "details", "limit", "node", "what"]

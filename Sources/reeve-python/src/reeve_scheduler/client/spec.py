@@ -350,6 +350,21 @@ _FIELDS: dict[str, tuple[str, Callable[[Any, str], Any]]] = {
 }
 
 
+# Names of the command line and of other schedulers that aren't spelled like their setting.
+_OTHER_NAMES = {
+    "time": "time_limit",
+    "timeout": "time_limit",
+    "walltime": "time_limit",
+    "mem": "memory",
+    "cores": "cpus",
+    "gpus": "resources",
+    "begin": "begin_time",
+    "grace": "grace_period",
+    "cwd": "directory",
+    "environment": "env",
+}
+
+
 def _encode_settings(settings: Mapping[str, Any]) -> job_pb2.TaskSpec:
     fields = {}
     for key, value in settings.items():
@@ -357,6 +372,6 @@ def _encode_settings(settings: Mapping[str, Any]) -> job_pb2.TaskSpec:
             field, convert = _FIELDS[key]
             fields[field] = convert(value, key)
         elif key not in Settings.__annotations__:
-            similar = difflib.get_close_matches(key, Settings.__annotations__, n=1)
+            similar = difflib.get_close_matches(_OTHER_NAMES.get(key, key), Settings.__annotations__, n=1)
             raise TypeError(f"unknown task setting {key!r}" + (f". Did you mean {similar[0]!r}?" if similar else ""))
     return job_pb2.TaskSpec(**fields)

@@ -1,0 +1,53 @@
+import ReeveModel
+
+/// The names of the nodes that are up, meet a task's constraints, and would fit it when empty.
+struct SuitableNodes {
+  var inService: [String] = []
+  var drained: [String] = []
+  var unhealthy: [String] = []
+
+  /// More names would hide the rest of the sentence.
+  private static let namesMax = 3
+
+  /// Names the first nodes with their state, such as `Nodes "a" and "b" are drained.` Empty: there are none.
+  private static func sentence(_ names: [String], are state: String) -> String {
+    var words = names.sorted().prefix(namesMax).map(\.quoted)
+    if names.count > namesMax { words.append("\(names.count - namesMax) more") }
+    guard let last = words.popLast() else { return "" }
+    return words.isEmpty
+      ? "Node \(last) is \(state)." : "Nodes \(words.joined(separator: ", ")) and \(last) are \(state)."
+  }
+
+  /// Sentences about the nodes that get no tasks, each after a space.
+  var outOfService: String { Self.join([(drained, "drained"), (unhealthy, "unhealthy")]) }
+
+  /// Sentences about all nodes if none has room for the task, each after a space.
+  var withoutRoom: String { Self.join([(inService, "busy")]) + outOfService }
+
+  private static func join(_ groups: [(names: [String], state: String)]) -> String {
+    groups.filter { !$0.names.isEmpty }.map { " " + sentence($0.names, are: $0.state) }.joined()
+  }
+}
+
+extension MasterCore {
+  /// Finds the suitable nodes. `only` limits the nodes in service to one rack.
+  func suitableNodes(for shape: Shape, only: RackNumber? = nil) -> SuitableNodes {
+    var found = SuitableNodes()
+    for rack in cluster.state.registry.rackList {
+      let name = cluster.state.registry[rack].name
+      for node in cluster.racks[rack].nodes.values
+      where node.state == .up && node.isLargeEnough(for: shape)
+        && shape.constraints.areMet(by: node.attributes(in: name))
+      {
+        if cluster.state.registry.drains[node.number] != nil {
+          found.drained.append(node.name)
+        } else if !node.health.isWell {
+          found.unhealthy.append(node.name)
+        } else if cluster.racks[rack].isSynchronized, only ?? rack == rack {
+          found.inService.append(node.name)
+        }
+      }
+    }
+    return found
+  }
+}

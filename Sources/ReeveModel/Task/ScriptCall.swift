@@ -1,0 +1,19 @@
+/// The shell command that writes a submitted script into the sandbox and runs it.
+///
+/// Its arguments are the script's name, its text, the words of its interpreter, and its own arguments.
+package enum ScriptCall {
+  /// The text for the shell. `hasOption` says whether the interpreter has an argument of its own.
+  package static func line(hasOption: Bool) -> String {
+    #"f=$REEVE_SANDBOX/.reeve-$0; printf %s "$1" >"$f" || exit 126; "#
+      + (hasOption
+        ? #"i=$2 a=$3; shift 3; exec "$i" "$a" "$f" "$@""# : #"i=$2; shift 2; exec "$i" "$f" "$@""#)
+  }
+
+  /// Finds the name and the arguments of the script that a command runs. `nil`: it runs no submitted script.
+  package static func words(in command: [String]) -> [String]? {
+    guard let flag = command.prefix(4).firstIndex(of: "-c"), command.count >= flag + 5,
+      let hasOption = [false, true].first(where: { command[flag + 1].hasSuffix(line(hasOption: $0)) })
+    else { return nil }
+    return [command[flag + 2]] + command.dropFirst(flag + (hasOption ? 6 : 5))
+  }
+}
