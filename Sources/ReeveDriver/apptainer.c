@@ -28,7 +28,7 @@ static char *pull(const char *name, const char *known_digest, const char *direct
   use_directory(temporary);
   unsetenv("APPTAINER_DISABLE_CACHE");
   struct words command = {0};
-  words_add_all(&command, WORDS("apptainer", "--nocolor", "build", "--sandbox"));
+  words_add_all(&command, WORDS("apptainer", "build", "--sandbox"));
   if (image_passwords() != NULL) words_add_all(&command, WORDS("--authfile", image_passwords()));
   words_add_all(&command, WORDS(root, formatted("docker://%s", name)));
   struct tool_result result = tool_run(command.items, true);
@@ -80,7 +80,8 @@ static int run(const char *image, char **command) {
   char *directory = formatted("%s/%s", attempts_path(), checked_attempt(setting_required("ATTEMPT")));
   use_directory(directory);
   struct words *engine = &launch.engine;
-  words_add_all(engine, WORDS(tool_required("apptainer"), "--nocolor", "exec", "--cleanenv", "--no-eval", "--pwd", "/"));
+  words_add_all(engine, WORDS(tool_required("apptainer"), "exec"));
+  words_add_all(engine, WORDS("--cleanenv", "--no-eval", "--no-privs", "--pwd", "/"));
   // Without a work directory, /tmp would be limited to 64 MiB.
   words_add_all(engine, WORDS("--contain", "--workdir", directory, "--no-mount", "home,cwd"));
   if (!setting_has_network()) words_add_all(engine, WORDS("--net", "--network", "none"));

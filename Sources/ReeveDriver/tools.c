@@ -83,8 +83,23 @@ char *file_text(const char *path) {
   return text;
 }
 
+/// Apptainer colours some messages even with --nocolor.
+static char *without_colours(const char *text) {
+  char *plain = formatted("%s", text), *end = plain;
+  for (; *text != 0; text++) {
+    size_t length = has_prefix(text, "\033[") ? 2 + strspn(text + 2, "0123456789;") : 0;
+    if (length > 0 && text[length] == 'm') {
+      text += length;
+    } else {
+      *end++ = *text;
+    }
+  }
+  *end = 0;
+  return plain;
+}
+
 char *last_line(const char *text) {
-  struct words lines = words_split(text, "\r\n");
+  struct words lines = words_split(without_colours(text), "\r\n");
   return lines.count == 0 ? "" : lines.items[lines.count - 1];
 }
 

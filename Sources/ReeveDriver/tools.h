@@ -32,7 +32,7 @@ char *read_to_end(int file, size_t *size);
 /// The content of a file. NULL: it can't be opened.
 char *file_text(const char *path);
 
-/// The last line that isn't empty.
+/// The last line that isn't empty, without codes for colours.
 char *last_line(const char *text);
 
 /// Creates a directory and its parents, unless they exist. Returns false and sets `errno` if that fails.
