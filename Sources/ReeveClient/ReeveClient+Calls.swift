@@ -210,6 +210,11 @@ extension ReeveClient {
     return nodes
   }
 
+  @concurrent package func nodesWithImages() async throws -> [NodeView] {
+    guard case .nodes(let nodes) = try await ask(.images) else { return [] }
+    return nodes
+  }
+
   @concurrent package func frameworks() async throws -> [FrameworkView] {
     guard case .frameworks(let frameworks) = try await ask(.frameworks) else { return [] }
     return frameworks

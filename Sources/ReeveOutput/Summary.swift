@@ -39,6 +39,7 @@ package struct Summary: Sendable {
     }
     let command = task.details?.command ?? []
     fields.append(Field("command", .strings(ScriptCall.words(in: command) ?? command)))
+    addContainer(task.details?.container)
     add("node", task.node.isEmpty || task.rack.isEmpty ? task.node : "\(task.node) (\(task.rack))")
     addRequest(of: task)
     add("used", Self.use(of: task))
@@ -67,6 +68,14 @@ package struct Summary: Sendable {
       ? shown : "\(shown) for \(Cell.length(from: task.started, to: .none, now: now))"
   }
 
+  private mutating func addContainer(_ container: ContainerSpec?) {
+    guard let container else { return }
+    add("image", container.image + (container.pull == .missing ? "" : " (pull: \(container.pull.word))"))
+    add("driver", container.driver ?? "")
+    add("mounts", container.mounts.map(\.text).joined(separator: "\n"))
+    add("network", container.network == .host ? "" : container.network.word)
+  }
+
   private mutating func addRequest(of task: TaskView) {
     let resources = task.resources
     var parts = [Amounts.cpuCount(resources.cpuMillis), "\(Amounts.size(resources.memory)) memory"]
@@ -76,7 +85,8 @@ package struct Summary: Sendable {
     if task.placement.isExclusive { parts.append("a whole node") }
     add("resources", parts.joined(separator: ", "))
     add("time limit", task.timeLimit.map(Amounts.span) ?? "")
-    fields.append(Field("constraints", .strings(task.constraints.map(\.text))))
+    let constraints = task.constraints.filter { $0 != task.details?.container?.constraint }
+    fields.append(Field("constraints", .strings(constraints.map(\.text))))
     add("priority", task.priority == 0 ? "" : "\(task.priority)")
     add("inherits", task.details?.prioritySource.map { "priority \($0.priority) from \($0.task)" } ?? "")
     addTime("begin", task.beginTime ?? .none)

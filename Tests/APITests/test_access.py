@@ -54,6 +54,7 @@ CALLS = {
     "MoveNodes": (OPERATOR, {"nodes": ["node-0"], "as_labelled": True}, ""),
     "RemoveNode": (OPERATOR, {"node": "none"}, "not-found"),
     "ForgetNode": (OPERATOR, {"node": "none"}, "not-found"),
+    "ListImages": (VIEWER, {}, ""),
     "ListRacks": (VIEWER, {}, ""),
     "MoveRack": (OPERATOR, {"rack": "none", "address": "127.0.0.1:1"}, "not-found"),
     "GetVersion": (VIEWER, {}, ""),

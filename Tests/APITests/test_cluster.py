@@ -21,6 +21,8 @@ WRONG = [
     ("ListNodes", {"states": [1, 0]}, INVALID, "states[1]"),
     ("ListNodes", {"states": [99]}, INVALID, "states"),
     ("ListNodes", {"rack": "a b"}, INVALID, "rack"),
+    ("ListImages", {"node": "none"}, NOT_FOUND, "node"),
+    ("ListImages", {"page_token": "stale"}, INVALID, "page_token"),
     ("DrainNodes", {}, INVALID, "nodes"),
     ("DrainNodes", {"nodes": ["node-0", "none"]}, NOT_FOUND, "nodes[1]"),
     ("DrainNodes", {"nodes": ["node-0"], "deadline": "-1s"}, INVALID, "deadline"),

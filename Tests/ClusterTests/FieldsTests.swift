@@ -16,6 +16,7 @@ extension ClusterTests.ParallelTests {
       "inheritedFrom",
       "cpusUsed", "memoryUsed", "processes", "cpusHistory", "memoryHistory",
       "progress", "progressMessage", "checkpointed", "checkpointBytes", "resumedFrom", "checkpointProblem",
+      "container",
     ]
     private let job: Set = [
       "id", "name", "user", "labels", "state", "submitted", "ended", "tasks", "pending", "running",

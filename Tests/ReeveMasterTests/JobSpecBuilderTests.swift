@@ -18,7 +18,9 @@ import Testing
     "appendOutput": true, "inputs": ["set:in"], "outputs": ["result"], "labels": {"team": "blue"},
     "checkpoint": {"directory": "state", "interval": "300s", "warning": {"signal": "HUP", "leadTime": "5s"}},
     "constraints": [{"attribute": "zone", "values": ["b", "a"], "negated": true}],
-    "placement": "PLACEMENT_RULE_SPREAD", "exclusive": true, "apart": "web", "apartBy": "FAILURE_DOMAIN_RACK"
+    "placement": "PLACEMENT_RULE_SPREAD", "exclusive": true, "apart": "web", "apartBy": "FAILURE_DOMAIN_RACK",
+    "image": "python:3.13", "driver": "podman", "mounts": [{"source": "/data", "target": "/mnt", "readOnly": true}],
+    "network": "NETWORK_MODE_NONE", "pull": "PULL_POLICY_NEVER"
     """
 
   private static let fullMessage = """
@@ -46,7 +48,8 @@ import Testing
        "stdout": "out-%{task}", "stderr": "err-%{task}", "appendOutput": true, "inputs": ["set:in"],
        "outputs": ["result"], "labels": {"team": "blue"},
        "checkpoint": {"directory": "state", "every": "5m", "warning": "HUP@5s"}, "constraints": ["zone!=a,b"],
-       "placement": "spread", "exclusive": true, "apart": "web", "apartBy": "rack"},
+       "placement": "spread", "exclusive": true, "apart": "web", "apartBy": "rack",
+       "image": "python:3.13", "driver": "podman", "mounts": ["/data:/mnt:ro"], "network": "none", "pull": "never"},
       {"command": "ls | wc", "array": "0-2", "sandbox": true},
       {"command": ["join"], "after": ["tile.3", "1"]}]}
     """
@@ -120,6 +123,18 @@ import Testing
     #expect(try build(message) == read(file))
   }
 
+  @Test func `containers are merged as in job files, and need no command`() throws {
+    let message = """
+      {"defaults": {"image": "a", "mounts": [{"source": "/a"}, {"source": "/b"}]},
+       "tasks": [{}, {"image": "b", "mounts": [{"source": "/c", "target": "/b"}]}, {"image": "", "command": ["x"]}]}
+      """
+    let file = """
+      {"defaults": {"image": "a", "mounts": ["/a", "/b"]},
+       "tasks": [{}, {"image": "b", "mounts": ["/c:/b"]}, {"image": "", "command": ["x"]}]}
+      """
+    #expect(try build(message) == read(file))
+  }
+
   @Test func `tasks can arrive in parts`() throws {
     var spec = try Reeve_Api_V1_JobSpec(jsonString: Self.fullMessage)
     let tasks = spec.tasks
@@ -139,7 +154,8 @@ import Testing
     (#""warning": {"signal": "KILL"}"#, "warning.signal"),
     (#""warning": {"signal": "HUP"}"#, "warning.lead_time"),
     (#""checkpoint": {}"#, "checkpoint.directory"), (#""dependencies": [{}]"#, "dependencies[0].task_id"),
-    (#""placement": 9"#, "placement"), (#""beginTime": "9000-01-01T00:00:00Z""#, "begin_time"),
+    (#""placement": 9"#, "placement"), (#""network": 9"#, "network"), (#""pull": 9"#, "pull"),
+    (#""beginTime": "9000-01-01T00:00:00Z""#, "begin_time"),
   ])
   func `a value that the model can't represent is rejected with its path`(fields: String, path: String) {
     let error = #expect(throws: Refusal.self) { try build(#"{"tasks": [{"command": ["a"], \#(fields)}]}"#) }

@@ -29,6 +29,7 @@ extension RandomValues {
       )
     case 2: .nodes
     case 3: .racks
+    case 9: .images
     case 4: .queue(limit: Int(max(1, u32())))
     case 5: .policy
     case 6: .overview
@@ -242,6 +243,7 @@ extension RandomValues {
     details.queued = WallTime(microseconds: amount())
     details.prioritySource = some { $0.prioritySource() }
     details.cancelledBy = word()
+    details.container = some { $0.container() }
     details.value = some { $0.word() }
     return details
   }

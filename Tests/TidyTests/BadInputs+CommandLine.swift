@@ -151,11 +151,20 @@ extension BadInput {
     BadInput(["agent", "--name", "n", "--attribute", "rack=x"], 3, "--attribute", "name of the rack"),
     BadInput(["up", "--attribute", "node=x"], 3, "--attribute", "\"node\"", "choose another name"),
     BadInput(
-      ["up", "--attribute", "a=1", "--attribute", "a=2"],
+      ["up", "--attribute", "a=1", "--attribute", "a=1"],
       3,
       "--attribute",
-      "duplicate attribute \"a\""
+      "duplicate attribute \"a=1\""
     ),
+    BadInput(submit("--image", ""), 2, "--image is empty", "python:3.13"),
+    BadInput(submit("--image", "python 3"), 3, "image", "invalid image", "python:3.13"),
+    BadInput(submit("--driver", "../docker"), 3, "driver", "invalid driver", "such as docker"),
+    BadInput(submit("--mount", "/data"), 3, "mounts", "neither an image nor a driver", "add an image"),
+    BadInput(submit("--image", "a", "--mount", "/a:b"), 3, "--mount", "isn't an absolute path"),
+    BadInput(submit("--image", "a", "--network", "bridge"), 2, "--network", "host, none"),
+    BadInput(submit("--image", "a", "--pull", "newer"), 2, "--pull", "missing, always, never"),
+    BadInput(submit("-v", "/a:/b"), 2, "unknown option", "use --mount"),
+    BadInput(["submit", "--driver", "bubblewrap"], 2, "missing command", "after --"),
     BadInput(submit("--env", "REEVE_NO_SUCH_VARIABLE"), 2, "--env", "isn't set", "=VALUE"),
     BadInput(submit("--env", "=x"), 3, "env", "invalid variable name"),
     BadInput(submit("--env", "A B=x"), 3, "env", "\"A B\""),

@@ -37,6 +37,35 @@ const fields = [
     help: 'Jobs that must complete first.',
     key: 'tasks[0].after',
   },
+  {
+    name: 'image',
+    label: 'Image',
+    hint: 'none',
+    help: "A container image, such as python:3.13. Without a command, the image's own one runs.",
+    key: 'tasks[0].image',
+  },
+  {
+    name: 'driver',
+    label: 'Driver',
+    hint: 'any',
+    help: 'Runs the container, such as docker.',
+    key: 'tasks[0].driver',
+  },
+  {
+    name: 'mount',
+    label: 'Mounts',
+    hint: '/data:/mnt:ro',
+    help: 'Paths of the node for the container.',
+    key: 'tasks[0].mounts',
+  },
+  { name: 'network', label: 'Network', hint: 'host', help: 'Use host or none.', key: 'tasks[0].network' },
+  {
+    name: 'pull',
+    label: 'Pull image',
+    hint: 'missing',
+    help: 'Use missing, always or never.',
+    key: 'tasks[0].pull',
+  },
 ];
 
 const fileField = {
@@ -149,6 +178,11 @@ function jobOf(form) {
     time: value('time'),
     array: value('array'),
     after: value('after') && wordsOf(value('after')).map((job) => ({ job })),
+    image: value('image'),
+    driver: value('driver'),
+    mounts: value('mount') && wordsOf(value('mount')),
+    network: value('network'),
+    pull: value('pull'),
   };
   // Numbers are numbers; what is none is left for the cluster to complain about.
   if (task.cpus && !Number.isNaN(Number(task.cpus))) task.cpus = Number(task.cpus);
@@ -158,11 +192,13 @@ function jobOf(form) {
 function commandOf(form) {
   const options = fields.slice(1).flatMap(({ name }) => {
     const value = form.elements[name].value.trim();
-    const words = name === 'after' ? wordsOf(value) : [value].filter(Boolean);
+    const words = ['after', 'mount'].includes(name) ? wordsOf(value) : [value].filter(Boolean);
     return words.map((word) => `--${name} ${quoted(word)}`);
   });
-  const command = form.elements.command.value.trim() || 'COMMAND';
-  return ['reeve submit --sandbox', ...options, '-- sh -c', quoted(command)].join(' ');
+  const command = form.elements.command.value.trim();
+  const isOfImage = !command && form.elements.image.value.trim();
+  const shell = isOfImage ? [] : ['-- sh -c', quoted(command || 'COMMAND')];
+  return ['reeve submit --sandbox', ...options, ...shell].join(' ');
 }
 
 function clear(form, general) {

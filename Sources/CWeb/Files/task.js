@@ -63,8 +63,8 @@ export default async function show(page, job, name) {
   });
 }
 
-// The master leaves out the command of a task that the user may not read.
-const isPrivate = (task) => task.command?.length === 0;
+// The master leaves out the command and the container of a task that the user may not read.
+const isPrivate = (task) => task.command?.length === 0 && !task.container;
 
 function drawHead(holder, task) {
   const verbs = [
@@ -109,6 +109,22 @@ function progress({ progress, progressMessage }) {
   );
 }
 
+function commandOf({ command = [], container }) {
+  if (container && command.length === 0) return h('p', "The task runs the image's own command.");
+  return h('pre', lines(command.map(quoted).join(' ')));
+}
+
+function containerFacts(container) {
+  if (!container) return [];
+  const { image, driver, mounts, network, pull } = container;
+  return [
+    image && fact('Image', named(image), pull !== 'missing' && ` (pull: ${pull})`),
+    driver && fact('Driver', driver),
+    mounts.length > 0 && fact('Mounts', named(mounts.join(', '))),
+    network !== 'host' && fact('Network', network),
+  ];
+}
+
 function drawDetails(holder, task) {
   const after = task.after ?? [];
   const env = task.env ?? {};
@@ -118,9 +134,10 @@ function drawDetails(holder, task) {
     h('h2', 'Command'),
     isPrivate(task)
       ? h('p', 'Only the owner of the job and operators can see its command, environment and output.')
-      : h('pre', lines((task.command ?? []).map(quoted).join(' '))),
+      : commandOf(task),
     h(
       'dl',
+      containerFacts(task.container),
       fact(
         'Requested',
         `${count(task.cpus, 'CPU')}, ${size(task.memory)} of memory`,

@@ -188,6 +188,102 @@ public nonisolated enum Reeve_Api_V1_FailureReason: SwiftProtobuf.Enum, Swift.Ca
 
 }
 
+/// The network that a container sees.
+public nonisolated enum Reeve_Api_V1_NetworkMode: SwiftProtobuf.Enum, Swift.CaseIterable {
+  public typealias RawValue = Int
+
+  /// The default.
+  case unspecified // = 0
+
+  /// The network of the node.
+  case host // = 1
+
+  /// Only a loopback interface of its own.
+  case none // = 2
+  case UNRECOGNIZED(Int)
+
+  public init() {
+    self = .unspecified
+  }
+
+  public init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .host
+    case 2: self = .none
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  public var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .host: return 1
+    case .none: return 2
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  public static let allCases: [Reeve_Api_V1_NetworkMode] = [
+    .unspecified,
+    .host,
+    .none,
+  ]
+
+}
+
+/// The rule for pulling the image of a task.
+public nonisolated enum Reeve_Api_V1_PullPolicy: SwiftProtobuf.Enum, Swift.CaseIterable {
+  public typealias RawValue = Int
+
+  /// The default.
+  case unspecified // = 0
+
+  /// Pull the image if the node doesn't have it.
+  case missing // = 1
+
+  /// Ask the registry for the current version before each attempt.
+  case always // = 2
+
+  /// Fail the task if the node doesn't have the image.
+  case never // = 3
+  case UNRECOGNIZED(Int)
+
+  public init() {
+    self = .unspecified
+  }
+
+  public init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .missing
+    case 2: self = .always
+    case 3: self = .never
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  public var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .missing: return 1
+    case .always: return 2
+    case .never: return 3
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  public static let allCases: [Reeve_Api_V1_PullPolicy] = [
+    .unspecified,
+    .missing,
+    .always,
+    .never,
+  ]
+
+}
+
 /// Amounts of CPU, memory and disk.
 public nonisolated struct Reeve_Api_V1_Resources: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
@@ -228,6 +324,26 @@ public nonisolated struct Reeve_Api_V1_Constraint: Sendable {
   public init() {}
 }
 
+/// A file or directory of the node that a container sees. Paths have at most 4,095 bytes, and no ":".
+public nonisolated struct Reeve_Api_V1_Mount: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Required. The absolute path on the node. The task's user must be able to open it.
+  public var source: String = String()
+
+  /// The absolute path in the container. Default: the same as `source`.
+  public var target: String = String()
+
+  /// If true, the container can't change the files.
+  public var readOnly: Bool = false
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "reeve.api.v1"
@@ -238,6 +354,14 @@ nonisolated extension Reeve_Api_V1_PlacementRule: SwiftProtobuf._ProtoNameProvid
 
 nonisolated extension Reeve_Api_V1_FailureReason: SwiftProtobuf._ProtoNameProviding {
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FAILURE_REASON_UNSPECIFIED\0\u{1}FAILURE_REASON_EXIT_CODE\0\u{1}FAILURE_REASON_SIGNAL\0\u{1}FAILURE_REASON_TIMED_OUT\0\u{1}FAILURE_REASON_OUT_OF_MEMORY\0\u{1}FAILURE_REASON_OUT_OF_DISK\0\u{1}FAILURE_REASON_COULD_NOT_START\0\u{1}FAILURE_REASON_NODE_LOST\0\u{1}FAILURE_REASON_DEPENDENCY_FAILED\0\u{1}FAILURE_REASON_CANCELLED\0\u{1}FAILURE_REASON_EXIT_UNKNOWN\0\u{1}FAILURE_REASON_JOB_STOPPED\0\u{1}FAILURE_REASON_NOT_NEEDED\0\u{1}FAILURE_REASON_PREEMPTED\0\u{2}\u{7}FAILURE_REASON_DATA_MISSING\0\u{1}FAILURE_REASON_DATA_UNAVAILABLE\0")
+}
+
+nonisolated extension Reeve_Api_V1_NetworkMode: SwiftProtobuf._ProtoNameProviding {
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0NETWORK_MODE_UNSPECIFIED\0\u{1}NETWORK_MODE_HOST\0\u{1}NETWORK_MODE_NONE\0")
+}
+
+nonisolated extension Reeve_Api_V1_PullPolicy: SwiftProtobuf._ProtoNameProviding {
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0PULL_POLICY_UNSPECIFIED\0\u{1}PULL_POLICY_MISSING\0\u{1}PULL_POLICY_ALWAYS\0\u{1}PULL_POLICY_NEVER\0")
 }
 
 nonisolated extension Reeve_Api_V1_Resources: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
@@ -315,6 +439,46 @@ nonisolated extension Reeve_Api_V1_Constraint: SwiftProtobuf.Message, SwiftProto
     if lhs.attribute != rhs.attribute {return false}
     if lhs.values != rhs.values {return false}
     if lhs.negated != rhs.negated {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_Mount: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".Mount"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}source\0\u{1}target\0\u{3}read_only\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.source) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.target) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.readOnly) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.source.isEmpty {
+      try visitor.visitSingularStringField(value: self.source, fieldNumber: 1)
+    }
+    if !self.target.isEmpty {
+      try visitor.visitSingularStringField(value: self.target, fieldNumber: 2)
+    }
+    if self.readOnly != false {
+      try visitor.visitSingularBoolField(value: self.readOnly, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_Mount, rhs: Reeve_Api_V1_Mount) -> Bool {
+    if lhs.source != rhs.source {return false}
+    if lhs.target != rhs.target {return false}
+    if lhs.readOnly != rhs.readOnly {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -286,8 +286,8 @@ public nonisolated struct Reeve_Api_V1_JobSpec: Sendable {
 
 /// The description of one task, or of an array of similar tasks.
 ///
-/// Only a command is required. A field that you don't set has its value from `JobSpec.defaults`, or else the default
-/// that is named here.
+/// Only a command or an image is required. A field that you don't set has its value from `JobSpec.defaults`, or else
+/// the default that is named here.
 ///
 /// Reeve replaces these placeholders in the command and in the values of `env`: `%{index}` and `%{value}` in an
 /// array, `%{job}`, `%{task}`, `%{attempt}`, `%{node}`, and `%{TASK.KEY}` for a result of a dependency.
@@ -588,6 +588,47 @@ public nonisolated struct Reeve_Api_V1_TaskSpec: @unchecked Sendable {
   public var apartBy: Reeve_Api_V1_FailureDomain {
     get {_storage._apartBy}
     set {_uniqueStorage()._apartBy = newValue}
+  }
+
+  /// The container image to run in: a name such as "python:3.13", or an absolute path on the node. At most 1,024
+  /// bytes. The command replaces the image's entrypoint. Without a command, the image's own one runs. With "", the
+  /// container of the defaults doesn't apply. Default: no container, unless `driver` is set.
+  public var image: String {
+    get {_storage._image ?? String()}
+    set {_uniqueStorage()._image = newValue}
+  }
+  /// Returns true if `image` has been explicitly set.
+  public var hasImage: Bool {_storage._image != nil}
+  /// Clears the value of `image`. Subsequent reads from it will return its default value.
+  public mutating func clearImage() {_uniqueStorage()._image = nil}
+
+  /// The driver that runs the container, such as "docker". Default, or "": any driver that takes the image.
+  public var driver: String {
+    get {_storage._driver ?? String()}
+    set {_uniqueStorage()._driver = newValue}
+  }
+  /// Returns true if `driver` has been explicitly set.
+  public var hasDriver: Bool {_storage._driver != nil}
+  /// Clears the value of `driver`. Subsequent reads from it will return its default value.
+  public mutating func clearDriver() {_uniqueStorage()._driver = nil}
+
+  /// Paths of the node that the container sees, besides its working directory. At most 64. They replace the defaults
+  /// with the same targets.
+  public var mounts: [Reeve_Api_V1_Mount] {
+    get {_storage._mounts}
+    set {_uniqueStorage()._mounts = newValue}
+  }
+
+  /// The network of the container. Default: that of the node.
+  public var network: Reeve_Api_V1_NetworkMode {
+    get {_storage._network}
+    set {_uniqueStorage()._network = newValue}
+  }
+
+  /// The rule for pulling the image. Default: the node pulls it if it is missing.
+  public var pull: Reeve_Api_V1_PullPolicy {
+    get {_storage._pull}
+    set {_uniqueStorage()._pull = newValue}
   }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -966,7 +1007,7 @@ nonisolated extension Reeve_Api_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}command\0\u{3}shell_command\0\u{1}array\0\u{1}dependencies\0\u{1}cpus\0\u{3}memory_bytes\0\u{3}max_memory_bytes\0\u{3}disk_bytes\0\u{3}custom_resources\0\u{3}time_limit\0\u{1}warning\0\u{3}grace_period\0\u{1}deadline\0\u{3}begin_time\0\u{1}priority\0\u{1}retry\0\u{3}on_node_loss\0\u{1}env\0\u{3}inherited_env\0\u{1}directory\0\u{1}stdin\0\u{3}stdout_path\0\u{3}stderr_path\0\u{3}append_output\0\u{1}inputs\0\u{1}outputs\0\u{1}checkpoint\0\u{1}labels\0\u{1}constraints\0\u{1}placement\0\u{1}exclusive\0\u{1}apart\0\u{3}apart_by\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}command\0\u{3}shell_command\0\u{1}array\0\u{1}dependencies\0\u{1}cpus\0\u{3}memory_bytes\0\u{3}max_memory_bytes\0\u{3}disk_bytes\0\u{3}custom_resources\0\u{3}time_limit\0\u{1}warning\0\u{3}grace_period\0\u{1}deadline\0\u{3}begin_time\0\u{1}priority\0\u{1}retry\0\u{3}on_node_loss\0\u{1}env\0\u{3}inherited_env\0\u{1}directory\0\u{1}stdin\0\u{3}stdout_path\0\u{3}stderr_path\0\u{3}append_output\0\u{1}inputs\0\u{1}outputs\0\u{1}checkpoint\0\u{1}labels\0\u{1}constraints\0\u{1}placement\0\u{1}exclusive\0\u{1}apart\0\u{3}apart_by\0\u{1}image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0")
 
   fileprivate class _StorageClass {
     var _taskID: String = String()
@@ -1003,6 +1044,11 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
     var _exclusive: Bool? = nil
     var _apart: String? = nil
     var _apartBy: Reeve_Api_V1_FailureDomain = .unspecified
+    var _image: String? = nil
+    var _driver: String? = nil
+    var _mounts: [Reeve_Api_V1_Mount] = []
+    var _network: Reeve_Api_V1_NetworkMode = .unspecified
+    var _pull: Reeve_Api_V1_PullPolicy = .unspecified
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1047,6 +1093,11 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
       _exclusive = source._exclusive
       _apart = source._apart
       _apartBy = source._apartBy
+      _image = source._image
+      _driver = source._driver
+      _mounts = source._mounts
+      _network = source._network
+      _pull = source._pull
     }
   }
 
@@ -1099,6 +1150,11 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
         case 32: try { try decoder.decodeSingularBoolField(value: &_storage._exclusive) }()
         case 33: try { try decoder.decodeSingularStringField(value: &_storage._apart) }()
         case 34: try { try decoder.decodeSingularEnumField(value: &_storage._apartBy) }()
+        case 35: try { try decoder.decodeSingularStringField(value: &_storage._image) }()
+        case 36: try { try decoder.decodeSingularStringField(value: &_storage._driver) }()
+        case 37: try { try decoder.decodeRepeatedMessageField(value: &_storage._mounts) }()
+        case 38: try { try decoder.decodeSingularEnumField(value: &_storage._network) }()
+        case 39: try { try decoder.decodeSingularEnumField(value: &_storage._pull) }()
         default: break
         }
       }
@@ -1213,6 +1269,21 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
       if _storage._apartBy != .unspecified {
         try visitor.visitSingularEnumField(value: _storage._apartBy, fieldNumber: 34)
       }
+      try { if let v = _storage._image {
+        try visitor.visitSingularStringField(value: v, fieldNumber: 35)
+      } }()
+      try { if let v = _storage._driver {
+        try visitor.visitSingularStringField(value: v, fieldNumber: 36)
+      } }()
+      if !_storage._mounts.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._mounts, fieldNumber: 37)
+      }
+      if _storage._network != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._network, fieldNumber: 38)
+      }
+      if _storage._pull != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._pull, fieldNumber: 39)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1256,6 +1327,11 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
         if _storage._exclusive != rhs_storage._exclusive {return false}
         if _storage._apart != rhs_storage._apart {return false}
         if _storage._apartBy != rhs_storage._apartBy {return false}
+        if _storage._image != rhs_storage._image {return false}
+        if _storage._driver != rhs_storage._driver {return false}
+        if _storage._mounts != rhs_storage._mounts {return false}
+        if _storage._network != rhs_storage._network {return false}
+        if _storage._pull != rhs_storage._pull {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -46,6 +46,19 @@ public enum Reeve_Api_V1_NodeService: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "ListImages" metadata.
+        public enum ListImages: Sendable {
+            /// Request type for "ListImages".
+            public typealias Input = Reeve_Api_V1_ListImagesRequest
+            /// Response type for "ListImages".
+            public typealias Output = Reeve_Api_V1_ListImagesResponse
+            /// Descriptor for "ListImages".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.NodeService"),
+                method: "ListImages",
+                type: .unary
+            )
+        }
         /// Namespace for "DrainNodes" metadata.
         public enum DrainNodes: Sendable {
             /// Request type for "DrainNodes".
@@ -141,6 +154,7 @@ public enum Reeve_Api_V1_NodeService: Sendable {
         public static let descriptors: [GRPCCore.MethodDescriptor] = [
             GetNode.descriptor,
             ListNodes.descriptor,
+            ListImages.descriptor,
             DrainNodes.descriptor,
             ResumeNodes.descriptor,
             MoveNodes.descriptor,
@@ -219,6 +233,31 @@ extension Reeve_Api_V1_NodeService {
             deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ListNodesResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListNodesResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "ListImages" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Lists the container images that tasks have used on nodes, ordered by node and name.
+        /// > 
+        /// > Fails with NOT_FOUND if the request names a node that doesn't exist.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_ListImagesRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ListImagesRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_ListImagesResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func listImages<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ListImagesRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ListImagesRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ListImagesResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListImagesResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "DrainNodes" method.
@@ -482,6 +521,42 @@ extension Reeve_Api_V1_NodeService {
             try await self.client.unary(
                 request: request,
                 descriptor: Reeve_Api_V1_NodeService.Method.ListNodes.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "ListImages" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Lists the container images that tasks have used on nodes, ordered by node and name.
+        /// > 
+        /// > Fails with NOT_FOUND if the request names a node that doesn't exist.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_ListImagesRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ListImagesRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_ListImagesResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func listImages<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ListImagesRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ListImagesRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ListImagesResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListImagesResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_NodeService.Method.ListImages.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -804,6 +879,37 @@ extension Reeve_Api_V1_NodeService.ClientProtocol {
         )
     }
 
+    /// Call the "ListImages" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Lists the container images that tasks have used on nodes, ordered by node and name.
+    /// > 
+    /// > Fails with NOT_FOUND if the request names a node that doesn't exist.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_ListImagesRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func listImages<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_ListImagesRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListImagesResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.listImages(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_ListImagesRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_ListImagesResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "DrainNodes" method.
     ///
     /// > Source IDL Documentation:
@@ -1085,6 +1191,41 @@ extension Reeve_Api_V1_NodeService.ClientProtocol {
             metadata: metadata
         )
         return try await self.listNodes(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListImages" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Lists the container images that tasks have used on nodes, ordered by node and name.
+    /// > 
+    /// > Fails with NOT_FOUND if the request names a node that doesn't exist.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func listImages<Result>(
+        _ message: Reeve_Api_V1_ListImagesRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListImagesResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_ListImagesRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.listImages(
             request: request,
             options: options,
             onResponse: handleResponse

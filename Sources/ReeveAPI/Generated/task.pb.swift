@@ -701,6 +701,36 @@ public nonisolated struct Reeve_Api_V1_TaskDetails: @unchecked Sendable {
     set {_uniqueStorage()._stderrPath = newValue}
   }
 
+  /// Private. The image of the task's container. Empty: none.
+  public var image: String {
+    get {_storage._image}
+    set {_uniqueStorage()._image = newValue}
+  }
+
+  /// Private. The driver that the task has requested. Empty: any driver, or no container.
+  public var driver: String {
+    get {_storage._driver}
+    set {_uniqueStorage()._driver = newValue}
+  }
+
+  /// Private. The paths of the node that the task has requested for its container.
+  public var mounts: [Reeve_Api_V1_Mount] {
+    get {_storage._mounts}
+    set {_uniqueStorage()._mounts = newValue}
+  }
+
+  /// Private. The network of the container. Unspecified: no container.
+  public var network: Reeve_Api_V1_NetworkMode {
+    get {_storage._network}
+    set {_uniqueStorage()._network = newValue}
+  }
+
+  /// Private. The rule for pulling the image. Unspecified: no container.
+  public var pull: Reeve_Api_V1_PullPolicy {
+    get {_storage._pull}
+    set {_uniqueStorage()._pull = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1170,7 +1200,7 @@ nonisolated extension Reeve_Api_V1_TaskUsage: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskDetails"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}redacted\0\u{1}command\0\u{1}env\0\u{3}array_value\0\u{1}results\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{1}dependencies\0\u{1}attempts\0\u{1}progress\0\u{3}progress_message\0\u{3}cancelling_user\0\u{3}time_limit\0\u{3}begin_time\0\u{3}max_memory_bytes\0\u{3}custom_resources\0\u{1}constraints\0\u{1}inputs\0\u{1}outputs\0\u{3}stdout_path\0\u{3}stderr_path\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}redacted\0\u{1}command\0\u{1}env\0\u{3}array_value\0\u{1}results\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{1}dependencies\0\u{1}attempts\0\u{1}progress\0\u{3}progress_message\0\u{3}cancelling_user\0\u{3}time_limit\0\u{3}begin_time\0\u{3}max_memory_bytes\0\u{3}custom_resources\0\u{1}constraints\0\u{1}inputs\0\u{1}outputs\0\u{3}stdout_path\0\u{3}stderr_path\0\u{2}&image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0")
 
   fileprivate class _StorageClass {
     var _redacted: Bool = false
@@ -1195,6 +1225,11 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
     var _outputs: [String] = []
     var _stdoutPath: String = String()
     var _stderrPath: String = String()
+    var _image: String = String()
+    var _driver: String = String()
+    var _mounts: [Reeve_Api_V1_Mount] = []
+    var _network: Reeve_Api_V1_NetworkMode = .unspecified
+    var _pull: Reeve_Api_V1_PullPolicy = .unspecified
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1227,6 +1262,11 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
       _outputs = source._outputs
       _stdoutPath = source._stdoutPath
       _stderrPath = source._stderrPath
+      _image = source._image
+      _driver = source._driver
+      _mounts = source._mounts
+      _network = source._network
+      _pull = source._pull
     }
   }
 
@@ -1267,6 +1307,11 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
         case 20: try { try decoder.decodeRepeatedStringField(value: &_storage._outputs) }()
         case 21: try { try decoder.decodeSingularStringField(value: &_storage._stdoutPath) }()
         case 22: try { try decoder.decodeSingularStringField(value: &_storage._stderrPath) }()
+        case 60: try { try decoder.decodeSingularStringField(value: &_storage._image) }()
+        case 61: try { try decoder.decodeSingularStringField(value: &_storage._driver) }()
+        case 62: try { try decoder.decodeRepeatedMessageField(value: &_storage._mounts) }()
+        case 63: try { try decoder.decodeSingularEnumField(value: &_storage._network) }()
+        case 64: try { try decoder.decodeSingularEnumField(value: &_storage._pull) }()
         default: break
         }
       }
@@ -1345,6 +1390,21 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
       if !_storage._stderrPath.isEmpty {
         try visitor.visitSingularStringField(value: _storage._stderrPath, fieldNumber: 22)
       }
+      if !_storage._image.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._image, fieldNumber: 60)
+      }
+      if !_storage._driver.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._driver, fieldNumber: 61)
+      }
+      if !_storage._mounts.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._mounts, fieldNumber: 62)
+      }
+      if _storage._network != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._network, fieldNumber: 63)
+      }
+      if _storage._pull != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._pull, fieldNumber: 64)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1376,6 +1436,11 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
         if _storage._outputs != rhs_storage._outputs {return false}
         if _storage._stdoutPath != rhs_storage._stdoutPath {return false}
         if _storage._stderrPath != rhs_storage._stderrPath {return false}
+        if _storage._image != rhs_storage._image {return false}
+        if _storage._driver != rhs_storage._driver {return false}
+        if _storage._mounts != rhs_storage._mounts {return false}
+        if _storage._network != rhs_storage._network {return false}
+        if _storage._pull != rhs_storage._pull {return false}
         return true
       }
       if !storagesAreEqual {return false}

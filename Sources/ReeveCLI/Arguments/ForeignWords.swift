@@ -10,7 +10,7 @@ enum ForeignWords {
     "rerun": "reeve retry", "why": "reeve explain", "apply": "reeve submit -f FILE",
     "join": "reeve nodes invite", "nodes add": "reeve nodes invite", "nodes cordon": "reeve nodes drain",
     "nodes uncordon": "reeve nodes resume", "nodes undrain": "reeve nodes resume",
-    "clusters add": "reeve login FILE",
+    "clusters add": "reeve login FILE", "images": "reeve nodes images",
   ]
 
   /// The next step for a command of another program, such as `nodes cordon`. `nil`: the command isn't known.
@@ -49,6 +49,9 @@ enum ForeignWords {
     "-D": "--directory DIR", "--gres": "--resource gpu=1", "--gpus": "--resource gpu=1",
     "--gpu": "--resource gpu=1", "-G": "--resource gpu=1", "--export": "--env NAME, or --env-all",
     "--time-limit": "--time 10m", "--timeout": "--time 10m", "--walltime": "--time 10m",
+    "--volume": "--mount /data:/mnt", "-v": "--mount /data:/mnt", "--bind": "--mount /data:/mnt",
+    "--container-mounts": "--mount /data:/mnt", "--container": "--image python:3.13",
+    "--container-image": "--image python:3.13",
   ]
 
   /// Translates an option of another program with its value. `nil`: the value has no safe translation.

@@ -1,3 +1,5 @@
+import ReeveModel
+
 /// A valid submission that probably doesn't do what its user wants.
 struct LikelyMistake {
   let message: String
@@ -44,6 +46,15 @@ struct LikelyMistake {
     return LikelyMistake(
       message: "\(other) isn't replaced",
       hint: "write %{value} for the value of each task"
+    )
+  }
+
+  /// Finds a command such as `docker run`, whose container Reeve can't control.
+  static func engine(in job: JobSpec) -> LikelyMistake? {
+    guard let engine = EngineCommand(in: job)?.engine else { return nil }
+    return LikelyMistake(
+      message: "a container of `\(engine) run` can escape the task's limits, and can survive `reeve cancel`",
+      hint: "let Reeve start the container: use --image IMAGE, or the key \"image\" in a job file"
     )
   }
 

@@ -83,7 +83,7 @@ enum LongCommandLine {
 private struct TaskWords {
   /// The options of `TaskOptions` that can be repeated. `unpack` unpacks them.
   private static let repeated: Set<Substring> = [
-    "--after", "--constraint", "--env", "--input", "--label", "--output", "--resource",
+    "--after", "--constraint", "--env", "--input", "--label", "--mount", "--output", "--resource",
   ]
 
   private var others: [String] = []
@@ -137,6 +137,7 @@ extension TaskOptions {
     environment = environment.unpacked
     inputs = inputs.unpacked
     labels = labels.unpacked
+    mounts = mounts.unpacked
     outputs = outputs.unpacked
     units = units.unpacked
   }

@@ -19,6 +19,7 @@ struct OptionLayout {
       ("Resources", "cpus memory time memory-max disk resource exclusive"),
       ("Arrays", "array each-line from-json max-failures"),
       ("Environment", "directory sandbox env env-all stdin no-stdin"),
+      ("Container", "image driver mount network pull"),
       ("Where it runs", "constraint apart apart-by placement allow-pending"),
       ("Dependencies and order", "after priority begin deadline hold"),
       ("Failures", "retries retry-delay retry-on on-node-loss grace warn"),
@@ -27,7 +28,7 @@ struct OptionLayout {
       ("Connection", "cluster connect-timeout"),
     ],
     common:
-      "file name id wait cpus memory time resource array each-line directory env after retries upload quiet"
+      "file name id wait cpus memory time resource array each-line directory env image after retries upload quiet"
   )
 
   private static let processes = OptionLayout(

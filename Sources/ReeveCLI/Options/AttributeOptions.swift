@@ -8,7 +8,7 @@ struct AttributeOptions: ParsableArguments {
     name: .customLong("attribute"),
     help: ArgumentHelp(
       "Attribute for --constraint, such as gpu=a100 (repeatable)",
-      discussion: "With zone=a,b, the nodes get the values in turn.",
+      discussion: "Repeat a name to give it several values. With zone=a,b, the nodes get the values in turn.",
       valueName: "name=value"
     )
   )
@@ -36,7 +36,7 @@ struct AttributeOptions: ParsableArguments {
     return try (0..<count).map { node in
       let own = count > 1 ? attributes.map { $0.inTurn(node) } : attributes
       try own.validateAttributes(field: "--attribute")
-      return own
+      return own.normalisedAttributes
     }
   }
 }

@@ -5,6 +5,7 @@ import ReeveModel
 extension TaskOptions {
   /// Creates a job with one entry from the command line. The job isn't validated yet.
   func job(command: [String]) throws -> JobSpec {
+    if command.isEmpty, let image { return try job(command: [], called: Self.name(ofImage: image)) }
     guard let program = command.first else {
       throw UsageError("missing command", hint: "write it after --, such as `reeve submit -- echo hello`")
     }
@@ -96,7 +97,7 @@ extension TaskOptions {
       inputs: inputs,
       outputs: outputs,
       checkpoint: try checkpointRule(),
-      container: nil
+      container: try container(in: context)
     )
     template.directory = context.directory(of: template)
     return template

@@ -250,6 +250,34 @@ struct TaskOptions: ParsableArguments {
   )
   var outputs: [String] = []
 
+  @Option(
+    help: ArgumentHelp(
+      "Run in a container with this image, such as python:3.13",
+      discussion: "Without a command, the image's own command runs.",
+      valueName: "image"
+    )
+  )
+  var image: String?
+
+  @Option(help: ArgumentHelp("Driver for the container, such as docker (default: any)", valueName: "name"))
+  var driver: String?
+
+  @Option(
+    name: .customLong("mount"),
+    help: ArgumentHelp(
+      "Show a path of the node in the container (repeatable)",
+      discussion: "Write SOURCE[:TARGET][:ro], such as /data or /data:/mnt:ro.",
+      valueName: "path"
+    )
+  )
+  var mounts: [String] = []
+
+  @Option(help: ArgumentHelp("Network of the container (default: host)", valueName: "mode"))
+  var network: ContainerNetwork?
+
+  @Option(help: ArgumentHelp("When to pull the image (default: missing)", valueName: "policy"))
+  var pull: PullPolicy?
+
   /// The options that describe a single task. Job files have keys instead of them.
   static var ofTask: [TaskOption] {
     [
@@ -268,6 +296,8 @@ struct TaskOptions: ParsableArguments {
       .init("--warn", \.warn), .init("--checkpoint", \.checkpoint),
       .init("--checkpoint-every", \.checkpointEvery), .init("--checkpoint-warn", \.checkpointWarn),
       .init("--input", \.inputs), .init("--output", \.outputs),
+      .init("--image", \.image), .init("--driver", \.driver), .init("--mount", \.mounts),
+      .init("--network", \.network), .init("--pull", \.pull),
     ]
   }
 

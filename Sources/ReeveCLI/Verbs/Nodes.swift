@@ -15,7 +15,7 @@ struct Nodes: ParsableCommand {
       """,
     subcommands: [
       ListNodes.self, InviteNodes.self, DrainNodes.self, ResumeNodes.self, MoveNodes.self, RemoveNode.self,
-      ForgetNode.self,
+      ForgetNode.self, ListImages.self,
     ],
     defaultSubcommand: ListNodes.self
   )

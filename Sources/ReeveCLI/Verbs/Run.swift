@@ -12,6 +12,7 @@ struct Run: Verb {
         reeve run -- python3 job.py           Run in the current directory
         reeve run -c 2 -m 4GiB -- ./simulate  Request CPUs and memory
         reeve run --upload -- make test       Run in a copy of this directory
+        reeve run --image alpine -- uname -a  Run in a container
 
       Standard input is passed on. Ctrl-C, SIGTERM and SIGHUP cancel the command, unless you use --keep.
 
@@ -46,6 +47,7 @@ struct Run: Verb {
     job.templates[0].standardInput = input.isWhole ? TaskInput(input.bytes) : .stream
     try job.validate()
     try upload?.add(to: &job)
+    LikelyMistake.engine(in: job)?.report()
     return try await connection.with { [job] client in
       try await upload?.send(client)
       return try await RunSession(job, input, keeps: keep, client).perform()

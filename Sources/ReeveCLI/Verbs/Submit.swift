@@ -54,6 +54,7 @@ struct Submit: Verb {
     var job = try await verb.makeJob()
     try upload?.add(to: &job)
     let inputs = try Upload(ofInputsIn: &job)
+    if !output.json { LikelyMistake.engine(in: job)?.report() }
     if options.dryRun {
       wrongPlaceholder?.report()
       output.report(
@@ -92,7 +93,7 @@ struct Submit: Verb {
   private func makeNamedJob(_ addition: OpenOptions.Addition?) throws -> JobSpec {
     guard let first = words.first else {
       if let file = options.file { return try job(fromFile: file, addition) }
-      return try options.opening.open ? emptyJob() : task.job(command: [])
+      return try options.opening.open && task.image == nil ? emptyJob() : job(fromCommand: [], addition)
     }
     // The parser passes these options through, too.
     if first == "--help" || first == "-h" { throw CleanExit.helpRequest(Self.self) }
@@ -101,20 +102,9 @@ struct Submit: Verb {
       throw ForeignWords.unknownOption(first, in: words, of: CommandPath(Reeve.self, ["submit"]))
     }
     if options.file != nil { throw UsageError.conflict("-f", "a command or script") }
-    try options.checkStandardInput(script: first)
     let rest = Array(words.dropFirst())
-    if first == "--" {
-      var job = try task.job(command: rest)
-      try many.apply(to: &job)
-      try options.readStandardInput(into: &job)
-      if !output.json, let script = Self.scriptWithOptions(in: rest) {
-        StandardError.notice(
-          "the options in \(script.quoted) are ignored after --",
-          hint: "to use its #SBATCH or #REEVE lines, run `reeve submit \(script.shellWord)`"
-        )
-      }
-      return try whole(job, addition)
-    }
+    if first == "--" { return try job(fromCommand: rest, addition) }
+    try options.checkStandardInput(script: first)
     let (scripted, notices) = try options.job(fromScript: first, arguments: rest)
     var job = scripted
     try options.readStandardInput(into: &job)
@@ -127,6 +117,21 @@ struct Submit: Verb {
         )
       }
       LikelyMistake.option(in: rest)?.report()
+    }
+    return try whole(job, addition)
+  }
+
+  /// Creates the job of a command. It may be empty if the task has an image.
+  private func job(fromCommand command: [String], _ addition: OpenOptions.Addition?) throws -> JobSpec {
+    try options.checkStandardInput(script: "")
+    var job = try task.job(command: command)
+    try many.apply(to: &job)
+    try options.readStandardInput(into: &job)
+    if !output.json, let script = Self.scriptWithOptions(in: command) {
+      StandardError.notice(
+        "the options in \(script.quoted) are ignored after --",
+        hint: "to use its #SBATCH or #REEVE lines, run `reeve submit \(script.shellWord)`"
+      )
     }
     return try whole(job, addition)
   }

@@ -34,6 +34,7 @@ extension RackCore {
     }
     outbox.reset(node)
     locality.forget(node)
+    nodes.note([NodeImage](), of: node)
     recheckReservations(on: node)
     if !registration.health.isWell { dropReservations(on: node) }
     releaseStrays(of: node)
@@ -271,6 +272,7 @@ extension RackCore {
   mutating func disown(_ node: Int, isAnothers: Bool = false) {
     outbox.reset(node)
     locality.forget(node)
+    nodes.note([NodeImage](), of: node)
     dropReservations(on: node)
     releaseStrays(of: node)
     for index in attempts.held(on: node) {

@@ -38,6 +38,7 @@ extension RackCore {
       )
     }
     report.ends = attempts.unacknowledged
+    nodes.repeatImages()
     report.nodes = nodes.indices.filter { !nodes[$0].isStruckOff }.map { nodes.takeStatus($0) }
     let offer = makeOffer(at: now)
     _ = master.offerReporter.isNews(offer, countedIn: master.countedIn, as: versions, at: now)

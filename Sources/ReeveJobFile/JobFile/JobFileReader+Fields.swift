@@ -11,6 +11,8 @@ struct TaskFields {
   var values: Int?
   /// Whether the task starts in its sandbox. `nil`: it hasn't chosen.
   var isSandboxed: Bool?
+  /// The container settings of the object that is being read. They are applied to `template` at its end.
+  var container = ContainerSettings()
 }
 
 extension JobFileReader {
@@ -40,6 +42,11 @@ extension JobFileReader {
         "either a directory or \"sandbox\": true, not both"
       )
     }
+    fields.template.container = fields.container.container(
+      over: base.template.container,
+      in: submitter?.directory
+    )
+    fields.container = ContainerSettings()
     return fields
   }
 

@@ -11,7 +11,7 @@ extension JobFileReader {
     } else {
       names.append(job.addition.isEmpty ? "\(names.count)" : "\(names.count)-\(job.addition)")
     }
-    guard let command = fields.command else {
+    guard fields.command != nil || fields.template.hasImage else {
       throw document.refusal(
         .invalid,
         at: node,
@@ -23,7 +23,9 @@ extension JobFileReader {
     try appendArray(fields, owner)
     var template = fields.template
     template.directory = try directory(of: fields, owner)
-    template.command = [try takeCommand(command, JobFileField(owner: owner, key: .command))]
+    if let command = fields.command {
+      template.command = [try takeCommand(command, JobFileField(owner: owner, key: .command))]
+    }
     argumentEnds.append(UInt32(arguments.count))
     job.taskTemplates.append(number(of: template))
     afterNodes.append(UInt32(fields.after ?? 0))

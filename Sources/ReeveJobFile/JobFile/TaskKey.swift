@@ -12,6 +12,7 @@ package enum TaskKey: String, CaseIterable {
     apart,
     apartBy, checkpoint
   case stdout, stderr, appendOutput
+  case image, driver, mounts, network, pull
 
   /// Whether the key is allowed under `defaults`.
   package var hasDefault: Bool {
@@ -78,6 +79,11 @@ extension JobFileReader {
     case .retries: fields.template.retry = try retryRule(of: value, field)
     case .warning: fields.template.warning = try warning(of: value, field)
     case .checkpoint: fields.template.checkpoint = try checkpointRule(of: value, field)
+    case .image: fields.container.image = try text(of: value, field.path)
+    case .driver: fields.container.driver = try text(of: value, field.path)
+    case .mounts: fields.container.mounts = try mounts(of: value, field)
+    case .network: fields.container.network = try network(of: value, field)
+    case .pull: fields.container.pull = try pullPolicy(of: value, field)
     }
   }
 }
@@ -167,6 +173,35 @@ extension TaskKey {
       ]
     case .checkpoint: Self.checkpointSchema
     case .retries: Self.retriesSchema
+    case .image:
+      [
+        "description": """
+        Container image to run in, such as python:3.13, or its path. The command is then optional. \
+        With "", the container of the defaults doesn't apply.
+        """,
+        "$ref": "#/$defs/text",
+      ]
+    case .driver:
+      [
+        "description": "Driver that runs the container, such as docker (default: any that takes the image).",
+        "$ref": "#/$defs/text",
+      ]
+    case .mounts:
+      [
+        "description":
+          "Paths of the node for the container, each as SOURCE[:TARGET][:ro], such as /data:/mnt:ro.",
+        "type": "array", "items": ["type": "string", "pattern": "^[^:]+(:[^:]+)?(:r[ow])?$"],
+      ]
+    case .network:
+      [
+        "description": "Network of the container: that of the node, or none (default: host).",
+        "enum": .list(ContainerNetwork.allCases.map { .text($0.word) }),
+      ]
+    case .pull:
+      [
+        "description": "When the node pulls the image from its registry (default: missing).",
+        "enum": .list(PullPolicy.allCases.map { .text($0.word) }),
+      ]
     case .inputs:
       [
         "description": "Files to put into the task's sandbox: outputs of tasks of the same job, or SET:PATH.",

@@ -14,11 +14,11 @@ package func jobFileSchema() -> String {
     "properties": .object(JobKey.allCases.map { ($0.rawValue, $0.schema) }),
     "required": ["tasks"],
     "additionalProperties": false,
+    "anyOf": [commandsSchema, defaultImageSchema],
     "$defs": [
       "task": [
         "type": "object",
         "properties": .object(TaskKey.allCases.map { ($0.rawValue, $0.schema) }),
-        "required": ["command"],
         "additionalProperties": false,
       ],
       "text": [
@@ -30,6 +30,16 @@ package func jobFileSchema() -> String {
     ],
   ]
   return schema.written() + "\n"
+}
+
+/// Each task has a command, or an image with a command of its own.
+private var commandsSchema: SchemaValue {
+  ["properties": ["tasks": ["items": ["anyOf": [["required": ["command"]], ["required": ["image"]]]]]]]
+}
+
+/// The defaults have an image, so that tasks need no command.
+private var defaultImageSchema: SchemaValue {
+  ["required": ["defaults"], "properties": ["defaults": ["required": ["image"]]]]
 }
 
 extension JobKey {

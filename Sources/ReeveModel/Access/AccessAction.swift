@@ -89,7 +89,8 @@ extension Query {
     case .tasks, .queue, .explain: .view
     // Settings that may contain secrets are redacted for all but operators.
     case .pools: .view
-    case .jobs, .nodes, .racks, .policy, .frameworks, .offers, .roles, .users, .overview, .fileNeeds: .view
+    case .nodes, .images, .racks: .view
+    case .jobs, .policy, .frameworks, .offers, .roles, .users, .overview, .fileNeeds: .view
     }
   }
 }

@@ -3,7 +3,7 @@
 extension TaskView {
   /// Removes command, environment, names of files, output, and the messages that may quote them.
   ///
-  /// An empty command shows that the details were redacted, because each task has one.
+  /// An empty command without a container shows that the details were redacted.
   package mutating func redact() {
     (inputs, outputs, outputFiles, shortValue) = ([], [], .none, "")
     guard let all = details else { return }

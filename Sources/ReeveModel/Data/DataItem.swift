@@ -35,6 +35,11 @@ package struct DataChecksum: Hashable, Comparable, Sendable, CustomStringConvert
 
   package static let byteCount = 32
 
+  /// The checksum of items whose content isn't compared.
+  package static let zero = DataChecksum()
+
+  private init() { words = [0, 0, 0, 0] }
+
   /// - Returns: `nil` unless there are 32 bytes.
   package init?(bytes: some Collection<UInt8>) {
     guard bytes.count == Self.byteCount else { return nil }

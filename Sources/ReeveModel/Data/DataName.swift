@@ -18,6 +18,14 @@ package struct DataName: Hashable, Comparable, Sendable, CustomStringConvertible
     self.path = path
   }
 
+  /// Names an image, as the only file of a set of its own. No other set has a colon, and no file an empty path.
+  package init(image: String, driver: String?) {
+    set = "\(driver ?? ""):\(image)"
+    path = ""
+  }
+
+  package var isImage: Bool { path.isEmpty }
+
   /// Parses `SET:PATH` or a path of the job itself. A path that contains a colon needs a `:` in front.
   package init(parsing text: String, of job: JobID, field: String = "") throws(Refusal) {
     let utf8 = text.utf8

@@ -18,3 +18,25 @@ package struct NodeImage: Hashable, Sendable {
     self.lastUsed = lastUsed
   }
 }
+
+extension NodeImage {
+  /// The names under which tasks look for the image: with any driver, and with this one.
+  package var dataNames: [DataName] {
+    [DataName(image: name, driver: nil), DataName(image: name, driver: driver)]
+  }
+}
+
+extension TaskTemplate {
+  /// The image that makes a node preferable for the task.
+  ///
+  /// Inputs take precedence, because each task has other ones. So does the wish to spread tasks. Images that
+  /// are paths aren't pulled.
+  /// - Parameter rule: the placement rule of the cluster.
+  /// - Returns: `nil` if no image counts.
+  package func preferredImage(under rule: PlacementRule) -> DataName? {
+    guard let container, hasImage, inputs.isEmpty, (placement.rule ?? rule) == .pack,
+      ImageKind(of: container.image) == .registry
+    else { return nil }
+    return DataName(image: container.image, driver: container.driver)
+  }
+}

@@ -21,6 +21,7 @@ package struct ContainerMount: Hashable, Sendable {
   ///   - text: the mount.
   ///   - directory: the absolute path that a relative source starts from. `nil`: the source must be absolute.
   ///   - field: the field that errors name.
+  /// - Throws: a refusal if the mount is invalid.
   package init(parsing text: String, in directory: String? = nil, field: String) throws(Refusal) {
     var parts = text.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
     let mode = parts.count > 1 && (parts.last == "ro" || parts.last == "rw") ? parts.removeLast() : "rw"
@@ -32,16 +33,7 @@ package struct ContainerMount: Hashable, Sendable {
         hint: "write SOURCE[:TARGET][:ro], such as /data or /data:/mnt:ro"
       )
     }
-    var source = parts[0]
-    if let directory, !source.hasPrefix("/"), !source.hasPrefix("~") {
-      var start = directory.split(separator: "/")
-      var rest = source.split(separator: "/").filter { $0 != "." }[...]
-      while rest.first == ".." {
-        rest.removeFirst()
-        _ = start.popLast()
-      }
-      source = "/" + (start + rest).joined(separator: "/")
-    }
+    let source = parts[0].absolutePath(from: directory)
     self.init(source: source, target: parts.count > 1 ? parts[1] : nil, isReadOnly: mode == "ro")
     try validate(field: field)
   }

@@ -4,7 +4,7 @@
 package struct ContainerSpec: Hashable, Sendable {
   /// The image as the driver names it, such as `python:3.13`. Empty: none. A driver is then named.
   package var image: String
-  /// The name of the driver. `nil`: any driver that takes images.
+  /// The name of the driver. `nil`: any driver that takes the image.
   package var driver: String?
   /// Paths of the node that the container sees, besides those that the agent adds.
   package var mounts: [ContainerMount]
@@ -27,16 +27,19 @@ package struct ContainerSpec: Hashable, Sendable {
 
   /// The node attribute with one value for each healthy driver.
   package static let driverAttribute = "driver"
-  /// The node attribute that is `true` if a healthy driver takes images.
+  /// The node attribute with one value for each `ImageKind` that a healthy driver takes.
   package static let imagesAttribute = "images"
 
   /// The condition for nodes that can run the container.
   package var constraint: AttributeConstraint {
-    driver.map { AttributeConstraint(Self.driverAttribute, in: [$0]) } ?? Self.anyImageDriver
+    guard let driver else {
+      return AttributeConstraint(Self.imagesAttribute, in: [ImageKind(of: image).rawValue])
+    }
+    return AttributeConstraint(Self.driverAttribute, in: [driver])
   }
 
-  /// The condition for nodes with a driver that takes images.
-  package static let anyImageDriver = AttributeConstraint(imagesAttribute, in: ["true"])
+  /// The key of job files that `constraint` follows from.
+  package var constraintKey: String { driver == nil ? "image" : "driver" }
 
   /// Upper bound of the size on the wire, in bytes.
   package var wireBytesMax: Int {
@@ -55,6 +58,11 @@ package enum ContainerNetwork: UInt8, Sendable, CaseIterable {
 
   /// The name in files and options.
   package var word: String { "\(self)" }
+
+  package init?(word: String) {
+    guard let found = Self.allCases.first(where: { $0.word == word }) else { return nil }
+    self = found
+  }
 }
 
 /// Decides when a node pulls the image of a task.
@@ -68,6 +76,11 @@ package enum PullPolicy: UInt8, Sendable, CaseIterable {
 
   /// The name in files and options.
   package var word: String { "\(self)" }
+
+  package init?(word: String) {
+    guard let found = Self.allCases.first(where: { $0.word == word }) else { return nil }
+    self = found
+  }
 }
 
 extension TaskTemplate {
@@ -118,8 +131,12 @@ extension ContainerSpec {
         hint: hint
       )
     }
-    let isOneWord = image.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7f }
-    if image.isEmpty || !isOneWord || image.hasPrefix("-") {
+    if ImageKind.isRelative(image) {
+      throw Refusal(.invalid, field: field, "the image \(image.quoted) isn't an absolute path", hint: hint)
+    }
+    let isPath = image.hasPrefix("/")
+    let isPlain = image.utf8.allSatisfy { isPath ? $0 >= 0x20 && $0 != 0x7f : $0 > 0x20 && $0 < 0x7f }
+    if image.isEmpty || !isPlain || image.hasPrefix("-") {
       throw Refusal(.invalid, field: field, "invalid image \(image.quoted)", hint: hint)
     }
     if zip(image.utf8, image.utf8.dropFirst()).contains(where: { $0 == (0x25, 0x7b) }) {

@@ -5,6 +5,8 @@ package enum Query: Hashable, Sendable {
   /// Queued tasks in scheduling order.
   case queue(limit: Int)
   case nodes
+  /// The nodes with their images.
+  case images
   case racks
   case policy
   /// Explains the state of a task.

@@ -56,7 +56,8 @@ extension Query {
     case .explain(let what): try what.validateNamed()
     case .fileNeeds(let jobs, withInputs: _):
       for job in jobs { try job.validate(field: "jobs") }
-    case .queue, .nodes, .racks, .policy, .frameworks, .offers, .roles, .users, .overview, .pools: break
+    case .queue, .nodes, .images, .racks, .policy, .frameworks, .offers, .roles, .users, .overview, .pools:
+      break
     }
   }
 }

@@ -104,6 +104,8 @@ package struct TaskView: Hashable, Sendable {
     package var live: LiveUse?
     /// The user that cancelled the task. Empty: none did.
     package var cancelledBy = ""
+    /// `nil`: the task runs directly on the node.
+    package var container: ContainerSpec?
 
     package init(
       command: [String],

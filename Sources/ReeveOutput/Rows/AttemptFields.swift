@@ -36,7 +36,7 @@ enum AttemptFields {
     case .ahead: "sent ahead to a node where a task was about to end"
     case .gathered: "resources were reserved for it"
     case .pinned: "its framework chose the node from an offer"
-    case .nearData: "the node has most of its inputs"
+    case .nearData: "the node has most of its inputs, or its image"
     case .leastLoaded where nodes == 1: "the only node with enough free resources"
     case .leastLoaded:
       "least loaded of \(nodes)\(nodes == most ? " or more" : "") nodes with enough free resources"

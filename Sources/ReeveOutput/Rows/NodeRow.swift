@@ -30,7 +30,7 @@ package struct NodeRow: Row {
     ] + CapacityFields.fields(total: node.status.total, free: node.status.free) + [
       Field("resources", .counts(node.status.units)),
       Field("resourcesFree", .counts(node.status.unitsFree)),
-      Field("attributes", .variables(node.status.attributes)),
+      Field("attributes", .variables(node.status.attributes.joinedByName)),
       Field("address", .word(node.status.address)),
       Field("problem", .word(problem)),
     ] + use + data

@@ -84,7 +84,18 @@ package struct TaskRow: Row {
       Field("memoryHistory", .list(details.live?.memory.map { .integer($0) } ?? [])),
       Field("progress", details.live?.progress.map { .thousandths(Int64($0.fraction * 1_000)) } ?? .null),
       Field("progressMessage", .word(details.live?.progress?.message ?? "")),
-    ] + Self.fields(of: details.live?.checkpoint)
+    ] + Self.fields(of: details.live?.checkpoint) + [Field("container", Self.value(of: details.container))]
+  }
+
+  private static func value(of container: ContainerSpec?) -> Value {
+    guard let container else { return .null }
+    return .object([
+      Field("image", .word(container.image)),
+      Field("driver", .word(container.driver ?? "")),
+      Field("mounts", .strings(container.mounts.map(\.text))),
+      Field("network", .text(container.network.word)),
+      Field("pull", .text(container.pull.word)),
+    ])
   }
 
   func outputFile(isStderr: Bool) -> String {

@@ -75,7 +75,7 @@ extension Answer {
         try [TaskView]("tasks", wire: wire.tasks),
         next: try check("next", number: wire.next)
       )
-    case .nodes:
+    case .nodes, .images:
       try wire.expect(nothingBut: "nodes")
       self = .nodes(try parts("nodes", wire.nodes, NodeView.init(wire:)))
     case .racks:

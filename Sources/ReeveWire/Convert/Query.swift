@@ -7,6 +7,7 @@ extension Reeve_V1_Query {
     case .jobs(let filter): jobs = Reeve_V1_JobsQuery(filter)
     case .tasks(let filter): tasks = Reeve_V1_TasksQuery(filter)
     case .nodes: nodes = Reeve_V1_NodesQuery()
+    case .images: nodes.images = true
     case .racks: racks = Reeve_V1_RacksQuery()
     case .queue(let limit): queue.limit = UInt32(clamping: limit)
     case .policy: policy = Reeve_V1_PolicyQuery()
@@ -31,7 +32,7 @@ extension Query {
       self = .jobs(try part("jobs") { () throws(WireError) in try JobFilter(wire: filter) })
     case .tasks(let filter):
       self = .tasks(try part("tasks") { () throws(WireError) in try TaskFilter(wire: filter) })
-    case .nodes: self = .nodes
+    case .nodes(let query): self = query.images ? .images : .nodes
     case .racks: self = .racks
     case .queue(let query): self = .queue(limit: Self.limit(wire: query.limit))
     case .policy: self = .policy

@@ -9,6 +9,7 @@ extension Reeve_V1_TaskDetails {
     environment = details.environment.map { Reeve_V1_Variable($0) }
     after = details.after
     cancelledBy = details.cancelledBy
+    if let own = details.container { container = Reeve_V1_ContainerSpec(own) }
     if let value = details.value { self.value = [value] }
     attempts = details.attempts.map { Reeve_V1_AttemptView($0) }
     durableMicros = details.durable.microseconds
@@ -44,6 +45,7 @@ extension TaskView.Details {
     prioritySource = wire.hasPrioritySource ? TaskView.PrioritySource(wire: wire.prioritySource) : nil
     value = wire.value.first
     cancelledBy = wire.cancelledBy
+    if wire.hasContainer { container = try ContainerSpec("container", wire: wire.container) }
     if wire.hasLive { live = LiveUse(wire: wire.live) }
   }
 }

@@ -413,7 +413,7 @@ package nonisolated struct Reeve_V1_ContainerSpec: Sendable {
   /// empty: none
   package var image: String = String()
 
-  /// empty: any driver that takes images
+  /// empty: any driver that takes the image
   package var driver: String = String()
 
   package var mounts: [Reeve_V1_ContainerMount] = []

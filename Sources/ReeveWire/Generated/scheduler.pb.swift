@@ -1076,6 +1076,9 @@ package nonisolated struct Reeve_V1_NodesQuery: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
+  /// with the images of each node
+  package var images: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2390,6 +2393,16 @@ package nonisolated struct Reeve_V1_TaskDetails: @unchecked Sendable {
     get {_storage._value}
     set {_uniqueStorage()._value = newValue}
   }
+
+  /// absent: none
+  package var container: Reeve_V1_ContainerSpec {
+    get {_storage._container ?? Reeve_V1_ContainerSpec()}
+    set {_uniqueStorage()._container = newValue}
+  }
+  /// Returns true if `container` has been explicitly set.
+  package var hasContainer: Bool {_storage._container != nil}
+  /// Clears the value of `container`. Subsequent reads from it will return its default value.
+  package mutating func clearContainer() {_uniqueStorage()._container = nil}
 
   /// a user; empty: none cancelled it
   package var cancelledBy: String {
@@ -4872,18 +4885,29 @@ nonisolated extension Reeve_V1_TasksQuery: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_V1_NodesQuery: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodesQuery"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}images\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    // Load everything into unknown fields
-    while try decoder.nextFieldNumber() != nil {}
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBoolField(value: &self.images) }()
+      default: break
+      }
+    }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.images != false {
+      try visitor.visitSingularBoolField(value: self.images, fieldNumber: 1)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_NodesQuery, rhs: Reeve_V1_NodesQuery) -> Bool {
+    if lhs.images != rhs.images {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -6932,7 +6956,7 @@ nonisolated extension Reeve_V1_TaskKind: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_V1_TaskDetails: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".TaskDetails"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}command\0\u{1}environment\0\u{1}after\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{1}place\0\u{2}!attempts\0\u{1}live\0\u{1}outputs\0\u{3}durable_micros\0\u{3}queued_micros\0\u{4}\u{6}priority_source\0\u{2}\u{a}value\0\u{4}(cancelled_by\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}command\0\u{1}environment\0\u{1}after\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{1}place\0\u{2}!attempts\0\u{1}live\0\u{1}outputs\0\u{3}durable_micros\0\u{3}queued_micros\0\u{4}\u{6}priority_source\0\u{2}\u{a}value\0\u{1}container\0\u{4}'cancelled_by\0")
 
   fileprivate class _StorageClass {
     var _command: [String] = []
@@ -6949,6 +6973,7 @@ nonisolated extension Reeve_V1_TaskDetails: SwiftProtobuf.Message, SwiftProtobuf
     var _queuedMicros: Int64 = 0
     var _prioritySource: Reeve_V1_PrioritySource? = nil
     var _value: [String] = []
+    var _container: Reeve_V1_ContainerSpec? = nil
     var _cancelledBy: String = String()
 
       // This property is used as the initial default value for new instances of the type.
@@ -6974,6 +6999,7 @@ nonisolated extension Reeve_V1_TaskDetails: SwiftProtobuf.Message, SwiftProtobuf
       _queuedMicros = source._queuedMicros
       _prioritySource = source._prioritySource
       _value = source._value
+      _container = source._container
       _cancelledBy = source._cancelledBy
     }
   }
@@ -7007,6 +7033,7 @@ nonisolated extension Reeve_V1_TaskDetails: SwiftProtobuf.Message, SwiftProtobuf
         case 44: try { try decoder.decodeSingularInt64Field(value: &_storage._queuedMicros) }()
         case 50: try { try decoder.decodeSingularMessageField(value: &_storage._prioritySource) }()
         case 60: try { try decoder.decodeRepeatedStringField(value: &_storage._value) }()
+        case 61: try { try decoder.decodeSingularMessageField(value: &_storage._container) }()
         case 100: try { try decoder.decodeSingularStringField(value: &_storage._cancelledBy) }()
         default: break
         }
@@ -7062,6 +7089,9 @@ nonisolated extension Reeve_V1_TaskDetails: SwiftProtobuf.Message, SwiftProtobuf
       if !_storage._value.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._value, fieldNumber: 60)
       }
+      try { if let v = _storage._container {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 61)
+      } }()
       if !_storage._cancelledBy.isEmpty {
         try visitor.visitSingularStringField(value: _storage._cancelledBy, fieldNumber: 100)
       }
@@ -7088,6 +7118,7 @@ nonisolated extension Reeve_V1_TaskDetails: SwiftProtobuf.Message, SwiftProtobuf
         if _storage._queuedMicros != rhs_storage._queuedMicros {return false}
         if _storage._prioritySource != rhs_storage._prioritySource {return false}
         if _storage._value != rhs_storage._value {return false}
+        if _storage._container != rhs_storage._container {return false}
         if _storage._cancelledBy != rhs_storage._cancelledBy {return false}
         return true
       }

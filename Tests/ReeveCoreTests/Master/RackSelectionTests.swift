@@ -45,6 +45,18 @@ import Testing
     #expect(launches(on: 2) == [1, 2, 3] && launches(on: 1) == [4, 5])
   }
 
+  @Test mutating func `tasks go to the rack with their image first`() {
+    var template = TaskTemplate.needing(.cores(1))
+    template.container = ContainerSpec(image: "python:3.13")
+    master.submit(spec(4, template))
+    let set = DataName(image: "python:3.13", driver: nil).set
+    #expect(setsAsked == [[set], [set]])
+    tell(set, 0, on: 1)
+    offer(3)
+    tell(set, 100, on: 2)
+    #expect(launches(on: 2) == [1, 2, 3] && launches(on: 1) == [4])
+  }
+
   @Test mutating func `a rack that doesn't report its data delays tasks by at most 500 ms`() {
     master.submit(spec(2, .reading("genomes:human")))
     offer(3)

@@ -41,6 +41,8 @@ import Testing
   @Test(
     arguments: [
       #"{"tasks": [{"command": "x"}]}"#,
+      "tasks: [{image: 'python:3.13', driver: docker, mounts: ['/a:/b:ro', /c], network: none, pull: never}]",
+      "defaults: {image: alpine}\ntasks: [{}, {command: x, image: ''}]",
       "name: n\nid: a.b-c_1\nlabels: {a: 1, b: c}\ntasks: [{command: [echo, 1, x]}]",
       "defaults: {cpus: 500m, env: {A: 1}}\ntasks:\n- {id: 7, command: [x]}\n- {command: x, after: [7, {task: 7}]}",
       "tasks: [{command: x, time: 1:30:00, grace: 5, onNodeLoss: wait, directory: /d, priority: 5.0}]",
@@ -55,6 +57,9 @@ import Testing
     arguments: [
       "[]", "x", "{}", "tasks:", "tasks: []", "tasks: {}", "tasks: [x]", "tasks: [{}]",
       "tasks: [{command: []}]",
+      "tasks: [{driver: docker}]", "tasks: [{image: a, mounts: /a}]",
+      "tasks: [{image: a, mounts: ['/a:/b:/c']}]",
+      "tasks: [{image: a, network: bridge}]", "tasks: [{image: a, pull: true}]", "tasks: [{image: [a]}]",
       "tasks: [{command: ''}]", "tasks: [{command: 5}]", "tasks: [{command: [true]}]",
       "tasks: [{command: [[x]]}]",
       "taks: [{command: x}]", "tasks: [{command: x, cpu: 1}]", "defaults: {id: a}\ntasks: [{command: x}]",

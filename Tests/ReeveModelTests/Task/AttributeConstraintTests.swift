@@ -21,6 +21,23 @@ import Testing
     #expect(constraint.isMet(by: node) == isMet)
   }
 
+  @Test(
+    arguments: [
+      ("driver=docker", true), ("driver=podman", true), ("driver=apptainer,podman", true),
+      ("driver=apptainer", false), ("driver!=podman", false), ("driver!=apptainer", true),
+    ] as [(AttributeConstraint, Bool)]
+  )
+  func `one of several values meets a constraint, and one violates its negation`(
+    constraint: AttributeConstraint,
+    isMet: Bool
+  ) throws {
+    let own = ["podman", "docker"].map { TaskTemplate.Variable(name: "driver", value: $0) }
+      .normalisedAttributes
+    try own.validateAttributes(field: "f")
+    #expect(own.joinedByName == .named(["driver": "docker,podman"]))
+    #expect(constraint.isMet(by: NodeAttributes(node: "n", rack: "r", own: own)) == isMet)
+  }
+
   @Test func `constraints are equal regardless of order and repetition`() {
     let written: [AttributeConstraint] = ["zone!=c", "gpu=b,a,b", "zone=a", "gpu=a,b"]
     #expect(written.normalised.map(\.text) == ["gpu=a,b", "zone=a", "zone!=c"])

@@ -55,9 +55,11 @@ extension MasterCore {
   ) -> Bool {
     while let run = queue.ready.nextRun(among: round.queueShapes) {
       let allowance = round.shares.allowance(of: .batch, for: run.resources)
-      let readsData = !cluster.state.inputs(of: run).isEmpty
+      let template = cluster.state.templateIndex(of: run)
+      let readsData = !cluster.state.templates[template].inputs.isEmpty
+      let isLocated = readsData || cluster.state.templates[template].hasImage
       let locality =
-        allowance > 0 && readsData ? data.locality(of: run, in: &cluster, at: now.boot) : .alike
+        allowance > 0 && isLocated ? data.locality(of: run, in: &cluster, at: now.boot) : .alike
       guard locality != .unknown,
         allowance == 0 || !allocator.starvation.awaits(cluster.loadsDue(for: run.shape), at: now.boot)
       else {

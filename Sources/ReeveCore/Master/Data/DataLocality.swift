@@ -34,14 +34,18 @@ struct DataLocality: Sendable {
     in cluster: inout Cluster,
     at now: Instant
   ) -> InputLocality {
-    let sets = Self.sets(of: cluster.state.inputs(of: run), in: cluster.state.jobs[run.front.job].spec.id)
+    let sets = Self.sets(
+      of: cluster.state.templates[cluster.state.templateIndex(of: run)],
+      in: cluster.state.jobs[run.front.job].spec.id,
+      cluster
+    )
     ask(about: sets, in: &cluster, at: now)
     return locality(of: sets, in: cluster, at: now)
   }
 
-  /// Whether tasks with these inputs wait for the racks' answers.
-  func isLocating(_ names: [String], of job: JobID, in cluster: Cluster, at now: Instant) -> Bool {
-    locality(of: Self.sets(of: names, in: job), in: cluster, at: now) == .unknown
+  /// Whether tasks of a template wait for the racks' answers.
+  func isLocating(_ template: TaskTemplate, of job: JobID, in cluster: Cluster, at now: Instant) -> Bool {
+    locality(of: Self.sets(of: template, in: job, cluster), in: cluster, at: now) == .unknown
   }
 
   private func locality(of sets: Set<String>, in cluster: Cluster, at now: Instant) -> InputLocality {
@@ -53,8 +57,9 @@ struct DataLocality: Sendable {
 
   /// Asks racks about the inputs of a new job. The answers should arrive before its tasks are ready.
   mutating func ask(about spec: JobSpec, in cluster: inout Cluster, at now: Instant) {
-    for template in spec.templates.prefix(Self.templatesLookedAt) where !template.inputs.isEmpty {
-      ask(about: Self.sets(of: template.inputs, in: spec.id), in: &cluster, at: now)
+    for template in spec.templates.prefix(Self.templatesLookedAt)
+    where !template.inputs.isEmpty || template.hasImage {
+      ask(about: Self.sets(of: template, in: spec.id, cluster), in: &cluster, at: now)
     }
   }
 
@@ -66,8 +71,12 @@ struct DataLocality: Sendable {
     }
   }
 
-  private static func sets(of inputs: [String], in job: JobID) -> Set<String> {
-    Set(inputs.lazy.prefix(inputsLookedAt).map { DataName.set(of: $0, in: job) })
+  /// The data sets of a template's inputs, or that of its image.
+  private static func sets(of template: TaskTemplate, in job: JobID, _ cluster: Cluster) -> Set<String> {
+    if let image = template.preferredImage(under: cluster.state.policy.placement ?? .pack) {
+      return [image.set]
+    }
+    return Set(template.inputs.lazy.prefix(inputsLookedAt).map { DataName.set(of: $0, in: job) })
   }
 
   /// Only the first inputs and templates are checked. Most inputs of a job are in the same data sets.
@@ -76,9 +85,9 @@ struct DataLocality: Sendable {
 }
 
 extension ClusterState {
-  /// Inputs of a run's first task.
-  func inputs(of run: ReadyQueue.Run) -> [String] {
+  /// The index in `templates` of a run's first task.
+  func templateIndex(of run: ReadyQueue.Run) -> Int {
     let job = run.front.job
-    return templates[jobs[job].template(at: jobs[job].place(run.front.first)).index].inputs
+    return jobs[job].template(at: jobs[job].place(run.front.first)).index
   }
 }

@@ -193,6 +193,7 @@ extension MasterCore {
     let rack = try rack(of: rows)
     let constraints = try constraints(of: rows)
     try Self.checkReady(spec)
+    try spec.validateContainers(within: constraints)
     let packing = try pack(spec, into: rows)
     let isPinned = rows.contains { !$0.reservations.isEmpty }
     guard !isPinned || LaunchBatch.holds(spec, with: constraints) else {

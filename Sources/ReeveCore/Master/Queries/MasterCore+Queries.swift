@@ -6,7 +6,8 @@ extension MasterCore {
     case .jobs(let filter): listJobs(filter, at: now)
     case .tasks(let filter): listTasks(filter)
     case .queue(let limit): listQueue(limit)
-    case .nodes: .nodes(nodeViews)
+    case .nodes: .nodes(nodeViews(withImages: false))
+    case .images: .nodes(nodeViews(withImages: true))
     case .racks: .racks(cluster.state.registry.rackList.map(view))
     case .policy: .policy(cluster.state.policy)
     case .explain(let what): explain(what, at: now)
@@ -223,13 +224,14 @@ extension MasterCore {
     if cluster.state.registry.has(known.node) { view.node = cluster.state.registry[known.node].name }
   }
 
-  private var nodeViews: [NodeView] {
+  private func nodeViews(withImages: Bool) -> [NodeView] {
     cluster.state.registry.nodes.indices.compactMap { i in
       let number = NodeNumber(UInt32(i) + 1)
       guard cluster.state.registry.has(number) else { return nil }
       let node = cluster.state.registry[number]
       let heard = cluster.racks[node.rack].nodes[number]
-      let status = heard ?? NodeStatus(number: number, name: node.name, state: node.isLost ? .lost : .unknown)
+      var status = heard ?? NodeStatus(number: number, name: node.name, state: node.isLost ? .lost : .unknown)
+      if !withImages { status.images = nil }
       return NodeView(
         status: status,
         rack: cluster.state.registry[node.rack].name,

@@ -95,6 +95,11 @@ extension MasterCore {
     let matching = racks.reduce(0) { $0 + $1.matching }
     guard matching > 0 else {
       var known = NodeFeasibility(of: cluster)
+      for constraint in view.constraints {
+        guard let lack = known.lacksDriver(for: constraint, field: "") else { continue }
+        let sentence = "The task's container can't start, because \(lack.message). To continue, \(lack.hint)."
+        return Explanation(task: view, code: .constraints, sentence: sentence)
+      }
       let isMetElsewhere = known.unmet(view.constraints, field: "") == nil
       let advice =
         isMetElsewhere
@@ -263,8 +268,9 @@ extension MasterCore {
   }
 
   private func isLocatingData(of view: TaskView, _ job: JobNumber, at now: Instant) -> Bool {
-    guard !view.inputs.isEmpty else { return false }
-    return data.isLocating(view.inputs, of: cluster.state.jobs[job].spec.id, in: cluster, at: now)
+    let own = cluster.state.jobs[job]
+    let template = cluster.state.templates[own.template(at: own.place(view.number)).index]
+    return data.isLocating(template, of: own.spec.id, in: cluster, at: now)
   }
 
   private func funnel(of rack: RackNumber, for shape: Shape) -> Explanation.RackFunnel {

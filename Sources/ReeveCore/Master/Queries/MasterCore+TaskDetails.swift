@@ -13,6 +13,7 @@ extension MasterCore {
       end: nil,
       attempts: attempts(of: job.task(place))
     )
+    details.container = cluster.state.templates[job.template(at: place).index].container
     details.queued = queue.enqueueTimes.time(of: job.task(place))
     details.prioritySource = prioritySource(at: place, of: job)
     details.cancelledBy = cluster.state.cancellations.user(at: place, of: job.number) ?? ""

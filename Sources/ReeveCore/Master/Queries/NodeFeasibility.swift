@@ -47,7 +47,7 @@ struct NodeFeasibility: Sendable {
     }
   }
 
-  private mutating func totals(of constraints: [AttributeConstraint]) -> [Resources] {
+  mutating func totals(of constraints: [AttributeConstraint]) -> [Resources] {
     if let known = totals[constraints] { return known }
     var found: Set<Resources> = []
     for (rack, row) in zip(registry.racks, racks.rows) {
@@ -88,7 +88,7 @@ struct NodeFeasibility: Sendable {
     )
   }
 
-  private static func list(_ words: [String]) -> String {
+  static func list(_ words: [String]) -> String {
     let more = words.count > 10 ? " and \(words.count - 10) more" : ""
     return words.prefix(10).map(\.quoted).joined(separator: ", ") + more
   }

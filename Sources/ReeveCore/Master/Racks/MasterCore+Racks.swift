@@ -141,6 +141,7 @@ extension MasterCore {
       cluster.racks.kill(waiting.attempt, .cancelled, on: rack)
     }
     let missing = attempts(on: rack, besides: reported)
+    cluster.racks[rack].forgetImages()
     handle(registration, on: session, at: now, into: &effects)
     let unheard = Set(registration.nodes.lazy.filter { $0.state == .unknown }.map(\.number))
     abandon(missing, of: rack, unheard: unheard, at: now, into: &effects)
@@ -368,7 +369,7 @@ extension MasterCore {
         if node.state == .up { raiseGeneration(rack, on: node.number, into: &effects) }
         continue
       }
-      cluster.racks[rack].nodes[node.number] = node
+      cluster.racks[rack].note(node)
       if known.isLost != (node.state == .lost) || known.isReturning {
         commit(.nodeMarked(node.number, lost: node.state == .lost), into: &effects)
         membership.mayBeUneven = true

@@ -197,7 +197,11 @@ extension MasterCore {
   /// Checks the shape of a template, and its maximum memory after retries.
   private func neverFits(_ template: TaskTemplate, field: String, _ nodes: inout NodeFeasibility) -> Refusal?
   {
-    if let refusal = neverFits(template.shape, field: field, &nodes) { return refusal }
+    if let refusal = neverFits(template.shape, field: field, &nodes) {
+      guard let container = template.container, nodes.isHeard else { return refusal }
+      return nodes.lacksDriver(for: container.constraint, field: "\(field).\(container.constraintKey)")
+        ?? refusal
+    }
     guard let most = template.memoryMax else { return nil }
     var shape = template.shape
     shape.resources.memory = most

@@ -218,6 +218,11 @@ package struct DataCatalogue: Sendable {
     entries.reduce(into: [:]) { $0.merge($1.expected, uniquingKeysWith: +) }
   }
 
+  /// Whether a list consists of an image instead of files.
+  package func isImage(_ number: InputsNumber) -> Bool {
+    number != .none && sets[number.rawValue].names.first?.isImage == true
+  }
+
   /// Number of inputs on a list.
   package func count(of number: InputsNumber) -> Int {
     number == .none ? 0 : sets[number.rawValue].entries.count

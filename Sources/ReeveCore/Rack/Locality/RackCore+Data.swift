@@ -9,6 +9,7 @@ extension RackCore {
     for item in data.stored { answerDataLookups(of: item.name) }
     locality.catalogue.drop(data.dropped, on: node)
     if !data.stored.isEmpty, !backlog.isEmpty { backlog.hasGrown = true }
+    if let images = data.images { take(images, from: node) }
     if let figures = data.figures { nodes.note(figures, of: node) }
     for name in data.wanted { want(name, for: node, at: now) }
   }
@@ -60,12 +61,14 @@ extension RackCore {
     for held in locality.datasetNews() { master.holds(held) }
   }
 
-  /// The inputs of a launch, with placeholders replaced.
+  /// The inputs of a launch, with placeholders replaced, or its image.
   ///
   /// `.none`: no inputs, or an invalid name. The node reports invalid names.
   mutating func inputs(of launch: LaunchBatch.Launch, line: Int, of batch: LaunchBatch) -> InputsNumber {
     let shared = launches.templates[launch.template]
-    guard !shared.template.inputs.isEmpty else { return .none }
+    guard !shared.template.inputs.isEmpty else {
+      return shared.template.hasImage ? image(of: shared.template) : .none
+    }
     let placeholders = Placeholders(
       job: shared.job,
       task: batch.names[line],

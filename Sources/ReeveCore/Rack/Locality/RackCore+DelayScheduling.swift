@@ -17,14 +17,16 @@ extension RackCore {
   /// twice `localityWait`.
   mutating func placeWhereDataAre(at now: Instant, into effects: inout [RackEffect]) {
     backlog.beginRound()
-    guard let first = backlog.next(), first.inputs != .none else { return }
+    guard let first = backlog.next(), first.inputs != .none, !locality.catalogue.isImage(first.inputs) else {
+      return
+    }
     let isKnown = locality.overtaken?.launch == first.launch
     if isKnown, let until = locality.overtaken?.until, now >= until { return }
     var full: Set<RackShape> = []
     var next: Backlog.Head? = first
     while let head = next, head.isAsUrgent(as: first) {
       // This check comes first, because `Near` examines every node.
-      if head.inputs != .none, !full.contains(head.shape) {
+      if head.inputs != .none, !locality.catalogue.isImage(head.inputs), !full.contains(head.shape) {
         if nodes.bestNode(for: head.shape) == nil {
           full.insert(head.shape)
         } else if let near = Near(head, locality.catalogue, nodes), let node = near.bestWithRoom(nodes),
@@ -69,7 +71,8 @@ extension RackCore {
       let near = Near(head, locality.catalogue, nodes)
     else { return .anywhere }
     guard let node = near.bestWithRoom(nodes) else { return .anywhere }
-    if !near.isNear(node) {
+    // No launch waits for a node with its image, because a pull serves all later launches, too.
+    if !near.isNear(node), !locality.catalogue.isImage(head.inputs) {
       // Computed once, because the estimate grows while no resources become free.
       let due =
         backlog.delay(of: head) ?? now
@@ -108,7 +111,9 @@ extension RackCore {
 
   /// Counts whether a launch with inputs was placed near its data.
   mutating func noteNearness(of inputs: InputsNumber, on node: Int) {
-    guard inputs != .none, let bytes = locality.catalogue.bytes(of: inputs, nodes: nodes.rooms.count) else {
+    guard inputs != .none, !locality.catalogue.isImage(inputs),
+      let bytes = locality.catalogue.bytes(of: inputs, nodes: nodes.rooms.count)
+    else {
       return
     }
     let most = nodes.indices.reduce(0) { nodes.isInService($1) ? max($0, bytes[$1]) : $0 }

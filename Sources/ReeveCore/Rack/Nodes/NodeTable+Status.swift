@@ -5,7 +5,12 @@ extension NodeTable {
   /// The status of a node, which then counts as reported.
   package mutating func takeStatus(_ node: Int) -> NodeStatus {
     rows[node].statusChange = .none
-    return status(node)
+    var status = status(node)
+    if rows[node].images.isNew {
+      rows[node].images.isNew = false
+      status.images = rows[node].images.all
+    }
+    return status
   }
 
   package func status(_ node: Int) -> NodeStatus {

@@ -88,6 +88,7 @@ package struct NodeTable: Sendable {
     package var isStruckOff = false
     package var statusChange = StatusChange.none
     var data = DataFigures()
+    var images = ReportedImages()
     package internal(set) var use: NodeUse?
 
     /// Whether the node may have forgotten launches that its registration lacks.

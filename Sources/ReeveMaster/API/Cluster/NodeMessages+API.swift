@@ -14,7 +14,7 @@ extension Reeve_Api_V1_Node {
     if let end = node.drain?.endsAt { drainDeadlineTime = Google_Protobuf_Timestamp(end) }
     runningTaskCount = Int32(clamping: status.running)
     (total, free) = (Reeve_Api_V1_Resources(status.total), Reeve_Api_V1_Resources(status.free))
-    attributes = status.attributes.byName
+    attributes = status.attributes.joinedByName.byName
     if let use = status.use { usage = Reeve_Api_V1_NodeUsage(use) }
     data = Reeve_Api_V1_NodeDataStats(status.data)
     for unit in status.units {

@@ -10,6 +10,7 @@ enum NodeMethods {
   static let all: [PublicMethod] = [
     .unary(Method.GetNode.descriptor, .view) { try await getNode($0, $1) },
     .unary(Method.ListNodes.descriptor, .view) { try await listNodes($0, $1) },
+    .unary(Method.ListImages.descriptor, .view) { try await listImages($0, $1) },
     .unary(Method.DrainNodes.descriptor, .manageCluster) { try await drainNodes($0, $1) },
     .unary(Method.ResumeNodes.descriptor, .manageCluster) { try await resumeNodes($0, $1) },
     .unary(Method.MoveNodes.descriptor, .manageCluster) { try await moveNodes($0, $1) },
@@ -26,16 +27,40 @@ enum NodeMethods {
   private static func getNode(_ request: Reeve_Api_V1_GetNodeRequest, _ call: UserCall) async throws
     -> Reeve_Api_V1_Node
   {
-    try TaskName.validate(request.node, of: "node", field: "node")
-    guard let node = try await nodes(call).first(where: { $0.status.name == request.node }) else {
+    Reeve_Api_V1_Node(try node(request.node, among: try await nodes(call)))
+  }
+
+  private static func node(_ name: String, among nodes: [NodeView]) throws(Refusal) -> NodeView {
+    try TaskName.validate(name, of: "node", field: "node")
+    guard let node = nodes.first(where: { $0.status.name == name }) else {
       throw Refusal(
         .notFound,
         field: "node",
-        "node \(request.node.quoted) not found",
+        "node \(name.quoted) not found",
         hint: "list the nodes with ListNodes"
       )
     }
-    return Reeve_Api_V1_Node(node)
+    return node
+  }
+
+  private static func listImages(_ request: Reeve_Api_V1_ListImagesRequest, _ call: UserCall) async throws
+    -> Reeve_Api_V1_ListImagesResponse
+  {
+    let pager = try NamePager(
+      "images \(request.node)",
+      size: request.pageSize,
+      token: request.pageToken,
+      for: call
+    )
+    let all: [NodeView] = try await call.fetch(.images) {
+      if case .nodes(let nodes) = $0 { nodes } else { nil }
+    }
+    let chosen = request.node.isEmpty ? all : [try node(request.node, among: all)]
+    let images = chosen.flatMap { node in
+      (node.status.images ?? []).map { Reeve_Api_V1_Image($0, on: node.status.name) }
+    }
+    let page = pager.page(of: images) { "\($0.node) \($0.name) \($0.driver) \($0.digest)" }
+    return .with { ($0.images, $0.nextPageToken) = (page.items, page.next) }
   }
 
   private static func listNodes(_ request: Reeve_Api_V1_ListNodesRequest, _ call: UserCall) async throws

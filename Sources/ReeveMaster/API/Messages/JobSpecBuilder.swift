@@ -105,12 +105,12 @@ package struct JobSpecBuilder: Sendable {
       throw .both("shell_command", and: "command")
     }
     let command = task.shellCommand.isEmpty ? task.command : ["/bin/sh", "-c", task.shellCommand]
-    guard let program = command.first else {
-      throw .missing("command", hint: #"set it to a list such as ["echo", "hello"], or set shell_command"#)
-    }
     var template = defaults
     try template.apply(task)
-    template.command = [program]
+    guard !command.isEmpty || template.hasImage else {
+      throw .missing("command", hint: #"set it to a list such as ["echo", "hello"], or set shell_command"#)
+    }
+    template.command = Array(command.prefix(1))
     if task.hasArray {
       let array = try TaskArray(task.array, entry: UInt32(entry))
       bytes += array.values.bytes.count + array.values.count + 8 * array.runs.count

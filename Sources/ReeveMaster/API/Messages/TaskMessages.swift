@@ -91,7 +91,8 @@ extension Reeve_Api_V1_TaskUsage {
 extension Reeve_Api_V1_TaskDetails {
   fileprivate init(_ details: TaskView.Details, of view: TaskView) {
     self.init()
-    redacted = details.command.isEmpty
+    redacted = details.command.isEmpty && details.container == nil
+    if let container = details.container { add(container) }
     command = details.command
     env = details.environment.byName
     if let value = details.value { arrayValue = value }

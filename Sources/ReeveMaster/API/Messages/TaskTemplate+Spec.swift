@@ -14,6 +14,7 @@ extension TaskTemplate {
     try applyFailures(spec)
     try applyPlacement(spec)
     applyFiles(spec)
+    container = try ContainerSettings(spec).container(over: container)
     if spec.hasPriority { priority = spec.priority }
     Self.merge(spec.env, into: &environment)
     Self.merge(spec.inheritedEnv, into: &inheritedEnvironment)

@@ -118,6 +118,20 @@ def test_the_master_accepts_every_setting(client: Client) -> None:
     assert not list(client.jobs(label="test=settings", state="failed"))
 
 
+def test_the_master_gets_the_container(client: Client) -> None:
+    with pytest.raises(ReeveError, match='no node has the driver "absent"'):
+        client.submit("true", driver="absent")
+    with pytest.raises(ReeveError, match="two mounts have the target"):
+        client.submit("true", driver="absent", mounts=["/a:/in:ro", "b:/in"])
+    with pytest.raises(ReeveError, match="invalid mount"):
+        client.submit("true", driver="absent", mounts=["/a:/b:/c"])
+    job = client.submit([], image="tools.sif", driver="absent", network="none", pull="never", allow_pending=True)
+    details = client.task(job).details
+    assert details and (details.command, details.redacted) == ([], False)
+    assert details.image == str(Path("tools.sif").absolute())
+    client.cancel(job)
+
+
 def test_a_graph_passes_results_on(client: Client) -> None:
     job = client.submit_graph(
         [

@@ -21,9 +21,16 @@ FAILURE_REASON_PREEMPTED: FailureReason
 FAILURE_REASON_SIGNAL: FailureReason
 FAILURE_REASON_TIMED_OUT: FailureReason
 FAILURE_REASON_UNSPECIFIED: FailureReason
+NETWORK_MODE_HOST: NetworkMode
+NETWORK_MODE_NONE: NetworkMode
+NETWORK_MODE_UNSPECIFIED: NetworkMode
 PLACEMENT_RULE_PACK: PlacementRule
 PLACEMENT_RULE_SPREAD: PlacementRule
 PLACEMENT_RULE_UNSPECIFIED: PlacementRule
+PULL_POLICY_ALWAYS: PullPolicy
+PULL_POLICY_MISSING: PullPolicy
+PULL_POLICY_NEVER: PullPolicy
+PULL_POLICY_UNSPECIFIED: PullPolicy
 
 class Constraint(_message.Message):
     __slots__ = ["attribute", "negated", "values"]
@@ -34,6 +41,16 @@ class Constraint(_message.Message):
     negated: bool
     values: _containers.RepeatedScalarFieldContainer[str]
     def __init__(self, attribute: _Optional[str] = ..., values: _Optional[_Iterable[str]] = ..., negated: bool = ...) -> None: ...
+
+class Mount(_message.Message):
+    __slots__ = ["read_only", "source", "target"]
+    READ_ONLY_FIELD_NUMBER: _ClassVar[int]
+    SOURCE_FIELD_NUMBER: _ClassVar[int]
+    TARGET_FIELD_NUMBER: _ClassVar[int]
+    read_only: bool
+    source: str
+    target: str
+    def __init__(self, source: _Optional[str] = ..., target: _Optional[str] = ..., read_only: bool = ...) -> None: ...
 
 class Resources(_message.Message):
     __slots__ = ["cpus", "disk_bytes", "memory_bytes"]
@@ -49,4 +66,10 @@ class PlacementRule(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []
 
 class FailureReason(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class NetworkMode(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class PullPolicy(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []

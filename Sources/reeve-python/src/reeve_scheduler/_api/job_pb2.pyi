@@ -163,7 +163,7 @@ class TaskCounts(_message.Message):
     def __init__(self, total: _Optional[int] = ..., pending: _Optional[int] = ..., running: _Optional[int] = ..., completed: _Optional[int] = ..., failed: _Optional[int] = ..., cancelled: _Optional[int] = ..., blocked: _Optional[int] = ..., dependency_failed: _Optional[int] = ..., not_needed: _Optional[int] = ...) -> None: ...
 
 class TaskSpec(_message.Message):
-    __slots__ = ["apart", "apart_by", "append_output", "array", "begin_time", "checkpoint", "command", "constraints", "cpus", "custom_resources", "deadline", "dependencies", "directory", "disk_bytes", "env", "exclusive", "grace_period", "inherited_env", "inputs", "labels", "max_memory_bytes", "memory_bytes", "on_node_loss", "outputs", "placement", "priority", "retry", "shell_command", "stderr_path", "stdin", "stdout_path", "task_id", "time_limit", "warning"]
+    __slots__ = ["apart", "apart_by", "append_output", "array", "begin_time", "checkpoint", "command", "constraints", "cpus", "custom_resources", "deadline", "dependencies", "directory", "disk_bytes", "driver", "env", "exclusive", "grace_period", "image", "inherited_env", "inputs", "labels", "max_memory_bytes", "memory_bytes", "mounts", "network", "on_node_loss", "outputs", "placement", "priority", "pull", "retry", "shell_command", "stderr_path", "stdin", "stdout_path", "task_id", "time_limit", "warning"]
     class CustomResourcesEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -206,18 +206,23 @@ class TaskSpec(_message.Message):
     DEPENDENCIES_FIELD_NUMBER: _ClassVar[int]
     DIRECTORY_FIELD_NUMBER: _ClassVar[int]
     DISK_BYTES_FIELD_NUMBER: _ClassVar[int]
+    DRIVER_FIELD_NUMBER: _ClassVar[int]
     ENV_FIELD_NUMBER: _ClassVar[int]
     EXCLUSIVE_FIELD_NUMBER: _ClassVar[int]
     GRACE_PERIOD_FIELD_NUMBER: _ClassVar[int]
+    IMAGE_FIELD_NUMBER: _ClassVar[int]
     INHERITED_ENV_FIELD_NUMBER: _ClassVar[int]
     INPUTS_FIELD_NUMBER: _ClassVar[int]
     LABELS_FIELD_NUMBER: _ClassVar[int]
     MAX_MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
     MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
+    MOUNTS_FIELD_NUMBER: _ClassVar[int]
+    NETWORK_FIELD_NUMBER: _ClassVar[int]
     ON_NODE_LOSS_FIELD_NUMBER: _ClassVar[int]
     OUTPUTS_FIELD_NUMBER: _ClassVar[int]
     PLACEMENT_FIELD_NUMBER: _ClassVar[int]
     PRIORITY_FIELD_NUMBER: _ClassVar[int]
+    PULL_FIELD_NUMBER: _ClassVar[int]
     RETRY_FIELD_NUMBER: _ClassVar[int]
     SHELL_COMMAND_FIELD_NUMBER: _ClassVar[int]
     STDERR_PATH_FIELD_NUMBER: _ClassVar[int]
@@ -240,18 +245,23 @@ class TaskSpec(_message.Message):
     dependencies: _containers.RepeatedCompositeFieldContainer[Dependency]
     directory: str
     disk_bytes: int
+    driver: str
     env: _containers.ScalarMap[str, str]
     exclusive: bool
     grace_period: _duration_pb2.Duration
+    image: str
     inherited_env: _containers.ScalarMap[str, str]
     inputs: _containers.RepeatedScalarFieldContainer[str]
     labels: _containers.ScalarMap[str, str]
     max_memory_bytes: int
     memory_bytes: int
+    mounts: _containers.RepeatedCompositeFieldContainer[_common_pb2.Mount]
+    network: _common_pb2.NetworkMode
     on_node_loss: NodeLossAction
     outputs: _containers.RepeatedScalarFieldContainer[str]
     placement: _common_pb2.PlacementRule
     priority: int
+    pull: _common_pb2.PullPolicy
     retry: RetryPolicy
     shell_command: str
     stderr_path: str
@@ -260,7 +270,7 @@ class TaskSpec(_message.Message):
     task_id: str
     time_limit: _duration_pb2.Duration
     warning: SignalWarning
-    def __init__(self, task_id: _Optional[str] = ..., command: _Optional[_Iterable[str]] = ..., shell_command: _Optional[str] = ..., array: _Optional[_Union[ArraySpec, _Mapping]] = ..., dependencies: _Optional[_Iterable[_Union[Dependency, _Mapping]]] = ..., cpus: _Optional[float] = ..., memory_bytes: _Optional[int] = ..., max_memory_bytes: _Optional[int] = ..., disk_bytes: _Optional[int] = ..., custom_resources: _Optional[_Mapping[str, int]] = ..., time_limit: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., warning: _Optional[_Union[SignalWarning, _Mapping]] = ..., grace_period: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., deadline: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., begin_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., priority: _Optional[int] = ..., retry: _Optional[_Union[RetryPolicy, _Mapping]] = ..., on_node_loss: _Optional[_Union[NodeLossAction, str]] = ..., env: _Optional[_Mapping[str, str]] = ..., inherited_env: _Optional[_Mapping[str, str]] = ..., directory: _Optional[str] = ..., stdin: _Optional[bytes] = ..., stdout_path: _Optional[str] = ..., stderr_path: _Optional[str] = ..., append_output: bool = ..., inputs: _Optional[_Iterable[str]] = ..., outputs: _Optional[_Iterable[str]] = ..., checkpoint: _Optional[_Union[CheckpointPolicy, _Mapping]] = ..., labels: _Optional[_Mapping[str, str]] = ..., constraints: _Optional[_Iterable[_Union[_common_pb2.Constraint, _Mapping]]] = ..., placement: _Optional[_Union[_common_pb2.PlacementRule, str]] = ..., exclusive: bool = ..., apart: _Optional[str] = ..., apart_by: _Optional[_Union[FailureDomain, str]] = ...) -> None: ...
+    def __init__(self, task_id: _Optional[str] = ..., command: _Optional[_Iterable[str]] = ..., shell_command: _Optional[str] = ..., array: _Optional[_Union[ArraySpec, _Mapping]] = ..., dependencies: _Optional[_Iterable[_Union[Dependency, _Mapping]]] = ..., cpus: _Optional[float] = ..., memory_bytes: _Optional[int] = ..., max_memory_bytes: _Optional[int] = ..., disk_bytes: _Optional[int] = ..., custom_resources: _Optional[_Mapping[str, int]] = ..., time_limit: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., warning: _Optional[_Union[SignalWarning, _Mapping]] = ..., grace_period: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., deadline: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., begin_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., priority: _Optional[int] = ..., retry: _Optional[_Union[RetryPolicy, _Mapping]] = ..., on_node_loss: _Optional[_Union[NodeLossAction, str]] = ..., env: _Optional[_Mapping[str, str]] = ..., inherited_env: _Optional[_Mapping[str, str]] = ..., directory: _Optional[str] = ..., stdin: _Optional[bytes] = ..., stdout_path: _Optional[str] = ..., stderr_path: _Optional[str] = ..., append_output: bool = ..., inputs: _Optional[_Iterable[str]] = ..., outputs: _Optional[_Iterable[str]] = ..., checkpoint: _Optional[_Union[CheckpointPolicy, _Mapping]] = ..., labels: _Optional[_Mapping[str, str]] = ..., constraints: _Optional[_Iterable[_Union[_common_pb2.Constraint, _Mapping]]] = ..., placement: _Optional[_Union[_common_pb2.PlacementRule, str]] = ..., exclusive: bool = ..., apart: _Optional[str] = ..., apart_by: _Optional[_Union[FailureDomain, str]] = ..., image: _Optional[str] = ..., driver: _Optional[str] = ..., mounts: _Optional[_Iterable[_Union[_common_pb2.Mount, _Mapping]]] = ..., network: _Optional[_Union[_common_pb2.NetworkMode, str]] = ..., pull: _Optional[_Union[_common_pb2.PullPolicy, str]] = ...) -> None: ...
 
 class DependencyCondition(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []

@@ -474,8 +474,10 @@ class NodeView(_message.Message):
     def __init__(self, number: _Optional[int] = ..., name: _Optional[str] = ..., rack: _Optional[str] = ..., state: _Optional[str] = ..., total: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., running: _Optional[int] = ..., address: _Optional[str] = ..., attributes: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., drain: _Optional[_Union[_job_pb2.Drain, _Mapping]] = ..., units: _Optional[_Iterable[_Union[_job_pb2.Units, _Mapping]]] = ..., units_free: _Optional[_Iterable[_Union[_job_pb2.Units, _Mapping]]] = ..., data: _Optional[_Union[_columns_pb2.DataFigures, _Mapping]] = ..., problem: _Optional[str] = ..., doubt: _Optional[str] = ..., use: _Optional[_Union[_columns_pb2.NodeUse, _Mapping]] = ..., images: _Optional[_Union[_job_pb2.NodeImages, _Mapping]] = ...) -> None: ...
 
 class NodesQuery(_message.Message):
-    __slots__ = []
-    def __init__(self) -> None: ...
+    __slots__ = ["images"]
+    IMAGES_FIELD_NUMBER: _ClassVar[int]
+    images: bool
+    def __init__(self, images: bool = ...) -> None: ...
 
 class OfferView(_message.Message):
     __slots__ = ["age_micros", "count", "expires_micros", "framework", "id", "rack", "role", "shape"]
@@ -844,11 +846,12 @@ class SubmitRequest(_message.Message):
     def __init__(self, job: _Optional[_Union[_job_pb2.JobSpec, _Mapping]] = ...) -> None: ...
 
 class TaskDetails(_message.Message):
-    __slots__ = ["after", "attempts", "cancelled_by", "command", "durable_micros", "environment", "live", "message", "outputs", "place", "priority_source", "queued_micros", "stderr_tail", "stdout_tail", "value"]
+    __slots__ = ["after", "attempts", "cancelled_by", "command", "container", "durable_micros", "environment", "live", "message", "outputs", "place", "priority_source", "queued_micros", "stderr_tail", "stdout_tail", "value"]
     AFTER_FIELD_NUMBER: _ClassVar[int]
     ATTEMPTS_FIELD_NUMBER: _ClassVar[int]
     CANCELLED_BY_FIELD_NUMBER: _ClassVar[int]
     COMMAND_FIELD_NUMBER: _ClassVar[int]
+    CONTAINER_FIELD_NUMBER: _ClassVar[int]
     DURABLE_MICROS_FIELD_NUMBER: _ClassVar[int]
     ENVIRONMENT_FIELD_NUMBER: _ClassVar[int]
     LIVE_FIELD_NUMBER: _ClassVar[int]
@@ -864,6 +867,7 @@ class TaskDetails(_message.Message):
     attempts: _containers.RepeatedCompositeFieldContainer[AttemptView]
     cancelled_by: str
     command: _containers.RepeatedScalarFieldContainer[str]
+    container: _job_pb2.ContainerSpec
     durable_micros: int
     environment: _containers.RepeatedCompositeFieldContainer[_job_pb2.Variable]
     live: _columns_pb2.LiveUse
@@ -875,7 +879,7 @@ class TaskDetails(_message.Message):
     stderr_tail: bytes
     stdout_tail: bytes
     value: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, command: _Optional[_Iterable[str]] = ..., environment: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., after: _Optional[_Iterable[str]] = ..., message: _Optional[str] = ..., stdout_tail: _Optional[bytes] = ..., stderr_tail: _Optional[bytes] = ..., place: _Optional[int] = ..., attempts: _Optional[_Iterable[_Union[AttemptView, _Mapping]]] = ..., live: _Optional[_Union[_columns_pb2.LiveUse, _Mapping]] = ..., outputs: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., durable_micros: _Optional[int] = ..., queued_micros: _Optional[int] = ..., priority_source: _Optional[_Union[PrioritySource, _Mapping]] = ..., value: _Optional[_Iterable[str]] = ..., cancelled_by: _Optional[str] = ...) -> None: ...
+    def __init__(self, command: _Optional[_Iterable[str]] = ..., environment: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., after: _Optional[_Iterable[str]] = ..., message: _Optional[str] = ..., stdout_tail: _Optional[bytes] = ..., stderr_tail: _Optional[bytes] = ..., place: _Optional[int] = ..., attempts: _Optional[_Iterable[_Union[AttemptView, _Mapping]]] = ..., live: _Optional[_Union[_columns_pb2.LiveUse, _Mapping]] = ..., outputs: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., durable_micros: _Optional[int] = ..., queued_micros: _Optional[int] = ..., priority_source: _Optional[_Union[PrioritySource, _Mapping]] = ..., value: _Optional[_Iterable[str]] = ..., container: _Optional[_Union[_job_pb2.ContainerSpec, _Mapping]] = ..., cancelled_by: _Optional[str] = ...) -> None: ...
 
 class TaskFile(_message.Message):
     __slots__ = ["executable", "kind", "modified_micros", "path", "problem", "size", "target"]

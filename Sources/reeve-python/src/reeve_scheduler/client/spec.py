@@ -20,7 +20,7 @@ Time = timedelta | float | str
 """A `timedelta`, a number of seconds, or a text such as "1h30m"."""
 FilePath = str | os.PathLike[str]
 Command = str | Sequence[FilePath | float]
-"""A list with a program and its arguments, or a text for `/bin/sh -c`."""
+"""A list with a program and its arguments, or a text for `/bin/sh -c`. With an image, `[]` runs its own command."""
 Target = Job | TaskStatus | str | int
 """A job or task, or a text as on the command line: "JOB", "JOB/TASK" or "JOB/ARRAY.1-10"."""
 
@@ -97,6 +97,11 @@ class Settings(TypedDict, total=False):
         placement: The rule that chooses the node (default: the cluster's).
         exclusive: Whether the node runs no other task at the same time.
         apart, apart_by: Tasks with the same `apart` never share a node, or with `apart_by="rack"` a rack.
+        image: The container image to run in, such as "python:3.13", or its path. With "", the job's doesn't apply.
+        driver: The driver that runs the container, such as "docker" (default: any that takes the image).
+        mounts: Paths of the node for the container, each as "SOURCE[:TARGET][:ro]". They add to those of the job.
+        network: The network of the container (default: "host").
+        pull: When the node pulls the image (default: "missing").
     """
 
     cpus: float | str | None
@@ -128,6 +133,11 @@ class Settings(TypedDict, total=False):
     exclusive: bool | None
     apart: str | None
     apart_by: Literal["node", "rack"] | None
+    image: FilePath | None
+    driver: str | None
+    mounts: Sequence[FilePath] | None
+    network: Literal["host", "none"] | None
+    pull: Literal["missing", "always", "never"] | None
 
 
 class JobSettings(Settings, total=False):
@@ -314,6 +324,27 @@ def _constraints(constraints: Iterable[Constraint], _: str) -> list[common_pb2.C
     ]
 
 
+def _image(image: FilePath, _: str) -> str:
+    """Makes a path absolute, as `reeve submit` does."""
+    text = _text(image)
+    is_path = not isinstance(image, str) or text.startswith(".") or (text.endswith(".sif") and ":" not in text)
+    return _absolute(text) if is_path else text
+
+
+def _absolute(path: str) -> str:
+    # The master rejects "~", because the home directory may be another one on the node.
+    return path if path.startswith(("/", "~")) else os.path.abspath(path)
+
+
+def _mount(text: str, field: str) -> common_pb2.Mount:
+    paths = text.split(":")
+    mode = paths.pop() if len(paths) > 1 and paths[-1] in ("ro", "rw") else "rw"
+    if len(paths) > 2 or "" in paths:
+        hint = 'write "SOURCE[:TARGET][:ro]", such as "/data" or "/data:/mnt:ro"'
+        raise ReeveError("invalid", f'invalid mount "{text}"', field, hint)
+    return common_pb2.Mount(source=_absolute(paths[0]), target="".join(paths[1:]), read_only=mode == "ro")
+
+
 def _same(value: object, _: str) -> object:
     return value
 
@@ -347,6 +378,11 @@ _FIELDS: dict[str, tuple[str, Callable[[Any, str], Any]]] = {
     "exclusive": ("exclusive", _same),
     "apart": ("apart", _same),
     "apart_by": ("apart_by", lambda word, field: encode_word(job_pb2.FailureDomain, word, field)),
+    "image": ("image", _image),
+    "driver": ("driver", _same),
+    "mounts": ("mounts", lambda mounts, field: [_mount(text, field) for text in _texts(mounts)]),
+    "network": ("network", lambda word, field: encode_word(common_pb2.NetworkMode, word, field)),
+    "pull": ("pull", lambda word, field: encode_word(common_pb2.PullPolicy, word, field)),
 }
 
 

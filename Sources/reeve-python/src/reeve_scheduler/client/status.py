@@ -130,6 +130,8 @@ class TaskDetails:
     """The last report of a running task, from 0 to 1."""
     progress_message: str
     redacted: bool
+    image: str = ""
+    """The image of the task's container. Empty: none."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -186,6 +188,7 @@ class Node:
     memory: int
     free_memory: int
     attributes: Mapping[str, str]
+    """Several values of one attribute are comma-separated."""
 
 
 def _words(wire: Any) -> dict[str, int]:
@@ -275,6 +278,7 @@ def _decode_details(details: task_pb2.TaskDetails) -> TaskDetails:
         progress=details.progress if details.HasField("progress") else None,
         progress_message=details.progress_message,
         redacted=details.redacted,
+        image=details.image,
     )
 
 

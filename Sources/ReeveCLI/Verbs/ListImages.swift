@@ -1,0 +1,44 @@
+import ArgumentParser
+import ReeveClient
+import ReeveModel
+import ReeveOutput
+
+struct ListImages: Verb {
+  static let configuration = CommandConfiguration(
+    commandName: "images",
+    abstract: "List the container images on nodes",
+    discussion: """
+      Examples:
+        reeve nodes images                 List the images of all nodes
+        reeve nodes images node-1 -o wide  List those of one node, with digests
+
+      The list has the images that tasks have used. Tasks prefer nodes that have their image.
+      """
+  )
+
+  @Argument(
+    help: ArgumentHelp("Names of nodes (default: all)", valueName: "node"),
+    completion: .nodes
+  )
+  var nodes: [String] = []
+
+  @OptionGroup var list: ListOptions
+  @OptionGroup var connection: ConnectionOptions
+
+  @concurrent func perform() async throws -> Int32 {
+    let all = try await connection.with { try await $0.nodesWithImages() }
+    let (named, known) = (Set(nodes.unpacked), Set(all.map(\.status.name)))
+    if let unknown = nodes.unpacked.first(where: { !known.contains($0) }) {
+      throw Refusal(
+        .notFound,
+        field: "node",
+        "node \(unknown.quoted) not found",
+        hint: "list the nodes with `reeve nodes`"
+      )
+    }
+    let output = ListOutput<ImageRow>(list.format)
+    output.page(ImageRow.rows(of: all.filter { named.isEmpty || named.contains($0.status.name) }))
+    output.end()
+    return ExitStatus.done
+  }
+}
