@@ -10,6 +10,7 @@
 #include "engine.h"
 #include "entrypoint.h"
 #include "failure.h"
+#include "kubernetes.h"
 #include "launcher.h"
 #include "settings.h"
 
@@ -22,6 +23,7 @@ static const struct driver *const drivers[] = {
     &apptainer_driver,
     &charliecloud_driver,
     &bubblewrap_driver,
+    &kubernetes_driver,
     NULL,
 };
 

@@ -62,12 +62,16 @@ static struct task_mount parse_mount(const char *line) {
   return (struct task_mount){parts.items[0], parts.items[1], strcmp(parts.items[2], "ro") == 0};
 }
 
-struct task_mounts setting_mounts(void) {
-  struct words lines = words_split(setting("MOUNTS"), "\n");
+static struct task_mounts parse_mounts(const char *text) {
+  struct words lines = words_split(text, "\n");
   struct task_mounts mounts = {resized(NULL, lines.count * sizeof *mounts.items), lines.count};
   for (size_t i = 0; i < lines.count; i++) mounts.items[i] = parse_mount(lines.items[i]);
   return mounts;
 }
+
+struct task_mounts setting_mounts(void) { return parse_mounts(setting("MOUNTS")); }
+
+struct task_mounts setting_own_mounts(void) { return parse_mounts(setting("TASK_MOUNTS")); }
 
 /// The highest number isn't an ID: system calls read it as "leave unchanged".
 static uint32_t parse_id(const char *name, const char *text) { return (uint32_t)parse_number(name, text, UINT32_MAX - 1); }

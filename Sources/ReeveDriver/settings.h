@@ -42,6 +42,9 @@ bool setting_has_network(void);
 
 struct task_mounts setting_mounts(void);
 
+/// The mounts that the user has requested, without those that the agent adds.
+struct task_mounts setting_own_mounts(void);
+
 /// The user of the task. Without `UID`, it is the user of this process.
 struct task_user setting_user(void);
 

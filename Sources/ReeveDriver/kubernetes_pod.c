@@ -1,0 +1,214 @@
+#define _GNU_SOURCE
+#include "kubernetes_pod.h"
+
+#include <ctype.h>
+#include <dirent.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "engine_api.h"
+#include "failure.h"
+#include "settings.h"
+
+#define NODE_KEY "reeve/node"
+
+const char *kubernetes_pod_name(const char *attempt) {
+  // The name is also the host name, which has at most 63 letters in lower case. The hash keeps it unique.
+  char *name = formatted("reeve-%.40s-%s", attempt, engine_hash(formatted("%s\n%s", setting_required("NODE"), attempt)));
+  for (char *at = name; *at != 0; at++) *at = *at == '.' ? '-' : (char)tolower(*at);
+  return name;
+}
+
+/// Not all names of nodes are valid in a label.
+static const char *node_label(void) { return engine_hash(setting_required("NODE")); }
+
+const char *kubernetes_pod_query(const char *name) {
+  return formatted("%s?fieldSelector=metadata.name%%3D%s", kubernetes_pods(), name);
+}
+
+const char *kubernetes_node_query(void) {
+  return formatted("%s?labelSelector=" NODE_KEY "%%3D%s", kubernetes_pods(), node_label());
+}
+
+struct kubernetes_answer kubernetes_delete_pod(const json_t *pod) {
+  json_t *options = json_pack("{s:{s:s}}", "preconditions", "uid", kubernetes_text(pod, "metadata.uid"));
+  return kubernetes_call("DELETE", formatted("%s/%s", kubernetes_pods(), kubernetes_text(pod, "metadata.name")), options);
+}
+
+// MARK: Command and variables
+
+static json_t *checked_string(const char *text) {
+  json_t *value = json_string(text);
+  if (value == NULL) fail(REASON_DRIVER, "a pod can't get arguments, variables or paths with invalid UTF-8: use another driver");
+  return value;
+}
+
+/// Doubles each `$`, because Kubernetes replaces `$(NAME)` in commands and variables.
+static json_t *literal(const char *text) {
+  char *escaped = resized(NULL, 2 * strlen(text) + 1), *end = escaped;
+  for (; *text != 0; text++) {
+    if (*text == '$') *end++ = '$';
+    *end++ = *text;
+  }
+  *end = 0;
+  return checked_string(escaped);
+}
+
+/// Whether a variable names files or devices of this node.
+static bool is_local(const char *name) {
+  static const char *const names[] = {
+      "REEVE_SANDBOX", "REEVE_MESSAGES",       "REEVE_SOCKET",         "REEVE_LOGIN_SOCKET",
+      "REEVE_GPU",     "CUDA_VISIBLE_DEVICES", "ROCR_VISIBLE_DEVICES", "HIP_VISIBLE_DEVICES",
+  };
+  for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+    if (strcmp(name, names[i]) == 0) return true;
+  }
+  return false;
+}
+
+static json_t *variables(void) {
+  json_t *list = json_array();
+  struct words all = setting_variables();
+  for (size_t i = 0; i < all.count; i++) {
+    const char *value = strchr(all.items[i], '=') + 1;
+    const char *name = formatted("%.*s", (int)(value - 1 - all.items[i]), all.items[i]);
+    if (!is_local(name)) json_array_append_new(list, json_pack("{s:o,s:o}", "name", checked_string(name), "value", literal(value)));
+  }
+  return list;
+}
+
+// MARK: Files
+
+static bool has_files(const char *path) {
+  DIR *directory = opendir(path);
+  if (directory == NULL) return false;
+  int count = 0;
+  while (count <= 2 && readdir(directory) != NULL) count++;
+  closedir(directory);
+  return count > 2;
+}
+
+static void reject_local_needs(const char *image) {
+  const char *hint = "use another driver, or run nodes as pods";
+  struct stat input;
+  if (*image == 0) fail(REASON_IMAGE, "a pod needs an image: add --image");
+  if (!setting_has_network()) fail(REASON_DRIVER, "a pod can't have --network none: use another driver");
+  if (getenv("REEVE_DRIVER_SET_REEVE_CHECKPOINT") != NULL) fail(REASON_DRIVER, "a pod can't save a checkpoint: %s", hint);
+  if (has_files(setting("SET_REEVE_SANDBOX"))) fail(REASON_DRIVER, "a pod can't get inputs or uploaded files: %s", hint);
+  if (fstat(STDIN_FILENO, &input) == 0 && S_ISREG(input.st_mode) && input.st_size > 0) {
+    fail(REASON_DRIVER, "a pod can't get standard input: %s", hint);
+  }
+}
+
+/// The rest of `path` below `directory`. NULL: it is elsewhere.
+static const char *path_below(const char *path, const char *directory) {
+  if (!has_prefix(path, directory)) return NULL;
+  const char *rest = path + strlen(directory);
+  return *rest == 0 ? rest : *rest == '/' ? rest + 1 : NULL;
+}
+
+/// Returns the name of the claim's volume, and adds the volume if it is new.
+static const char *volume_of(const char *claim, json_t *volumes) {
+  size_t index;
+  json_t *volume;
+  json_array_foreach(volumes, index, volume) {
+    if (strcmp(kubernetes_text(volume, "persistentVolumeClaim.claimName"), claim) == 0) return kubernetes_text(volume, "name");
+  }
+  const char *name = formatted("volume-%zu", json_array_size(volumes));
+  json_array_append_new(
+      volumes, json_pack("{s:s,s:{s:o}}", "name", name, "persistentVolumeClaim", "claimName", checked_string(claim)));
+  return name;
+}
+
+/// Mounts a part of the innermost shared directory that contains the source. False: there is none.
+static bool add_mount(struct task_mount mount, json_t *mounts, json_t *volumes) {
+  // This process has the task's user, so closed parent directories stay closed.
+  const char *source = realpath(mount.source, NULL), *claim = NULL, *part = NULL;
+  if (source == NULL) fail(REASON_START, "cannot mount %s: %s; check the path and its permissions", mount.source, strerror(errno));
+  struct words shares = words_split(kubernetes_option("VOLUMES", ""), ",");
+  for (size_t i = 0; i < shares.count; i++) {
+    char *equals = strrchr(shares.items[i], '=');
+    if (equals == NULL || *shares.items[i] != '/') {
+      fail(REASON_DRIVER, "invalid \"%s\" in REEVE_KUBERNETES_VOLUMES: write /DIRECTORY=CLAIM", shares.items[i]);
+    }
+    *equals = 0;
+    const char *directory = realpath(shares.items[i], NULL);
+    const char *rest = directory == NULL ? NULL : path_below(source, directory);
+    if (rest == NULL || (part != NULL && strlen(rest) >= strlen(part))) continue;
+    part = rest;
+    claim = equals + 1;
+  }
+  if (claim == NULL) return false;
+  json_array_append_new(
+      mounts, json_pack("{s:s,s:o,s:o,s:b}", "name", volume_of(claim, volumes), "mountPath", checked_string(mount.target),
+                        "subPath", checked_string(part), "readOnly", mount.is_read_only));
+  return true;
+}
+
+/// The task's own mounts must be shared. The working directory is mounted if it is shared.
+static json_t *mounts_with(json_t *volumes) {
+  json_t *mounts = json_array();
+  const char *directory = setting("DIRECTORY");
+  struct task_mounts own = setting_own_mounts();
+  bool has_directory = *directory == 0;
+  for (size_t i = 0; i < own.count; i++) {
+    has_directory |= path_below(directory, own.items[i].target) != NULL;
+    if (add_mount(own.items[i], mounts, volumes)) continue;
+    fail(REASON_DRIVER, "a pod can't mount %s: ask the operator to add it to REEVE_KUBERNETES_VOLUMES", own.items[i].source);
+  }
+  if (!has_directory) add_mount((struct task_mount){.source = directory, .target = directory}, mounts, volumes);
+  return mounts;
+}
+
+// MARK: Limits and rights
+
+static void set_amount(json_t *amounts, const char *name, uint64_t count, const char *unit) {
+  if (count > 0) json_object_set_new(amounts, name, json_sprintf("%llu%s", (unsigned long long)count, unit));
+}
+
+/// Kubernetes requests the amount of each limit. CPUs have no limit, so that a task can use idle ones as on a node.
+static json_t *resources(void) {
+  json_t *requests = json_object(), *limits = json_object();
+  set_amount(requests, "cpu", setting_number("CPU_MILLIS"), "m");
+  set_amount(limits, "memory", setting_number("MEMORY"), "");
+  set_amount(limits, "nvidia.com/gpu", setting_gpus().count, "");
+  return json_pack("{s:o,s:o}", "requests", requests, "limits", limits);
+}
+
+static json_t *rights(void) {
+  struct task_user user = setting_user();
+  json_t *groups = json_array();
+  for (size_t i = 0; i < user.group_count; i++) json_array_append_new(groups, json_integer(user.groups[i]));
+  return json_pack("{s:I,s:I,s:o,s:b,s:{s:s}}", "runAsUser", (json_int_t)user.uid, "runAsGroup", (json_int_t)user.gid,
+                   "supplementalGroups", groups, "runAsNonRoot", user.uid != 0, "seccompProfile", "type", "RuntimeDefault");
+}
+
+static json_t *container(const char *image, char **command, json_t *volumes) {
+  static const char *const policies[] = {[PULL_MISSING] = "IfNotPresent", [PULL_ALWAYS] = "Always", [PULL_NEVER] = "Never"};
+  json_t *words = json_array();
+  for (; *command != NULL; command++) json_array_append_new(words, literal(*command));
+  return json_pack(
+      "{s:s,s:o,s:s,s:o,s:o,s:o,s:o,s:o,s:{s:b,s:{s:[s]}}}", "name", KUBERNETES_CONTAINER, "image", checked_string(image),
+      "imagePullPolicy", policies[setting_pull()], "command", words, "env", variables(), "workingDir",
+      checked_string(setting("DIRECTORY")), "volumeMounts", mounts_with(volumes), "resources", resources(), "securityContext",
+      "allowPrivilegeEscalation", false, "capabilities", "drop", "ALL");
+}
+
+json_t *kubernetes_pod_specification(const char *attempt, const char *image, char **command) {
+  reject_local_needs(image);
+  json_t *metadata = json_pack(
+      "{s:s,s:{s:s,s:s},s:{s:s,s:o}}", "name", kubernetes_pod_name(attempt), "labels", "app.kubernetes.io/managed-by", "reeve",
+      NODE_KEY, node_label(), "annotations", KUBERNETES_ATTEMPT_KEY, attempt, NODE_KEY, checked_string(setting("NODE")));
+  json_t *volumes = json_array();
+  // A grace period of 0 would remove the pod from the API while it still runs.
+  json_int_t grace_seconds = (json_int_t)setting_number("GRACE_MILLIS") / 1000 + 1;
+  // In a shared namespace, the command isn't process 1. That process would ignore SIGTERM unless it has a handler.
+  json_t *specification = json_pack(
+      "{s:s,s:b,s:b,s:b,s:I,s:o,s:[o],s:o}", "restartPolicy", "Never", "shareProcessNamespace", true,
+      "automountServiceAccountToken", false, "enableServiceLinks", false, "terminationGracePeriodSeconds", grace_seconds,
+      "securityContext", rights(), "containers", container(image, command, volumes), "volumes", volumes);
+  return json_pack("{s:s,s:s,s:o,s:o}", "apiVersion", "v1", "kind", "Pod", "metadata", metadata, "spec", specification);
+}

@@ -1,0 +1,103 @@
+#include "kubernetes_status.h"
+
+#include <signal.h>
+#include <string.h>
+
+#include "failure.h"
+#include "kubernetes_pod.h"
+#include "text.h"
+
+#define REASON_LOST "exit-unknown"
+
+static bool is(const json_t *object, const char *path, const char *text) {
+  return strcmp(kubernetes_text(object, path), text) == 0;
+}
+
+/// The element of a list that has a certain text at `key`. NULL: none.
+static json_t *element(const json_t *list, const char *key, const char *text) {
+  size_t index;
+  json_t *value;
+  json_array_foreach(list, index, value) {
+    if (is(value, key, text)) return value;
+  }
+  return NULL;
+}
+
+/// A cluster may add containers of its own to the pod.
+static json_t *container(const json_t *pod, const char *path) {
+  return kubernetes_value(element(kubernetes_value(pod, "status.containerStatuses"), "name", KUBERNETES_CONTAINER), path);
+}
+
+static json_t *condition(const json_t *pod, const char *type) {
+  return element(kubernetes_value(pod, "status.conditions"), "type", type);
+}
+
+static const char *explanation(const json_t *state) {
+  const char *message = kubernetes_text(state, "message");
+  return formatted("%s%s%s", kubernetes_text(state, "reason"), *message == 0 ? "" : ": ", message);
+}
+
+bool kubernetes_has_started(const json_t *pod) {
+  return container(pod, "state.running") != NULL || container(pod, "state.terminated") != NULL;
+}
+
+bool kubernetes_has_ended(const json_t *pod) {
+  return container(pod, "state.terminated") != NULL || is(pod, "status.phase", "Failed");
+}
+
+bool kubernetes_is_being_deleted(const json_t *pod) { return kubernetes_value(pod, "metadata.deletionTimestamp") != NULL; }
+
+const char *kubernetes_wait_reason(const json_t *pod) {
+  if (container(pod, "state.waiting") != NULL) return explanation(container(pod, "state.waiting"));
+  if (is(condition(pod, "PodScheduled"), "status", "False")) return explanation(condition(pod, "PodScheduled"));
+  return *kubernetes_text(pod, "spec.nodeName") == 0 ? "no machine yet" : "no report of the kubelet";
+}
+
+bool kubernetes_pull_has_failed(const json_t *pod) {
+  const json_t *waiting = container(pod, "state.waiting");
+  return is(waiting, "reason", "ErrImagePull") || is(waiting, "reason", "ImagePullBackOff");
+}
+
+void kubernetes_reject_hopeless(const json_t *pod) {
+  const json_t *waiting = container(pod, "state.waiting");
+  if (is(waiting, "reason", "InvalidImageName") || is(waiting, "reason", "ErrImageNeverPull")) {
+    fail(REASON_IMAGE, "the pod can't get its image (%s): check --image and --pull", explanation(waiting));
+  }
+  // Other errors of this kind can pass, such as those of an overloaded engine.
+  if (is(waiting, "reason", "CreateContainerError") && strstr(kubernetes_text(waiting, "message"), "no command specified")) {
+    fail(REASON_START, "the image has no command (%s): give the task one", explanation(waiting));
+  }
+}
+
+/// The reason why Kubernetes or a person has ended the pod. NULL: it ended by itself.
+static const char *disruption(const json_t *pod, bool is_gone) {
+  const json_t *target = condition(pod, "DisruptionTarget");
+  if (*kubernetes_text(pod, "status.reason") != 0) return explanation(kubernetes_value(pod, "status"));
+  if (is(target, "status", "True")) return explanation(target);
+  if (is_gone || kubernetes_is_being_deleted(pod)) return "it was deleted";
+  const json_t *end = container(pod, "state.terminated");
+  return end == NULL || is(end, "reason", "ContainerStatusUnknown") ? "its container was lost" : NULL;
+}
+
+int kubernetes_exit_code(const json_t *pod, bool is_stopped, bool is_gone) {
+  const json_t *end = container(pod, "state.terminated");
+  if (is_stopped && end == NULL) return 128 + SIGKILL;
+  const char *cause = is_stopped ? NULL : disruption(pod, is_gone);
+  if (cause != NULL) {
+    fail(REASON_LOST, "Kubernetes ended the pod %s (%s): retry the task", kubernetes_text(pod, "metadata.name"), cause);
+  }
+  int code = (int)json_integer_value(json_object_get(end, "exitCode"));
+  if (is(end, "reason", "OOMKilled")) {
+    failure_note(REASON_MEMORY, "the pod exceeded its memory limit (OOMKilled): raise --memory");
+    return code == 0 ? 128 + SIGKILL : code;
+  }
+  // The second name is that of Docker as the kubelet's engine.
+  if (is(end, "reason", "StartError") || is(end, "reason", "ContainerCannotRun")) {
+    const char *message = kubernetes_text(end, "message");
+    failure_note(REASON_START, formatted("the pod can't start its command (%.*s): check the command and the image",
+                                         (int)strcspn(message, "\n"), message));
+    return strstr(message, "not found") || strstr(message, "no such file") ? EXIT_NOT_FOUND : EXIT_NOT_EXECUTABLE;
+  }
+  if (code == EXIT_DRIVER_FAILED) failure_note(REASON_EXIT_CODE, "");
+  return code;
+}
