@@ -73,6 +73,7 @@ package struct AgentOptions: Sendable {
   package var health: HealthOptions
   package var limits: TaskLimits
   package var rights: TaskRights
+  package var drivers: DriverOptions
   /// The number of bytes to keep of each output stream of a task. 0: all.
   package var keptOutput: Int64
 
@@ -104,6 +105,7 @@ package struct AgentOptions: Sendable {
     health: HealthOptions,
     limits: TaskLimits,
     rights: TaskRights,
+    drivers: DriverOptions,
     keptOutput: Int64
   ) {
     self.membership = membership
@@ -116,6 +118,7 @@ package struct AgentOptions: Sendable {
     self.health = health
     self.limits = limits
     self.rights = rights
+    self.drivers = drivers
     self.keptOutput = keptOutput
   }
 }

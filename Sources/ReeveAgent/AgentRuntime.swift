@@ -64,6 +64,7 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
     case .forget(let attempts): tasks.forget(attempts)
     case .fetch(let item, let address): tasks.fetch(item, from: address)
     case .dropData(let names): tasks.drop(names)
+    case .driver(let effect): tasks.perform(effect)
     case .disconnect(let session, let reason):
       refused.increment()
       log.warning("leaving rack scheduler", metadata: ["reason": "\(reason)"])

@@ -28,6 +28,10 @@ struct AttemptMetadata: Equatable, Sendable {
   var name: String
   /// The name of the account with which the attempt runs. Empty: that of the agent.
   var user = ""
+  /// `nil`: the attempt has no driver.
+  var image: ImageUse?
+  /// The user ID of a container that an engine runs. Its processes don't descend from the attempt's first one.
+  var engineUser: UInt32?
   /// The directory that the task has requested, for messages. It isn't stored. `nil`: unknown, or the
   /// sandbox.
   var directory: String?
@@ -53,7 +57,9 @@ struct AttemptMetadata: Equatable, Sendable {
   private static let wordCounts: [UInt8: Int] = [1: 7, 2: 9, 3: 12, 4: 16, 5: 17, 6: 19, 7: 20]
 
   var bytes: [UInt8] {
-    let claims = units.map(\.text) + (antiAffinity.isEmpty ? [] : [Self.apartMark + antiAffinity])
+    var claims = units.map(\.text) + (antiAffinity.isEmpty ? [] : [Self.apartMark + antiAffinity])
+    if let image { claims += [Self.driverMark + image.driver, Self.digestMark + image.digest] }
+    if let engineUser { claims.append("\(Self.engineUserMark)\(engineUser)") }
     let units = claims.joined(separator: " ").utf8
     let (limit, ahead) = (timeLimit?.microseconds ?? 0, warning?.before.microseconds ?? 0)
     let directory = (checkpoint?.directory ?? "").utf8
@@ -130,6 +136,9 @@ struct AttemptMetadata: Equatable, Sendable {
     }
     let limit = Int64(bitPattern: words[5])
     let claims = texts[0].split(separator: " ")
+    func claim(_ mark: String) -> String? {
+      claims.first { $0.hasPrefix(mark) }.map { String($0.dropFirst(mark.count)) }
+    }
     self.init(
       task: TaskNumber(words[0]),
       node: NodeNumber(UInt32(truncatingIfNeeded: words[1])),
@@ -141,10 +150,7 @@ struct AttemptMetadata: Equatable, Sendable {
       memoryMax: count > 16 && words[16] != 0 ? Int64(bitPattern: words[16]) : nil,
       units: claims.compactMap { try? CustomResourceAmount(parsing: String($0), field: "") },
       isExclusive: count > 10 && words[10] != 0,
-      antiAffinity: claims.first { $0.hasPrefix(Self.apartMark) }.map {
-        String($0.dropFirst(Self.apartMark.count))
-      }
-        ?? "",
+      antiAffinity: claim(Self.apartMark) ?? "",
       timeLimit: limit > 0 ? TimeSpan(microseconds: limit) : nil,
       grace: TimeSpan(microseconds: Int64(bitPattern: words[6])),
       warning: count > 8 ? Self.warning(words[7], words[8]) : nil,
@@ -163,6 +169,8 @@ struct AttemptMetadata: Equatable, Sendable {
       name: String(decoding: rest, as: UTF8.self)
     )
     user = texts[4]
+    image = claim(Self.driverMark).map { ImageUse(driver: $0, digest: claim(Self.digestMark) ?? "") }
+    engineUser = claim(Self.engineUserMark).flatMap { UInt32($0) }
     hasMemoryLimit = words[1] & Self.memoryLimitFlag != 0
   }
 
@@ -183,4 +191,8 @@ struct AttemptMetadata: Equatable, Sendable {
   /// The prefix of the anti-affinity group among the claims. Names of resources contain no colon, so it is
   /// unambiguous.
   private static let apartMark = "apart:"
+  // The driver is among the claims, too, because older versions ignore claims that they don't know.
+  private static let driverMark = "driver:"
+  private static let digestMark = "digest:"
+  private static let engineUserMark = "uid:"
 }

@@ -25,4 +25,6 @@ protocol Executor: Sendable {
   func fetch(_ item: DataItem, from address: String)
   /// Deletes files from the node's store.
   func drop(_ data: [DataName])
+  /// Fetches or removes an image, or stores the table of images.
+  func perform(_ effect: DriverEffect)
 }

@@ -77,6 +77,7 @@ extension ProcessExecutor {
     let name = spawn.keptAs
     live.running.remove(spawn.attempt)
     live.inputs.ended(spawn.attempt)
+    drivers.attempts.discard(spawn.attempt)
     let work = sandboxes.workDirectory(of: spawn.attempt, name: name)
     _ = data.collect(spawn.attempt, in: work, publishing: false)
     UploadMark.removeUploads(from: work)

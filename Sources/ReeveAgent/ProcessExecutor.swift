@@ -13,6 +13,7 @@ final class ProcessExecutor: Executor {
   let sandboxes: Sandboxes
   let data: TaskData
   let live: RunningTasks
+  let drivers: NodeDrivers
   private let environment: TaskEnvironment
   /// Attempts that wait for uploaded files or a checkpoint. If one is killed meanwhile, the value is the reason.
   let restoring = Mutex<[AttemptID: FailureReason]>([:])
@@ -33,6 +34,7 @@ final class ProcessExecutor: Executor {
     _ sandboxes: Sandboxes,
     _ data: TaskData,
     _ live: RunningTasks,
+    _ drivers: NodeDrivers,
     _ log: Logger,
     post: @escaping @Sendable ([AgentEvent]) -> Void
   ) {
@@ -41,6 +43,7 @@ final class ProcessExecutor: Executor {
     self.sandboxes = sandboxes
     self.data = data
     self.live = live
+    self.drivers = drivers
     environment = TaskEnvironment(
       node: options.membership.node,
       in: options.data,
@@ -97,6 +100,17 @@ final class ProcessExecutor: Executor {
     }
     if hasFiles { try account?.own(work) }
     var request = request(for: spawn, on: node, in: slot, as: account)
+    if let use = spawn.image, let container = spawn.template.container {
+      try ContainerLaunch(
+        spawn: spawn,
+        container: container,
+        use: use,
+        sandbox: work,
+        shares: options.shares,
+        drivers: drivers
+      )
+      .apply(to: &request)
+    }
     try request.validate()
     request.input = try live.inputs.prepare(spawn.template.standardInput, for: spawn.attempt, of: account)
     return request
@@ -134,7 +148,7 @@ final class ProcessExecutor: Executor {
 
   /// Saves the checkpoint directory with the rights of the attempt.
   /// - Returns: The reason why that failed. Empty: it succeeded.
-  @discardableResult private func save(_ attempt: AttemptID, _ tag: AttemptMetadata, _ rule: CheckpointRule)
+  @discardableResult func save(_ attempt: AttemptID, _ tag: AttemptMetadata, _ rule: CheckpointRule)
     -> String
   {
     do {
@@ -176,11 +190,14 @@ final class ProcessExecutor: Executor {
     live.supervision.forgot(attempts)
     data.forget(attempts)
     live.checkpoints.forget(attempts)
+    drivers.attempts.forget(attempts)
   }
 
   func fetch(_ item: DataItem, from address: String) { data.fetch(item, from: address) }
 
   func drop(_ names: [DataName]) { data.store.drop(names) }
+
+  func perform(_ effect: DriverEffect) { drivers.images.perform(effect) }
 
   private func request(for spawn: AgentEffect.Spawn, on node: NodeNumber, in slot: Slot, as account: Account?)
     -> SpawnRequest
@@ -189,6 +206,7 @@ final class ProcessExecutor: Executor {
     var placeholders = spawn.placeholders
     placeholders.node = options.membership.node
     let directory = template.directory.map(placeholders.expand)
+    let directoryOnNode = directory.map { template.container?.pathOnNode(of: $0) ?? $0 }
     let files = template.outputFiles.map(placeholders.expand)
     var tag = AttemptMetadata(
       task: spawn.task,
@@ -204,11 +222,15 @@ final class ProcessExecutor: Executor {
       warning: template.warning,
       hasData: TaskData.concerns(template),
       checkpoint: template.checkpoint,
-      outputFiles: files.relative(to: directory),
+      outputFiles: files.relative(to: directoryOnNode),
       name: spawn.keptAs
     )
     tag.user = account?.name ?? ""
-    tag.directory = directory
+    tag.directory = directoryOnNode
+    tag.image = spawn.image
+    if let use = spawn.image, DriverSettings.usesEngine(use.driver) {
+      tag.engineUser = account?.user ?? geteuid()
+    }
     tag.hasMemoryLimit = template.memoryLimit != nil
     tag.processors = live.pin(spawn.attempt, template.resources)
     live.running.insert(tag, for: spawn.attempt)
@@ -229,131 +251,5 @@ final class ProcessExecutor: Executor {
     request.rights = ProcessRights(account: account, hasOwnTmp: options.rights.hasOwnTmp)
     request.outputFiles = files
     return request
-  }
-
-  // MARK: Events of the supervisor, on its reader's thread
-
-  func handle(_ events: [SupervisorEvent]) {
-    // The events are posted together, so that the core needs only one turn.
-    var found: [AgentEvent] = []
-    var isGone = false
-    for event in events {
-      switch event {
-      case .started(let attempt, let pid, let micros):
-        live.started(AttemptID(attempt), pid)
-        found.append(.started(AttemptID(attempt), WallTime(microseconds: Int64(clamping: micros))))
-      case .ended(let process): if let end = ended(process) { found.append(.ended(end)) }
-      case .failed(let failure): if let end = failed(failure) { found.append(.ended(end)) }
-      case .measured(let uses):
-        live.uses.note(uses)
-        for use in uses where live.running[AttemptID(use.attempt)]?.memoryMax != nil {
-          found.append(.usesMemory(AttemptID(use.attempt), Int64(clamping: use.memoryBytes)))
-        }
-      case .answered(let isShuttingDown): live.supervision.answered(isShuttingDown: isShuttingDown)
-      case .disconnected: isGone = true
-      }
-    }
-    post(found)
-    if isGone { live.supervision.disconnected() }
-  }
-
-  /// - Returns: `nil` if the result is reported later.
-  private func ended(_ process: ProcessEnd) -> TaskEnd? {
-    let attempt = AttemptID(process.attempt)
-    let tag = live.running.remove(attempt)
-    live.supervision.ended(attempt)
-    live.inputs.ended(attempt)
-    live.desk.ended(attempt)
-    guard let tag = tag ?? AttemptMetadata(bytes: process.tag) else { return nil }
-    guard tag.hasFiles || tag.outputFiles != .none else { return end(of: process, tag) }
-    // Reading the outputs may take long, and other attempts end meanwhile.
-    let queue = tag.checkpoint == nil ? data.queue : live.checkpoints.stopped(attempt, tag)
-    queue.async { [self] in post([.ended(end(of: process, tag))]) }
-    return nil
-  }
-
-  private func end(of process: ProcessEnd, _ tag: AttemptMetadata) -> TaskEnd {
-    let attempt = AttemptID(process.attempt)
-    var end = TaskEnd(process, tag: tag)
-    if tag.hasData {
-      let problem = data.collect(
-        attempt,
-        in: sandboxes.workDirectory(of: attempt, name: tag.name),
-        publishing: end.reason == .none
-      )
-      if let problem { (end.reason, end.detail) = (.dataMissing, TaskEnd.Detail(message: problem)) }
-    }
-    if let rule = tag.checkpoint { keepState(of: process, tag, rule, &end) }
-    if end.reason != .none {
-      let hasOutput = process.stdoutBytes + process.stderrBytes > 0 || tag.outputFiles != .none
-      let tails = hasOutput ? sandboxes.tails(of: attempt, tag) : ([], [])
-      let message = end.detail?.message ?? ""
-      end.detail = TaskEnd.Detail(message: message, stdoutTail: tails.0, stderrTail: tails.1)
-    } else if let outputs = data.outputs[attempt] {
-      end.detail = TaskEnd.Detail(outputs: outputs)
-    }
-    if tag.hasData { UploadMark.removeUploads(from: sandboxes.workDirectory(of: attempt, name: tag.name)) }
-    // The supervisor doesn't notice files that were written next to a linked input, so the directory counts
-    // as changed.
-    let changes = tag.hasFiles ? process.changes.union(.work) : process.changes
-    sandboxes.giveBack(attempt, changes, name: tag.name, hasFailed: end.reason != .none)
-    return end
-  }
-
-  /// Saves the state from which the next attempt can continue.
-  private func keepState(
-    of process: ProcessEnd,
-    _ tag: AttemptMetadata,
-    _ rule: CheckpointRule,
-    _ end: inout TaskEnd
-  ) {
-    let attempt = AttemptID(process.attempt)
-    guard end.reason != .none else { return live.checkpoints.succeeded(attempt) }
-    // A program that exits after SIGTERM has written its state. A killed one may have left it incomplete.
-    if case .code = process.exit, process.hasSavedItself(by: end.reason) {
-      save(attempt, tag, rule)
-    }
-    guard let saved = live.checkpoints[attempt]?.saved else { return }
-    let tenths = max(0, end.ended.microseconds - saved.microseconds) / 100_000
-    let words = "A checkpoint from \(Quantity.text(.milliseconds(tenths * 100))) before the end is saved."
-    end.detail = TaskEnd.Detail(
-      message: [end.detail?.message, words].compactMap(\.self).joined(separator: " ")
-    )
-  }
-
-  /// - Returns: `nil` if the result is reported later.
-  private func failed(_ failure: ProcessFailure) -> TaskEnd? {
-    let attempt = AttemptID(failure.attempt)
-    let tag = live.running.remove(attempt)
-    live.inputs.ended(attempt)
-    guard let tag = tag ?? AttemptMetadata(bytes: failure.tag) else { return nil }
-    guard tag.hasData else { return end(of: failure, tag) }
-    // Deleting uploaded files may take long, and other attempts end meanwhile.
-    data.queue.async { [self] in post([.ended(end(of: failure, tag))]) }
-    return nil
-  }
-
-  private func end(of failure: ProcessFailure, _ tag: AttemptMetadata) -> TaskEnd {
-    let attempt = AttemptID(failure.attempt)
-    if tag.hasData {
-      let work = sandboxes.workDirectory(of: attempt, name: tag.name)
-      _ = data.collect(attempt, in: work, publishing: false)
-      UploadMark.removeUploads(from: work)
-    }
-    // Files for output are made before the program starts.
-    let hasChanged = tag.hasFiles || tag.outputFiles != .none
-    sandboxes.giveBack(attempt, hasChanged ? .work : [], name: tag.name, hasFailed: true)
-    return TaskEnd(failure, tag: tag)
-  }
-}
-
-extension ProcessEnd {
-  /// Whether the process was told to stop, and could save a state for the next attempt.
-  fileprivate func hasSavedItself(by reason: FailureReason) -> Bool {
-    switch self.reason {
-    case Self.shutdown: true
-    case Self.outOfMemory, Self.machineFull, Self.unknown: false
-    default: reason.leavesUnfinished
-    }
   }
 }

@@ -49,6 +49,11 @@ package func machineLimits(data: String) throws -> Resources {
     onEvents: { early.handle($0) }
   )
   let accounts = try options.rights.accounts(in: options.data, with: found.controls)
+  let loop = CoreLoop<AgentCore>(clock: clock)
+  let post: @Sendable (AgentEvent) -> Void = { loop.post($0) }
+  let life = try countStart(options.data + "/incarnation")
+  let drivers = try NodeDrivers(options, accounts, found, incarnation: life.incarnation, log: log, post: post)
+  defer { drivers.stop() }
   let archive = try AttemptArchive(directory: options.data) { WallTime(Date()) }
   let recovered = Recovered(found, archive, missingLimits: options.missingLimits(found, log))
   let store = try DataStore(directory: options.data)
@@ -61,8 +66,6 @@ package func machineLimits(data: String) throws -> Resources {
     log: log
   )
   let fence = try FencingRecord(directory: options.data)
-  let loop = CoreLoop<AgentCore>(clock: clock)
-  let post: @Sendable (AgentEvent) -> Void = { loop.post($0) }
   let data = try TaskData(store, of: options, recovered, found, log: log, post: post)
   let supervision = SupervisorWatch(supervisor, found, log: log, post: post)
   let inputs = try TaskInputs(supervisor, found, in: options.data)
@@ -78,29 +81,39 @@ package func machineLimits(data: String) throws -> Resources {
     log: log,
     post: post
   )
-  let processes = ProcessExecutor(supervisor, options, sandboxes, data, live, log) { loop.post($0) }
+  let processes = ProcessExecutor(supervisor, options, sandboxes, data, live, drivers, log) { loop.post($0) }
   let runtime = AgentRuntime(options.membership, tasks: processes, fence: fence, log: log, post: post)
   let cleaner = FileCleaner(sandboxes, store, options, node: runtime.node, log: log, post: post)
   let listener = options.listener(for: live, sandboxes, store, cleaner, log: log, post: post)
   let watch = HealthMonitor(options.health, node: node, directory: options.data, log: log, post: post)
   let sandboxWatch = DiskUsageMonitor(processes: processes, sandboxes: sandboxes, post: post)
-  let life = try countStart(options.data + "/incarnation")
+  let socketDirectories = [options.data, drivers.caller.files.sockets]
   try await serve(
     listener,
     reachedAt: options.reach,
     beforeEnd: { await supervision.stayForShutdown(of: live.running) }
   ) { own in
     live.copies?.address.value = own
-    let core = options.core(at: own, life, recovered, obeyed: fence.obeyed, data: store.held, clock.now())
+    let core = options.core(
+      at: own,
+      life,
+      recovered,
+      obeyed: fence.obeyed,
+      data: store.held,
+      drivers,
+      clock.now()
+    )
     loop.start("agent core", core: core) { for effect in $0 { runtime.perform(effect) } }
     processes.handle(found.ended.map { .ended($0) } + found.failed.map { .failed($0) })
     early.open { processes.handle($0) }
-    TaskLogins(membership: options.membership, callers: live.desk.callers).serve(in: options.data, log: log)
+    let logins = TaskLogins(membership: options.membership, callers: live.desk.callers)
+    for directory in socketDirectories { logins.serve(in: directory, log: log) }
     await watch.start()
+    await drivers.monitor.awaitFirstResults()
     await withDiscardingTaskGroup { group in
       keep(shared, watch, sandboxWatch, post, in: &group)
       group.addTask { await cleaner.keep() }
-      group.addTask { await live.keep(in: options.data, log: log) }
+      group.addTask { await live.keep(in: socketDirectories, log: log) }
       group.addTask { await NodeSessionClient(runtime: runtime, log: log).keep() }
     }
   }
@@ -191,6 +204,7 @@ extension AgentOptions {
     _ recovered: Recovered,
     obeyed: Generation,
     data: [HeldData],
+    _ drivers: NodeDrivers,
     _ now: Now
   ) -> AgentCore {
     AgentCore(
@@ -205,7 +219,8 @@ extension AgentOptions {
       running: recovered.running,
       ends: [],
       data: data,
-      settings: AgentSettings(cacheBytes: cacheBytes),
+      images: drivers.images.stored,
+      settings: AgentSettings(cacheBytes: cacheBytes, drivers: drivers.settings),
       at: now
     )
   }
@@ -267,7 +282,8 @@ private struct Recovered {
           grace: tag.grace,
           warning: tag.warning,
           checkpoint: tag.checkpoint,
-          kill: FailureReason(rawValue: process.reason) ?? .none
+          kill: FailureReason(rawValue: process.reason) ?? .none,
+          image: tag.image
         )
       )
     }

@@ -57,8 +57,13 @@ final class TaskAccounts: Sendable {
 
   /// The account with which an attempt was started, perhaps by an earlier agent. `nil`: that of the agent.
   func account(startedWith tag: AttemptMetadata) throws(Unusable) -> Account? {
+    try account(startedAs: tag.user)
+  }
+
+  /// The account with this name. Empty: that of the agent.
+  func account(startedAs user: String) throws(Unusable) -> Account? {
     // Older versions didn't store the name.
-    guard isRoot, let name = tag.user.isEmpty ? rights.runAs : tag.user else { return nil }
+    guard isRoot, let name = user.isEmpty ? rights.runAs : user else { return nil }
     return try account(named: name)
   }
 

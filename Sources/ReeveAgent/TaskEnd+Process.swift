@@ -81,6 +81,12 @@ extension TaskEnd {
       ended: now,
       detail: Detail(message: isShutdown ? "The node was shut down." : message)
     )
+    guard let driver = tag.image?.driver, failure.step == .program, !isShutdown else { return }
+    (reason, status) = (.driverFailed, 125)
+    detail = Detail(
+      message: "The program of the driver \(driver.quoted) couldn't be started: \(failure.message). Ask an "
+        + "operator to make it executable for all users."
+    )
   }
 }
 

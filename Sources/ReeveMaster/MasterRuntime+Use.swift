@@ -38,7 +38,11 @@ extension MasterRuntime {
     for i in running {
       guard let use = found[views[i].attempt] else { continue }
       views[i].usage = use.total
-      views[i].details?.live = use.live
+      if let last = views[i].details?.attempts.indices.last {
+        views[i].details?.attempts[last].image = use.image
+      }
+      // A node reports the image before it has measured anything.
+      if use.image == nil || use.live != LiveUse() { views[i].details?.live = use.live }
       if let resources = use.resources { views[i].resources = resources }
     }
     return .tasks(views, next: next)

@@ -211,7 +211,10 @@ extension ProcessRights {
   fileprivate var keyed: [(key: LimitKey, value: UInt64)] {
     // Group IDs are sent plus 1. Zeros are not sent, and 0 is a valid group.
     let groups = (account?.groups ?? []).map { (key: LimitKey.group, value: UInt64($0) + 1) }
-    return [(.user, UInt64(account?.user ?? 0)), (.ownTmp, hasOwnTmp ? 1 : 0)] + groups
+    let flags: [(key: LimitKey, value: UInt64)] = [
+      (.ownTmp, hasOwnTmp ? 1 : 0), (.keepRights, isForFiles ? 1 : 0),
+    ]
+    return [(.user, UInt64(account?.user ?? 0))] + flags + groups
   }
 }
 

@@ -9,7 +9,7 @@ enum FrameKind: UInt8 {
 /// The keys of limits, as in `protocol.h`.
 enum LimitKey: UInt8 {
   case memory = 1
-  case cpu, cpuMost, processes, time, timeReason, timeGrace, output, user, group, ownTmp, input
+  case cpu, cpuMost, processes, time, timeReason, timeGrace, output, user, group, ownTmp, input, keepRights
   case pin = 40
 }
 

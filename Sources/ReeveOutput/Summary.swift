@@ -43,6 +43,7 @@ package struct Summary: Sendable {
     add("node", task.node.isEmpty || task.rack.isEmpty ? task.node : "\(task.node) (\(task.rack))")
     addRequest(of: task)
     add("used", Self.use(of: task))
+    add("ran with", task.details?.attempts.last?.image.map(Self.words) ?? "")
     addAttempts(of: task)
     addCheckpoint(task.details?.live?.checkpoint)
     fields.append(Field("labels", .variables(row.allLabels)))
@@ -110,6 +111,10 @@ package struct Summary: Sendable {
     return "\(Amounts.span(task.usage.cpu)) CPU time, \(Amounts.size(task.usage.memoryPeak)) peak memory"
   }
 
+  private static func words(of use: ImageUse) -> String {
+    use.digest.isEmpty ? use.driver : "\(use.driver), image \(use.digest)"
+  }
+
   /// Lists the known attempts if there was more than one.
   private mutating func addAttempts(of task: TaskView) {
     guard task.attempts > 1, let known = task.details?.attempts else { return }
@@ -119,6 +124,7 @@ package struct Summary: Sendable {
       let reason =
         attempt.isOver && outcome == "failed" ? " (\(attempt.reason.words(status: attempt.status)))" : ""
       return "\(first + index). \(outcome)\(reason)" + (attempt.node.isEmpty ? "" : " on \(attempt.node)")
+        + (attempt.image.map { " with \(Self.words(of: $0))" } ?? "")
     }
     add("attempts", lines.isEmpty ? "\(task.attempts)" : lines.joined(separator: "\n"))
   }

@@ -273,7 +273,7 @@ extension World {
     case .tell(let messages): for message in messages { tell(message, on: i) }
     case .save(let attempt): post(.saved(attempt), to: .agent(i))
     case .resize(let attempt, let resources): resize(attempt, to: resources, on: i)
-    case .warn, .answer: break
+    case .warn, .answer, .driver: break
     case .kill(let attempt, let reason, let grace): kill(attempt, reason, grace, on: i)
     case .forget(let attempts): forget(attempts, on: i)
     case .fetch(let item, let address): fetch(item, from: address, to: i)

@@ -211,6 +211,20 @@ static void child_become(struct launch *l, const struct account *who) {
   if (l->directory != NULL) child_fail(l, bare_call(SYS_chdir, (long)l->directory, 0, 0, 0, 0), STEP_DIRECTORY);
 }
 
+/// Opens files with the rights of a user until `child_return`. A driver for a container engine needs root afterwards.
+static void child_borrow(struct launch *l, const struct account *who) {
+  child_fail(l, bare_call(SYS_setgroups, who->group_count, (long)who->groups, 0, 0, 0), STEP_FORK);
+  child_fail(l, bare_call(SYS_setresgid, -1, who->groups[0], -1, 0, 0), STEP_FORK);
+  child_fail(l, bare_call(SYS_setresuid, -1, who->user, -1, 0, 0), STEP_FORK);
+  if (l->directory != NULL) child_fail(l, bare_call(SYS_chdir, (long)l->directory, 0, 0, 0, 0), STEP_DIRECTORY);
+}
+
+static void child_return(struct launch *l) {
+  child_fail(l, bare_call(SYS_setresuid, -1, bare_call(SYS_getuid, 0, 0, 0, 0, 0), -1, 0, 0), STEP_FORK);
+  child_fail(l, bare_call(SYS_setresgid, -1, bare_call(SYS_getgid, 0, 0, 0, 0, 0), -1, 0, 0), STEP_FORK);
+  child_fail(l, bare_call(SYS_setgroups, 0, 0, 0, 0, 0), STEP_FORK);
+}
+
 static long child_open(const struct launch *l, const char *path) {
   // A pipe that nobody reads from is refused; without O_NONBLOCK it would be waited for.
   int flags = O_WRONLY | O_CREAT | O_APPEND | O_NONBLOCK | O_CLOEXEC | (l->appends ? 0 : O_TRUNC);
@@ -276,9 +290,12 @@ static int child_run(void *pointer) {
   // It runs anywhere if these processors are gone: slower, but right.
   if (pins->any) bare_call(SYS_sched_setaffinity, 0, sizeof pins->mask, (long)pins->mask, 0, 0);
   if (l->around.own_tmp) child_hide_tmp(l);
-  if (l->around.account.group_count > 0) child_become(l, &l->around.account);
+  const struct account *who = &l->around.account;
+  if (who->group_count > 0 && who->is_for_files) child_borrow(l, who);
+  if (who->group_count > 0 && !who->is_for_files) child_become(l, who);
   child_redirect(l, l->output_file, 1);
   child_redirect(l, l->error_file, 2);
+  if (who->group_count > 0 && who->is_for_files) child_return(l);
   bare_call(SYS_rt_sigprocmask, SIG_SETMASK, (long)&no_signals, 0, sizeof no_signals, 0);
   if (l->program == NULL) child_fail(l, child_search(l), STEP_EXEC);
   child_fail(l, bare_call(SYS_execve, (long)l->program, (long)l->arguments, (long)l->environment, 0, 0), STEP_EXEC);

@@ -18,6 +18,7 @@ struct launch;
 /// Who a task runs as.
 struct account {
   uint32_t user, group_count, groups[GROUPS_MAX];  // no group: as the supervisor
+  bool is_for_files;                               // the program itself runs as the supervisor
 };
 
 /// The parts of a SPAWN frame; they point into what was received.

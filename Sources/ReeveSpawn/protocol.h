@@ -87,6 +87,7 @@ enum limit {
   LIMIT_GROUP = 10,       // gid plus 1; once for each of the user's groups, the main one first
   LIMIT_OWN_TMP = 11,     // 1: /tmp is empty, in memory, its own, and gone with it
   LIMIT_INPUT = 12,       // its standard input is `input/ATTEMPT` in DIR; 1: a file, which is deleted then, 2: a pipe
+  LIMIT_KEEP_RIGHTS = 13, // 1: only its slot, its directory and its files for output are those of LIMIT_USER
   LIMIT_PIN = 40,         // number of a processor plus 1; once for each on which it may run. None: on all
 };
 

@@ -128,6 +128,7 @@ extension AgentCore: Narrated {
     case .kill(let attempt, let reason, let grace): "kill \(attempt) \(reason) within \(grace)"
     case .forget(let attempts): "forget\(list("", attempts))"
     case .fetch(let item, let address): "fetch \(item.name) from \(address)"
+    case .driver(let effect): "\(effect)"
     case .dropData(let names): "drop\(names.map { " \($0)" }.joined())"
     case .disconnect(let session, let why): "disconnect \(session): \(why)"
     }

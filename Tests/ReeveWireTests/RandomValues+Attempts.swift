@@ -11,7 +11,7 @@ extension RandomValues {
   }
 
   mutating func pastAttempt() -> PastAttempt {
-    PastAttempt(
+    var past = PastAttempt(
       attempt: attempt(),
       node: node(),
       rack: rack(),
@@ -21,6 +21,8 @@ extension RandomValues {
       reason: reason(),
       status: i32()
     )
+    past.image = some { ImageUse(driver: $0.word(), digest: $0.word()) }
+    return past
   }
 
   mutating func attemptView() -> AttemptView {

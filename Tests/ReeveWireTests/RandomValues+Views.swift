@@ -216,6 +216,7 @@ extension RandomValues {
     view.awaitsNode = bool()
     view.isHeld = bool()
     view.isInBackOff = bool()
+    view.isFetchingImage = bool()
     view.index = some { UInt32($0.bits(31)) }
     view.shortValue = word()
     view.labels = list { $0.variable() }

@@ -13,7 +13,7 @@ export function taskLink(task, text = task.name) {
 // The state, or the finer word for it where that says more.
 export function taskBadge(task) {
   if (task.phase === 'skipped' || task.reason === 'dependency-failed') return badge('skipped');
-  const says = ['blocked', 'assigned', 'held', 'back-off', 'waiting for its node'];
+  const says = ['blocked', 'assigned', 'held', 'back-off', 'fetching image', 'waiting for its node'];
   return badge(task.state, says.includes(task.phase) ? task.phase : task.state);
 }
 

@@ -116,6 +116,12 @@ public nonisolated enum Reeve_Api_V1_FailureReason: SwiftProtobuf.Enum, Swift.Ca
 
   /// Nodes have the inputs, but no complete copy could be read.
   case dataUnavailable // = 21
+
+  /// The driver couldn't bring the task's image to the node.
+  case imageMissing // = 30
+
+  /// The driver couldn't run the task.
+  case driverFailed // = 31
   case UNRECOGNIZED(Int)
 
   public init() {
@@ -140,6 +146,8 @@ public nonisolated enum Reeve_Api_V1_FailureReason: SwiftProtobuf.Enum, Swift.Ca
     case 13: self = .preempted
     case 20: self = .dataMissing
     case 21: self = .dataUnavailable
+    case 30: self = .imageMissing
+    case 31: self = .driverFailed
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -162,6 +170,8 @@ public nonisolated enum Reeve_Api_V1_FailureReason: SwiftProtobuf.Enum, Swift.Ca
     case .preempted: return 13
     case .dataMissing: return 20
     case .dataUnavailable: return 21
+    case .imageMissing: return 30
+    case .driverFailed: return 31
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -184,6 +194,8 @@ public nonisolated enum Reeve_Api_V1_FailureReason: SwiftProtobuf.Enum, Swift.Ca
     .preempted,
     .dataMissing,
     .dataUnavailable,
+    .imageMissing,
+    .driverFailed,
   ]
 
 }
@@ -353,7 +365,7 @@ nonisolated extension Reeve_Api_V1_PlacementRule: SwiftProtobuf._ProtoNameProvid
 }
 
 nonisolated extension Reeve_Api_V1_FailureReason: SwiftProtobuf._ProtoNameProviding {
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FAILURE_REASON_UNSPECIFIED\0\u{1}FAILURE_REASON_EXIT_CODE\0\u{1}FAILURE_REASON_SIGNAL\0\u{1}FAILURE_REASON_TIMED_OUT\0\u{1}FAILURE_REASON_OUT_OF_MEMORY\0\u{1}FAILURE_REASON_OUT_OF_DISK\0\u{1}FAILURE_REASON_COULD_NOT_START\0\u{1}FAILURE_REASON_NODE_LOST\0\u{1}FAILURE_REASON_DEPENDENCY_FAILED\0\u{1}FAILURE_REASON_CANCELLED\0\u{1}FAILURE_REASON_EXIT_UNKNOWN\0\u{1}FAILURE_REASON_JOB_STOPPED\0\u{1}FAILURE_REASON_NOT_NEEDED\0\u{1}FAILURE_REASON_PREEMPTED\0\u{2}\u{7}FAILURE_REASON_DATA_MISSING\0\u{1}FAILURE_REASON_DATA_UNAVAILABLE\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FAILURE_REASON_UNSPECIFIED\0\u{1}FAILURE_REASON_EXIT_CODE\0\u{1}FAILURE_REASON_SIGNAL\0\u{1}FAILURE_REASON_TIMED_OUT\0\u{1}FAILURE_REASON_OUT_OF_MEMORY\0\u{1}FAILURE_REASON_OUT_OF_DISK\0\u{1}FAILURE_REASON_COULD_NOT_START\0\u{1}FAILURE_REASON_NODE_LOST\0\u{1}FAILURE_REASON_DEPENDENCY_FAILED\0\u{1}FAILURE_REASON_CANCELLED\0\u{1}FAILURE_REASON_EXIT_UNKNOWN\0\u{1}FAILURE_REASON_JOB_STOPPED\0\u{1}FAILURE_REASON_NOT_NEEDED\0\u{1}FAILURE_REASON_PREEMPTED\0\u{2}\u{7}FAILURE_REASON_DATA_MISSING\0\u{1}FAILURE_REASON_DATA_UNAVAILABLE\0\u{2}\u{9}FAILURE_REASON_IMAGE_MISSING\0\u{1}FAILURE_REASON_DRIVER_FAILED\0")
 }
 
 nonisolated extension Reeve_Api_V1_NetworkMode: SwiftProtobuf._ProtoNameProviding {

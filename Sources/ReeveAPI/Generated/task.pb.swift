@@ -106,6 +106,9 @@ public nonisolated enum Reeve_Api_V1_PendingPhase: SwiftProtobuf.Enum, Swift.Cas
 
   /// The task has failed, and waits for the delay before its retry.
   case backingOff // = 4
+
+  /// A node fetches the task's image. This time doesn't count towards the time limit.
+  case fetchingImage // = 5
   case UNRECOGNIZED(Int)
 
   public init() {
@@ -119,6 +122,7 @@ public nonisolated enum Reeve_Api_V1_PendingPhase: SwiftProtobuf.Enum, Swift.Cas
     case 2: self = .queued
     case 3: self = .assigned
     case 4: self = .backingOff
+    case 5: self = .fetchingImage
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -130,6 +134,7 @@ public nonisolated enum Reeve_Api_V1_PendingPhase: SwiftProtobuf.Enum, Swift.Cas
     case .queued: return 2
     case .assigned: return 3
     case .backingOff: return 4
+    case .fetchingImage: return 5
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -141,6 +146,7 @@ public nonisolated enum Reeve_Api_V1_PendingPhase: SwiftProtobuf.Enum, Swift.Cas
     .queued,
     .assigned,
     .backingOff,
+    .fetchingImage,
   ]
 
 }
@@ -799,6 +805,12 @@ public nonisolated struct Reeve_Api_V1_Attempt: Sendable {
   /// Clears the value of `endTime`. Subsequent reads from it will return its default value.
   public mutating func clearEndTime() {self._endTime = nil}
 
+  /// The driver that ran the attempt, such as "docker". Empty: none, or the node was lost.
+  public var driver: String = String()
+
+  /// The digest of the image that the attempt got. Empty: none, or the node was lost.
+  public var imageDigest: String = String()
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -932,7 +944,7 @@ nonisolated extension Reeve_Api_V1_TaskState: SwiftProtobuf._ProtoNameProviding 
 }
 
 nonisolated extension Reeve_Api_V1_PendingPhase: SwiftProtobuf._ProtoNameProviding {
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0PENDING_PHASE_UNSPECIFIED\0\u{1}PENDING_PHASE_BLOCKED\0\u{1}PENDING_PHASE_QUEUED\0\u{1}PENDING_PHASE_ASSIGNED\0\u{1}PENDING_PHASE_BACKING_OFF\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0PENDING_PHASE_UNSPECIFIED\0\u{1}PENDING_PHASE_BLOCKED\0\u{1}PENDING_PHASE_QUEUED\0\u{1}PENDING_PHASE_ASSIGNED\0\u{1}PENDING_PHASE_BACKING_OFF\0\u{1}PENDING_PHASE_FETCHING_IMAGE\0")
 }
 
 nonisolated extension Reeve_Api_V1_ExplanationCode: SwiftProtobuf._ProtoNameProviding {
@@ -1452,7 +1464,7 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Reeve_Api_V1_Attempt: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Attempt"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}attempt_id\0\u{1}node\0\u{1}rack\0\u{1}ended\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{3}start_time\0\u{3}end_time\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}attempt_id\0\u{1}node\0\u{1}rack\0\u{1}ended\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{3}start_time\0\u{3}end_time\0\u{1}driver\0\u{3}image_digest\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1469,6 +1481,8 @@ nonisolated extension Reeve_Api_V1_Attempt: SwiftProtobuf.Message, SwiftProtobuf
       case 7: try { try decoder.decodeSingularInt32Field(value: &self._signal) }()
       case 8: try { try decoder.decodeSingularMessageField(value: &self._startTime) }()
       case 9: try { try decoder.decodeSingularMessageField(value: &self._endTime) }()
+      case 10: try { try decoder.decodeSingularStringField(value: &self.driver) }()
+      case 11: try { try decoder.decodeSingularStringField(value: &self.imageDigest) }()
       default: break
       }
     }
@@ -1506,6 +1520,12 @@ nonisolated extension Reeve_Api_V1_Attempt: SwiftProtobuf.Message, SwiftProtobuf
     try { if let v = self._endTime {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
     } }()
+    if !self.driver.isEmpty {
+      try visitor.visitSingularStringField(value: self.driver, fieldNumber: 10)
+    }
+    if !self.imageDigest.isEmpty {
+      try visitor.visitSingularStringField(value: self.imageDigest, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1519,6 +1539,8 @@ nonisolated extension Reeve_Api_V1_Attempt: SwiftProtobuf.Message, SwiftProtobuf
     if lhs._signal != rhs._signal {return false}
     if lhs._startTime != rhs._startTime {return false}
     if lhs._endTime != rhs._endTime {return false}
+    if lhs.driver != rhs.driver {return false}
+    if lhs.imageDigest != rhs.imageDigest {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -85,14 +85,16 @@ struct RunningTasks: Sendable {
 
   /// Measures usage, serves requests of tasks and deletes old checkpoints, until the agent ends.
   /// - Parameters:
-  ///   - directory: The node's directory.
+  ///   - directories: The directories that get a socket for tasks.
   ///   - log: The agent's log.
-  func keep(in directory: String, log: Logger) async {
+  func keep(in directories: [String], log: Logger) async {
     await withDiscardingTaskGroup { group in
       group.addTask { await uses.keep { !running.isEmpty } }
       group.addTask { await supervision.keep(running) }
       group.addTask(executorPreference: FileThreads.shared) { await limiter?.keep() }
-      group.addTask { await TaskSocket(directory: directory, desk: desk, log: log).serve() }
+      for directory in directories {
+        group.addTask { await TaskSocket(directory: directory, desk: desk, log: log).serve() }
+      }
       group.addTask(executorPreference: FileThreads.shared) { await copies?.sweep() }
     }
   }
@@ -100,6 +102,10 @@ struct RunningTasks: Sendable {
   /// The current usage of an attempt. `nil`: it hasn't been measured yet.
   subscript(attempt: AttemptID) -> AttemptUse? {
     var use = uses[attempt]
+    if let image = running[attempt]?.image {
+      use = use ?? AttemptUse(attempt: attempt, total: TaskEnd.Usage(), live: LiveUse())
+      use?.image = image
+    }
     use?.live.checkpoint = checkpoints[attempt]
     use?.resources = running[attempt]?.resources
     use?.live.progress = desk.progress(of: attempt)

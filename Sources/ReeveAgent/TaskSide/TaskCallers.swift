@@ -69,7 +69,10 @@ final class TaskCallers: Sendable {
         hint: "use the value of REEVE_ATTEMPT"
       )
     }
-    guard caller.attempt == attempt || caller.origin.task(among: [attempt: pid]) != nil else {
+    // Without a control group of the attempt, only the user links a container of an engine to it.
+    let isInContainer = caller.user != nil && caller.user == metadata.engineUser
+    guard caller.attempt == attempt || isInContainer || caller.origin.task(among: [attempt: pid]) != nil
+    else {
       throw Refusal(
         .denied,
         field: "attempt",

@@ -39,7 +39,7 @@ struct TaskLogins: Sendable {
   @concurrent private func login(of caller: TaskCaller, user: UInt32) async throws -> ClusterLogin {
     // A caller could end after connecting, and another user's task could get its process ID.
     guard let (attempt, metadata) = await callers.task(of: caller),
-      user == 0 || user == metadata.pid.flatMap(TaskCallers.user)
+      user == 0 || user == metadata.engineUser ?? metadata.pid.flatMap(TaskCallers.user)
     else {
       throw Refusal(
         .denied,

@@ -45,6 +45,7 @@ final class VirtualExecutor: Sendable {
     func forget(_ attempts: [AttemptID]) {}
     func fetch(_ item: DataItem, from address: String) {}
     func drop(_ data: [DataName]) {}
+    func perform(_ effect: DriverEffect) {}
   }
 
   // Events are posted under the lock, so that no end comes before its start.

@@ -37,6 +37,7 @@ struct OptionLayout {
       ("Resources of nodes", "cpus memory disk resource attribute"),
       ("Tasks", "limits run-as allow-root private-tmp keep-output keep-finished"),
       ("Data", "share cache checkpoints"),
+      ("Containers", "driver fetch-timeout keep-images image-cache"),
       ("Network and access", "master token-file advertise local-access http http-name http-cert http-key"),
       ("Monitoring", "log-format metrics health-check health-interval health-timeout min-free-disk"),
       ("Failures", "store node-timeout node-losses"),

@@ -165,7 +165,7 @@ struct LogReader: Sendable {
     let matches = await log.end()
     let last = end.task ?? task
     // Without a chosen attempt, it is enough if other tasks have output.
-    let couldNotStart = last.reason == .couldNotStart && attempt == nil && end.missing != nil
+    let couldNotStart = last.reason.precedesStart && attempt == nil && end.missing != nil
     if last.hasRun, !couldNotStart {
       summary.add(end, matches: matches)
     } else {

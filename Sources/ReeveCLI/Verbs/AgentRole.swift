@@ -62,7 +62,7 @@ struct AgentRole: Verb {
         hint: "give virtual nodes the cluster's token with --token-file"
       )
     }
-    if virtual.count != nil, let name = (health.names + limits.names).first {
+    if virtual.count != nil, let name = (health.names + limits.names + drivers.names).first {
       throw UsageError.conflict(name, "--virtual", hint: "leave out \(name): virtual nodes run no processes")
     }
   }
@@ -102,6 +102,7 @@ struct AgentRole: Verb {
 
   @OptionGroup var ownData: DataOptions
   @OptionGroup var limits: LimitOptions
+  @OptionGroup var drivers: NodeDriverOptions
   @Flag(help: "Also run the tasks of root, if the agent runs as root") var allowRoot = false
   @OptionGroup var health: NodeHealthOptions
   @OptionGroup var virtual: VirtualOptions
@@ -163,6 +164,7 @@ struct AgentRole: Verb {
       health: health.options,
       limits: limits.limits ?? .soft,
       rights: TaskRights(runAs: limits.runAs, allowsRoot: allowRoot, hasOwnTmp: limits.privateTmp),
+      drivers: try drivers.options(),
       keptOutput: limits.keepOutput ?? LimitOptions.usualOutput
     )
     try await metrics.tell { try await runAgent(options) }

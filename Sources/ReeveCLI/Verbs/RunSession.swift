@@ -200,7 +200,7 @@ struct RunSession: Sendable {
 
   private func status(of end: LogsEnd, _ interruption: RunInterruption?) throws -> Int32 {
     // `explain` says why a task couldn't start.
-    if let missing = end.missing, end.task?.reason != .couldNotStart {
+    if let missing = end.missing, end.task?.reason.precedesStart != true {
       StandardError.write("reeve: \(missing)\n")
     }
     guard let task = end.task else {

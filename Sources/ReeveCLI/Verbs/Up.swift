@@ -89,6 +89,7 @@ struct Up: Verb {
   @OptionGroup var local: LocalAccessOption
   @OptionGroup var locality: LocalityOptions
   @OptionGroup var limits: LimitOptions
+  @OptionGroup var drivers: NodeDriverOptions
   @OptionGroup var health: NodeHealthOptions
   @OptionGroup var virtual: VirtualOptions
 
@@ -104,7 +105,7 @@ struct Up: Verb {
     guard nodes == nil || virtual.count == nil else {
       throw UsageError.conflict("--nodes", "--virtual")
     }
-    let ofRealNodes = health.names + limits.names + (stopTasks ? ["--stop-tasks"] : [])
+    let ofRealNodes = health.names + limits.names + drivers.names + (stopTasks ? ["--stop-tasks"] : [])
     if virtual.count != nil, let name = ofRealNodes.first {
       throw UsageError.conflict(name, "--virtual", hint: "leave out \(name): virtual nodes run no processes")
     }
@@ -148,7 +149,7 @@ struct Up: Verb {
       racks: racks,
       share: try share(of: directory),
       attributes: attributesOfNodes,
-      agent: health.arguments + limits.arguments,
+      agent: try health.arguments + limits.arguments + drivers.arguments(),
       units: unitsOfNodes,
       masters: masters,
       addresses: addresses,

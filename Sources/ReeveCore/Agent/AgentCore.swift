@@ -6,7 +6,7 @@ package struct AgentCore: Core {
   package typealias Effect = AgentEffect
 
   let settings: AgentSettings
-  private(set) var identity: AgentIdentity
+  var identity: AgentIdentity
   private var rack: RackSchedulerSession
   var attempts: AttemptTable
   private var queue = LaunchQueue()
@@ -42,6 +42,7 @@ package struct AgentCore: Core {
     running: [RecoveredAttempt] = [],
     ends: [TaskEnd] = [],
     data: [HeldData] = [],
+    images: [CachedImage] = [],
     settings: AgentSettings = AgentSettings(),
     at now: Now
   ) {
@@ -51,14 +52,16 @@ package struct AgentCore: Core {
       address: address,
       incarnation: incarnation,
       attributes: attributes,
+      drivers: DriverTable(settings.drivers.names),
       serial: UInt64(start) << 32
     )
     rack = RackSchedulerSession(obeyed: obeyed)
     attempts = AttemptTable(total: total, units: units)
     outbox = StatusUpdateQueue(ends)
-    files = AgentFiles(DataCache(data, cacheBytes: settings.cacheBytes))
+    files = AgentFiles(DataCache(data, cacheBytes: settings.cacheBytes), ImageCache(images))
     for found in running {
       attempts.recover(found, at: now)
+      if let use = found.image { files.images.pin(use, for: found.start.attempt) }
       if let rule = found.checkpoint, found.kill == .none {
         checkpoints.start(found.start.attempt, rule, at: now.boot)
       }
@@ -70,6 +73,8 @@ package struct AgentCore: Core {
 
   /// Whether the node accepts tasks, and the reason if it doesn't.
   package var health: NodeHealth { record.health }
+
+  var isDiskFull: Bool { record.isFailing(.disk) }
 
   /// Whether launches wait for free resources.
   package var hasWaiting: Bool { !queue.isEmpty }
@@ -102,6 +107,7 @@ package struct AgentCore: Core {
     case .checked(let check, let problem): checked(check, problem)
     case .used(let use): used(use)
     case .filled(let attempt, let bytes): filled(attempt, bytes)
+    case .driver(let event): take(event, at: now)
     }
   }
 
@@ -185,7 +191,7 @@ extension AgentCore {
       serial: identity.serial,
       address: identity.address,
       total: attempts.total,
-      attributes: identity.attributes,
+      attributes: identity.announced,
       units: attempts.units.total,
       running: attempts.registration(node: node),
       ends: outbox.registration(node: node),
@@ -217,6 +223,7 @@ extension AgentCore {
     for i in commands.launches.launches.indices { launch(i, of: commands.launches, at: now) }
     for order in commands.kills { kill(order, at: now) }
     for attempt in commands.recalled { _ = handBack(attempt, at: now) }
+    if !commands.kills.isEmpty || !commands.recalled.isEmpty { stopUnwantedFetches() }
     for attempt in commands.acknowledged where outbox.acknowledge(attempt) { turn.forgotten.append(attempt) }
     turn.messages += commands.messages.all.filter { attempts[$0.attempt] != nil }
   }
@@ -291,6 +298,7 @@ extension AgentCore {
     guard let session = rack.session, rack.isSynchronized, let due = reportDue, due <= now else { return }
     var report = outbox.takeReport(at: now)
     report.data = files.takeReport(at: now)
+    report.fetching = files.imageStaging.takeReport()
     effects.append(.report(session, report))
     while files.cache.hasNews {
       var more = NodeReport()
@@ -354,6 +362,9 @@ extension AgentCore {
     guard !outbox.has(end.attempt) else { return }
     _ = attempts.end(end.attempt)
     checkpoints.end(end.attempt)
+    if end.reason == .imageMissing || end.reason == .driverFailed, let use = end.detail?.image {
+      files.images.distrust(use)
+    }
     outbox.end(end.on(identity.node ?? end.node), at: now.boot)
     startWaiting(at: now)
   }

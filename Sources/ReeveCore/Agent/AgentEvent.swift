@@ -42,6 +42,7 @@ package enum AgentEvent: Sendable {
   case filled(AttemptID, Int64)
   /// The resources that the machine uses.
   case used(NodeUse)
+  indirect case driver(DriverEvent)
 }
 
 /// An effect for the agent's runtime.
@@ -71,6 +72,7 @@ package enum AgentEffect: Equatable, Sendable {
   case fetch(DataItem, from: String)
   /// Deletes files from the store.
   case dropData([DataName])
+  indirect case driver(DriverEffect)
   /// Closes the stream, with a message for the log.
   case disconnect(SessionNumber, String)
 
@@ -91,6 +93,8 @@ package enum AgentEffect: Equatable, Sendable {
     package var inputs: [DataName] = []
     /// The custom resources that the attempt got.
     package var units: [CustomResourceAmount]
+    /// The driver that runs the attempt, and its image. `nil`: the command runs directly on the node.
+    package var image: ImageUse?
 
     package var job: JobID { shared.job }
     package var template: TaskTemplate { shared.template }

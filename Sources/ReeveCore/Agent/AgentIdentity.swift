@@ -7,9 +7,19 @@ struct AgentIdentity: Sendable {
   let incarnation: UInt64
   /// Sorted by name.
   let attributes: [TaskTemplate.Variable]
+  var drivers: DriverTable
   /// The number of the last registration. The upper 32 bits count the agent's starts, the lower ones its
   /// registrations.
   var serial: UInt64
   /// `nil`: the master hasn't numbered the node yet.
   var node: NodeNumber?
+
+  /// The attributes with those of the healthy drivers, as far as the limit allows.
+  var announced: [TaskTemplate.Variable] {
+    var all = attributes
+    for added in drivers.attributes where all.count < Limits.attributes && !all.contains(added) {
+      all.append(added)
+    }
+    return all.count == attributes.count ? attributes : all.normalisedAttributes
+  }
 }

@@ -12,7 +12,7 @@ package struct AgentSettings: Hashable, Sendable {
   /// A launch that has waited this long for free resources returns to the rack, because the running tasks are
   /// longer than expected.
   package var launchesWait: TimeSpan
-  /// Launches wait until their inputs are on the node. Virtual nodes don't need inputs.
+  /// Launches wait until their inputs and images are on the node. Virtual nodes need neither.
   package var needsInputs: Bool
   /// The maximum size of fetched files in the store, in bytes.
   package var cacheBytes: Int64
@@ -26,6 +26,7 @@ package struct AgentSettings: Hashable, Sendable {
   package var healthFailures: Int
   /// The number of consecutive passes that make the node healthy again.
   package var healthPasses: Int
+  package var drivers: DriverSettings
 
   package init(
     startsWait: TimeSpan = .milliseconds(5),
@@ -38,7 +39,8 @@ package struct AgentSettings: Hashable, Sendable {
     dataWait: TimeSpan = .seconds(30),
     dataFiguresInterval: TimeSpan = .seconds(1),
     healthFailures: Int = 2,
-    healthPasses: Int = 2
+    healthPasses: Int = 2,
+    drivers: DriverSettings = DriverSettings()
   ) {
     self.startsWait = startsWait
     self.startsInterval = startsInterval
@@ -51,6 +53,7 @@ package struct AgentSettings: Hashable, Sendable {
     self.dataFiguresInterval = dataFiguresInterval
     self.healthFailures = healthFailures
     self.healthPasses = healthPasses
+    self.drivers = drivers
   }
 
   package static let defaultCacheBytes: Int64 = 10 << 30

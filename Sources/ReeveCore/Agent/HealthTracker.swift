@@ -35,6 +35,8 @@ package struct HealthTracker: Sendable {
 
   package init() {}
 
+  func isFailing(_ check: HealthCheck) -> Bool { streaks[Int(check.rawValue)].isFailing }
+
   /// Notes the result of a check, as one line. `nil`: it has passed.
   /// - Returns: whether the health of the node has changed.
   package mutating func note(_ check: HealthCheck, problem: String?, _ settings: AgentSettings) -> Bool {

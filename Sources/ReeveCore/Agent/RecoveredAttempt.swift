@@ -17,6 +17,8 @@ package struct RecoveredAttempt: Hashable, Sendable {
   package var checkpoint: CheckpointRule?
   /// The reason of a recorded kill command. `none`: there was no command.
   package var kill: FailureReason
+  /// `nil`: the attempt has no driver.
+  package var image: ImageUse?
 
   package init(
     start: TaskStart,
@@ -29,7 +31,8 @@ package struct RecoveredAttempt: Hashable, Sendable {
     grace: TimeSpan = TaskTemplate.defaultGrace,
     warning: TimeWarning? = nil,
     checkpoint: CheckpointRule? = nil,
-    kill: FailureReason = .none
+    kill: FailureReason = .none,
+    image: ImageUse? = nil
   ) {
     self.start = start
     self.resources = resources
@@ -42,5 +45,6 @@ package struct RecoveredAttempt: Hashable, Sendable {
     self.warning = warning
     self.checkpoint = checkpoint
     self.kill = kill
+    self.image = image
   }
 }

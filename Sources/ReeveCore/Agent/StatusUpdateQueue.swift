@@ -32,7 +32,7 @@ package struct StatusUpdateQueue: Sendable {
   /// report. All other news is due at once.
   package func reportDue(startsWait: TimeSpan, startsInterval: TimeSpan, endsWait: TimeSpan) -> Instant? {
     guard report.refused.isEmpty, report.health == nil, report.use == nil, report.resized.isEmpty,
-      report.starts.count + report.ends.count < Self.gatherMax
+      report.attributes == nil, report.starts.count + report.ends.count < Self.gatherMax
     else {
       return Instant(microseconds: .min)
     }
@@ -46,6 +46,7 @@ package struct StatusUpdateQueue: Sendable {
 
   package mutating func note(_ health: NodeHealth) { report.health = health }
   package mutating func note(_ use: NodeUse) { report.use = use }
+  package mutating func note(attributes: [TaskTemplate.Variable]) { report.attributes = attributes }
 
   /// Adds the end of an attempt. It contains its start, so that an unreported start is dropped.
   package mutating func end(_ end: TaskEnd, at now: Instant) {

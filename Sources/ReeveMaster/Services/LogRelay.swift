@@ -107,7 +107,7 @@ struct LogRelay: Sendable {
       task: task,
       attempt: task.attempt,
       hasStarted: task.started != .none,
-      couldNotStart: task.reason == .couldNotStart,
+      couldNotStart: task.reason.precedesStart,
       isOver: task.state.isTerminal,
       node: task.node,
       address: address
@@ -115,7 +115,7 @@ struct LogRelay: Sendable {
     if let past = try pastAttempt(of: task) {
       (source.attempt, source.node, source.address) = (past.attempt, past.node, "")
       source.hasStarted = past.started != .none
-      source.couldNotStart = past.reason == .couldNotStart
+      source.couldNotStart = past.reason.precedesStart
       source.isOver = source.isOver || wanted.attempt != .none
     }
     if source.couldNotStart { source.hasStarted = false }

@@ -11,8 +11,10 @@ extension TaskView {
     var shown = Details(command: [], environment: [], after: all.after, end: nil, attempts: all.attempts)
     (shown.durable, shown.queued, shown.prioritySource) = (all.durable, all.queued, all.prioritySource)
     shown.cancelledBy = all.cancelledBy
+    for i in shown.attempts.indices { shown.attempts[i].image = nil }
     // The message of a task that never ran only names the failed dependency.
     shown.end = all.end.map { TaskEnd.Detail(message: isSkipped ? $0.message : "", past: $0.past) }
+    for i in (all.end?.past ?? []).indices { shown.end?.past[i].image = nil }
     shown.live = all.live.map { live in
       var shown = LiveUse(cpuMillis: live.cpuMillis, memory: live.memory, processes: live.processes)
       shown.checkpoint = live.checkpoint

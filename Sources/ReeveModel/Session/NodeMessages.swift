@@ -84,6 +84,10 @@ package struct NodeReport: Hashable, Sendable {
   /// `nil`: unchanged.
   package var health: NodeHealth?
   package var use: NodeUse?
+  /// All attributes, after the node has lost or regained a driver. `nil`: unchanged.
+  package var attributes: [TaskTemplate.Variable]?
+  /// All launches that wait for their images, sorted. `nil`: unchanged. A session starts with none.
+  package var fetching: [AttemptID]?
 
   package init(
     starts: [TaskStart] = [],
@@ -99,7 +103,7 @@ package struct NodeReport: Hashable, Sendable {
 
   package var isEmpty: Bool {
     starts.isEmpty && ends.isEmpty && refused.isEmpty && data.isEmpty && health == nil
-      && use == nil && resized.isEmpty
+      && use == nil && resized.isEmpty && attributes == nil && fetching == nil
   }
 
   /// Sets the node of all attempts, so that an agent can't speak for another node.

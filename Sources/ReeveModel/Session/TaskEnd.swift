@@ -76,6 +76,8 @@ package struct TaskEnd: Hashable, Sendable {
     package var past: [PastAttempt]
     /// Outputs for other tasks. Only successful attempts have them.
     package var outputs: TaskOutputs
+    /// `nil`: the attempt had no driver.
+    package var image: ImageUse?
 
     package init(
       message: String = "",

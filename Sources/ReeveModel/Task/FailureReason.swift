@@ -22,6 +22,10 @@ package enum FailureReason: UInt8, Sendable, CaseIterable {
   case dataMissing = 20
   /// Nodes have the inputs, but no complete copy could be read.
   case dataUnavailable = 21
+  /// The driver couldn't bring the task's image to the node.
+  case imageMissing = 30
+  /// The driver couldn't run the task.
+  case driverFailed = 31
 
   /// The value of `reason` for scripts.
   package var code: String {
@@ -42,6 +46,8 @@ package enum FailureReason: UInt8, Sendable, CaseIterable {
     case .preempted: "preempted"
     case .dataMissing: "data-missing"
     case .dataUnavailable: "data-unavailable"
+    case .imageMissing: "image-missing"
+    case .driverFailed: "driver-failed"
     }
   }
 
@@ -55,10 +61,13 @@ package enum FailureReason: UInt8, Sendable, CaseIterable {
     switch self {
     case .none, .dependencyFailed, .cancelled, .jobStopped, .notNeeded: false
     case .exitCode, .signal, .timedOut, .outOfMemory, .outOfDisk, .couldNotStart, .nodeLost, .exitUnknown,
-      .preempted, .dataMissing, .dataUnavailable:
+      .preempted, .dataMissing, .dataUnavailable, .imageMissing, .driverFailed:
       true
     }
   }
+
+  /// Whether the command never ran, so that the attempt has no output.
+  package var precedesStart: Bool { self == .couldNotStart || self == .imageMissing }
 
   /// Whether an agent reports the attempt as lost with its node.
   ///

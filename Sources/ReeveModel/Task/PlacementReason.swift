@@ -69,6 +69,8 @@ package struct PastAttempt: Hashable, Sendable {
   package var reason: FailureReason
   /// The exit code, or the negated signal number.
   package var status: Int32
+  /// `nil`: the attempt had no driver, or was lost with its node.
+  package var image: ImageUse?
 
   package init(
     attempt: AttemptID,
@@ -101,6 +103,7 @@ package struct PastAttempt: Hashable, Sendable {
       reason: end.reason,
       status: end.status
     )
+    image = end.detail?.image
   }
 
   /// Creates the record of an attempt that was lost with its node.

@@ -14,6 +14,8 @@ package struct AttemptView: Hashable, Sendable {
   package var isOver: Bool
   /// When the assignment to the rack became durable. `.none`: too long ago to be known.
   package var assigned = WallTime.none
+  /// `nil`: the attempt has no driver, or its node hasn't reported it.
+  package var image: ImageUse?
 
   package init(
     attempt: AttemptID,
@@ -49,5 +51,6 @@ package struct AttemptView: Hashable, Sendable {
       status: past.status,
       isOver: true
     )
+    image = past.image
   }
 }

@@ -25,6 +25,8 @@ package struct AttemptUse: Hashable, Sendable {
   package var live: LiveUse
   /// Current resources of the attempt, which may have changed since its start. `nil`: unknown.
   package var resources: Resources?
+  /// `nil`: the attempt has no driver.
+  package var image: ImageUse?
 
   package init(attempt: AttemptID, total: TaskEnd.Usage, live: LiveUse) {
     self.attempt = attempt

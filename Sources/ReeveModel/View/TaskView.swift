@@ -31,6 +31,8 @@ package struct TaskView: Hashable, Sendable {
   package var isHeld = false
   /// Whether the task failed and waits for its next retry.
   package var isInBackOff = false
+  /// Whether the task waits on a node for its image.
+  package var isFetchingImage = false
   /// Labels of the task, without those of its job.
   package var labels: [TaskTemplate.Variable] = []
   package var inputs: [String] = []

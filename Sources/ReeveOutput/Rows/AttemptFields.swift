@@ -21,6 +21,8 @@ enum AttemptFields {
       Field("reason", .word(attempt.reason.code)),
       Field("exitCode", hasStatus && !isKilled ? .integer(Int(attempt.status)) : .null),
       Field("signal", hasStatus && isKilled ? .integer(Int(-attempt.status)) : .null),
+      Field("driver", .word(attempt.image?.driver ?? "")),
+      Field("digest", .word(attempt.image?.digest ?? "")),
     ]
   }
 

@@ -125,6 +125,7 @@ package struct TaskRow: Row {
     if task.awaitsNode { return "waiting for its node" }
     if task.isHeld, !task.state.isTerminal, !task.state.hasAttempt { return "held" }
     if task.isInBackOff { return "back-off" }
+    if task.isFetchingImage { return "fetching image" }
     return switch task.state {
     case .blocked: "blocked"
     case .queued: "queued"
@@ -158,7 +159,8 @@ package struct TaskRow: Row {
       selector, state, Cell.word(task.node), exit,
       Cell.length(from: task.started, to: task.ended, now: now),
       task.usage.cpu == .zero ? "-" : Amounts.span(task.usage.cpu),
-      task.usage.memoryPeak == 0 ? "-" : Amounts.size(task.usage.memoryPeak), Cell.word(task.reason.code),
+      task.usage.memoryPeak == 0 ? "-" : Amounts.size(task.usage.memoryPeak),
+      task.isFetchingImage ? phase : Cell.word(task.reason.code),
     ]
   }
 

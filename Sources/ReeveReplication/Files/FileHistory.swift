@@ -228,6 +228,7 @@ extension FileHistory.State {
       view.details?.attempts = attempts(end, rack)
       var detail = end.detail
       detail?.past = []
+      detail?.image = nil
       view.details?.end = detail == TaskEnd.Detail() ? nil : detail
     }
     (view.node, view.rack) = (name(end.node), name(rack))

@@ -4,11 +4,13 @@ import ReeveModel
 ///
 /// The format is the length, a checksum, the task, three texts with their lengths, and the earlier attempts
 /// of fixed length. If the highest bit of the first text's length is set, a fourth text contains the outputs
-/// as `KEY=VALUE`, separated by NUL.
+/// as `KEY=VALUE`, separated by NUL. If the second highest bit is set, the last text has a line `DRIVER DIGEST`
+/// for the last attempt, and then one for each earlier attempt.
 enum HistoryDetail {
   /// The length of the head in bytes. It consists of the length of the rest, its checksum and the task.
   static let headBytes = 16
   private static let valuesMark: UInt32 = 1 << 31
+  private static let imagesMark: UInt32 = 1 << 30
   /// The maximum length in bytes. All details are shorter.
   private static let longest = 1 << 20
 
@@ -18,8 +20,11 @@ enum HistoryDetail {
     let values = detail.outputs.values.map { "\($0.name)=\($0.value)" }.joined(separator: "\0")
     var texts = [Array(detail.message.utf8), detail.stdoutTail, detail.stderrTail]
     if !values.isEmpty { texts.append(Array(values.utf8)) }
+    let images = imageLines(of: detail)
+    if let images { texts.append(images) }
+    let marks = (values.isEmpty ? 0 : valuesMark) | (images == nil ? 0 : imagesMark)
     for (i, text) in texts.enumerated() {
-      append(UInt32(text.count) | (i == 0 && !values.isEmpty ? valuesMark : 0), to: &body)
+      append(UInt32(text.count) | (i == 0 ? marks : 0), to: &body)
       body += text
     }
     for attempt in detail.past { append(attempt, to: &body) }
@@ -43,20 +48,40 @@ enum HistoryDetail {
     var offset = headBytes
     var texts: [[UInt8]] = []
     let hasValues = number(bytes, offset, UInt32.self) & valuesMark != 0
-    for _ in 0..<(hasValues ? 4 : 3) {
+    let hasImages = number(bytes, offset, UInt32.self) & imagesMark != 0
+    for _ in 0..<3 + (hasValues ? 1 : 0) + (hasImages ? 1 : 0) {
       guard offset + 4 <= bytes.count else { return nil }
-      let count = Int(number(bytes, offset, UInt32.self) & ~valuesMark)
+      let count = Int(number(bytes, offset, UInt32.self) & ~(valuesMark | imagesMark))
       guard offset + 4 + count <= bytes.count else { return nil }
       texts.append(Array(bytes[offset + 4..<offset + 4 + count]))
       offset += 4 + count
     }
-    return TaskEnd.Detail(
+    var detail = TaskEnd.Detail(
       message: String(decoding: texts[0], as: UTF8.self),
       stdoutTail: texts[1],
       stderrTail: texts[2],
       past: attempts(bytes[offset...]),
       outputs: hasValues ? outputs(texts[3]) : TaskOutputs()
     )
+    if hasImages { addImages(texts[texts.count - 1], to: &detail) }
+    return detail
+  }
+
+  /// - Returns: `nil` if no attempt had a driver.
+  private static func imageLines(of detail: TaskEnd.Detail) -> [UInt8]? {
+    guard detail.image != nil || detail.past.contains(where: { $0.image != nil }) else { return nil }
+    let lines = ([detail.image] + detail.past.map(\.image)).map {
+      $0.map { "\($0.driver) \($0.digest)" } ?? ""
+    }
+    return Array(lines.joined(separator: "\n").utf8)
+  }
+
+  private static func addImages(_ text: [UInt8], to detail: inout TaskEnd.Detail) {
+    let lines = String(decoding: text, as: UTF8.self).split(separator: "\n", omittingEmptySubsequences: false)
+    for (i, line) in lines.prefix(detail.past.count + 1).enumerated() where !line.isEmpty {
+      let use = ImageUse(driver: String(line), digest: String(line.drop { $0 != " " }.dropFirst()))
+      if i == 0 { detail.image = use } else { detail.past[i - 1].image = use }
+    }
   }
 
   private static func outputs(_ text: [UInt8]) -> TaskOutputs {

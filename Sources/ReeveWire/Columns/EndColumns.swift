@@ -120,6 +120,7 @@ extension Reeve_V1_EndDetail {
     message = detail.message
     stdoutTail = Data(detail.stdoutTail)
     stderrTail = Data(detail.stderrTail)
+    if let use = detail.image { image = Reeve_V1_ImageUse(use) }
     past = detail.past.map { Reeve_V1_PastAttempt($0) }
     outputs = detail.outputs.values.map { Reeve_V1_Variable($0) }
   }
@@ -128,6 +129,7 @@ extension Reeve_V1_EndDetail {
 extension TaskEnd.Detail {
   init(wire: Reeve_V1_EndDetail) throws(WireError) {
     try self.init(message: wire.message, stdoutTail: wire.stdoutTail, stderrTail: wire.stderrTail)
+    if wire.hasImage { image = ImageUse(wire: wire.image) }
     past = try parts("past", wire.past, PastAttempt.init(wire:))
     outputs = try TaskOutputs("outputs", wire: wire.outputs)
   }

@@ -45,6 +45,7 @@ extension Reeve_V1_PastAttempt {
     endedMicros = past.ended.microseconds
     reason = UInt32(past.reason.rawValue)
     status = past.status
+    if let use = past.image { image = Reeve_V1_ImageUse(use) }
   }
 }
 
@@ -66,6 +67,7 @@ extension PastAttempt {
       reason: try FailureReason("reason", number: wire.reason),
       status: wire.status
     )
+    if wire.hasImage { image = ImageUse(wire: wire.image) }
   }
 }
 
@@ -84,6 +86,7 @@ extension Reeve_V1_AttemptView {
         status: view.status
       )
     )
+    if let use = view.image { attempt.image = Reeve_V1_ImageUse(use) }
     node = view.node
     rack = view.rack
     over = view.isOver

@@ -244,7 +244,8 @@ private struct TaskMarks: OptionSet {
   static let awaitsNode = TaskMarks(rawValue: 1)
   static let isHeld = TaskMarks(rawValue: 2)
   static let isInBackOff = TaskMarks(rawValue: 4)
-  static let bits = 3
+  static let isFetchingImage = TaskMarks(rawValue: 8)
+  static let bits = 4
 
   init(rawValue: UInt8) { self.rawValue = rawValue }
 
@@ -253,11 +254,13 @@ private struct TaskMarks: OptionSet {
     if task.awaitsNode { insert(.awaitsNode) }
     if task.isHeld { insert(.isHeld) }
     if task.isInBackOff { insert(.isInBackOff) }
+    if task.isFetchingImage { insert(.isFetchingImage) }
   }
 
   func describe(_ task: inout TaskView) {
     task.awaitsNode = contains(.awaitsNode)
     task.isHeld = contains(.isHeld)
     task.isInBackOff = contains(.isInBackOff)
+    task.isFetchingImage = contains(.isFetchingImage)
   }
 }

@@ -10,6 +10,8 @@ extension Reeve_V1_NodeReport {
     if let found = report.health { health.problem = found.problem }
     if let found = report.use { use = Reeve_V1_NodeUse(found) }
     resized = report.resized.map { Reeve_V1_ResizedAttempt($0) }
+    if let all = report.attributes { attributes.attributes = all.map { Reeve_V1_Variable($0) } }
+    if let all = report.fetching { fetching.attempts = all.map(\.rawValue) }
   }
 }
 
@@ -41,6 +43,8 @@ extension NodeReport {
     if wire.hasData { data = try NodeData("data", wire: wire.data) }
     if wire.hasUse { use = NodeUse(wire: wire.use) }
     resized = try parts("resized", wire.resized, ResizedAttempt.init(wire:))
+    if wire.hasAttributes { attributes = try NodeRegistration.attributes(wire.attributes.attributes) }
+    if wire.hasFetching { fetching = wire.fetching.attempts.map { AttemptID($0) } }
   }
 }
 

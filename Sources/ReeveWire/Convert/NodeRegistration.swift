@@ -36,7 +36,7 @@ extension NodeRegistration {
       serial: wire.serial,
       address: wire.address,
       total: try Resources("total", wire: wire.total, in: Limits.nodeAmounts),
-      attributes: try Self.attributes(wire),
+      attributes: try Self.attributes(wire.attributes),
       units: try Self.units(wire),
       running: try Self.held(wire),
       ends: try [TaskEnd]("ends", wire: wire.ends),
@@ -45,10 +45,8 @@ extension NodeRegistration {
     )
   }
 
-  private static func attributes(
-    _ wire: Reeve_V1_NodeStatement
-  ) throws(WireError) -> [TaskTemplate.Variable] {
-    let attributes = wire.attributes.map { TaskTemplate.Variable(wire: $0) }
+  static func attributes(_ wire: [Reeve_V1_Variable]) throws(WireError) -> [TaskTemplate.Variable] {
+    let attributes = wire.map { TaskTemplate.Variable(wire: $0) }
     do throws(Refusal) { try attributes.validateAttributes(field: "") } catch {
       throw WireError("attributes", error.message)
     }

@@ -95,6 +95,7 @@ extension Reeve_V1_AttemptUse {
     writeBytes = use.total.writeBytes
     live = Reeve_V1_LiveUse(use.live)
     if let found = use.resources { resources = Reeve_V1_Resources(found) }
+    if let found = use.image { image = Reeve_V1_ImageUse(found) }
   }
 }
 
@@ -111,5 +112,6 @@ extension AttemptUse {
       live: LiveUse(wire: wire.live)
     )
     if wire.hasResources { resources = try Resources(wire: wire.resources) }
+    if wire.hasImage { image = ImageUse(wire: wire.image) }
   }
 }

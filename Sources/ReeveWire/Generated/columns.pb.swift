@@ -207,6 +207,34 @@ package nonisolated struct Reeve_V1_PastAttempt: Sendable {
   /// exit code, or minus the signal
   package var status: Int32 = 0
 
+  /// absent: it had no driver, or that is unknown
+  package var image: Reeve_V1_ImageUse {
+    get {_image ?? Reeve_V1_ImageUse()}
+    set {_image = newValue}
+  }
+  /// Returns true if `image` has been explicitly set.
+  package var hasImage: Bool {self._image != nil}
+  /// Clears the value of `image`. Subsequent reads from it will return its default value.
+  package mutating func clearImage() {self._image = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _image: Reeve_V1_ImageUse? = nil
+}
+
+/// The driver of an attempt, and the version of its image.
+package nonisolated struct Reeve_V1_ImageUse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var driver: String = String()
+
+  /// empty: none
+  package var digest: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -369,9 +397,21 @@ package nonisolated struct Reeve_V1_EndDetail: Sendable {
   /// of a successful attempt, sorted by name
   package var outputs: [Reeve_V1_Variable] = []
 
+  /// absent: the attempt had no driver
+  package var image: Reeve_V1_ImageUse {
+    get {_image ?? Reeve_V1_ImageUse()}
+    set {_image = newValue}
+  }
+  /// Returns true if `image` has been explicitly set.
+  package var hasImage: Bool {self._image != nil}
+  /// Clears the value of `image`. Subsequent reads from it will return its default value.
+  package mutating func clearImage() {self._image = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _image: Reeve_V1_ImageUse? = nil
 }
 
 package nonisolated struct Reeve_V1_AttemptColumns: Sendable {
@@ -972,7 +1012,7 @@ nonisolated extension Reeve_V1_PlacementColumns: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Reeve_V1_PastAttempt: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PastAttempt"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempt\0\u{1}node\0\u{1}rack\0\u{1}cause\0\u{1}choices\0\u{3}lead_millis\0\u{3}started_micros\0\u{3}ended_micros\0\u{1}reason\0\u{1}status\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempt\0\u{1}node\0\u{1}rack\0\u{1}cause\0\u{1}choices\0\u{3}lead_millis\0\u{3}started_micros\0\u{3}ended_micros\0\u{1}reason\0\u{1}status\0\u{1}image\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -990,12 +1030,17 @@ nonisolated extension Reeve_V1_PastAttempt: SwiftProtobuf.Message, SwiftProtobuf
       case 8: try { try decoder.decodeSingularInt64Field(value: &self.endedMicros) }()
       case 9: try { try decoder.decodeSingularUInt32Field(value: &self.reason) }()
       case 10: try { try decoder.decodeSingularSInt32Field(value: &self.status) }()
+      case 11: try { try decoder.decodeSingularMessageField(value: &self._image) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if self.attempt != 0 {
       try visitor.visitSingularFixed64Field(value: self.attempt, fieldNumber: 1)
     }
@@ -1026,6 +1071,9 @@ nonisolated extension Reeve_V1_PastAttempt: SwiftProtobuf.Message, SwiftProtobuf
     if self.status != 0 {
       try visitor.visitSingularSInt32Field(value: self.status, fieldNumber: 10)
     }
+    try { if let v = self._image {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1040,6 +1088,42 @@ nonisolated extension Reeve_V1_PastAttempt: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.endedMicros != rhs.endedMicros {return false}
     if lhs.reason != rhs.reason {return false}
     if lhs.status != rhs.status {return false}
+    if lhs._image != rhs._image {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_ImageUse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ImageUse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}driver\0\u{1}digest\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.driver) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.digest) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.driver.isEmpty {
+      try visitor.visitSingularStringField(value: self.driver, fieldNumber: 1)
+    }
+    if !self.digest.isEmpty {
+      try visitor.visitSingularStringField(value: self.digest, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_ImageUse, rhs: Reeve_V1_ImageUse) -> Bool {
+    if lhs.driver != rhs.driver {return false}
+    if lhs.digest != rhs.digest {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1276,7 +1360,7 @@ nonisolated extension Reeve_V1_EndColumns: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".EndDetail"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}place\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{2}$past\0\u{1}outputs\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}place\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{2}$past\0\u{1}outputs\0\u{1}image\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1290,12 +1374,17 @@ nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._
       case 4: try { try decoder.decodeSingularBytesField(value: &self.stderrTail) }()
       case 40: try { try decoder.decodeRepeatedMessageField(value: &self.past) }()
       case 41: try { try decoder.decodeRepeatedMessageField(value: &self.outputs) }()
+      case 42: try { try decoder.decodeSingularMessageField(value: &self._image) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if self.place != 0 {
       try visitor.visitSingularUInt32Field(value: self.place, fieldNumber: 1)
     }
@@ -1314,6 +1403,9 @@ nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._
     if !self.outputs.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.outputs, fieldNumber: 41)
     }
+    try { if let v = self._image {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 42)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1324,6 +1416,7 @@ nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.stderrTail != rhs.stderrTail {return false}
     if lhs.past != rhs.past {return false}
     if lhs.outputs != rhs.outputs {return false}
+    if lhs._image != rhs._image {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

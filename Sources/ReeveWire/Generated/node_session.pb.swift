@@ -333,11 +333,59 @@ package nonisolated struct Reeve_V1_NodeReport: @unchecked Sendable {
     set {_uniqueStorage()._resized = newValue}
   }
 
+  /// absent: as before
+  package var attributes: Reeve_V1_ChangedAttributes {
+    get {_storage._attributes ?? Reeve_V1_ChangedAttributes()}
+    set {_uniqueStorage()._attributes = newValue}
+  }
+  /// Returns true if `attributes` has been explicitly set.
+  package var hasAttributes: Bool {_storage._attributes != nil}
+  /// Clears the value of `attributes`. Subsequent reads from it will return its default value.
+  package mutating func clearAttributes() {_uniqueStorage()._attributes = nil}
+
+  /// absent: as before; a session starts with none
+  package var fetching: Reeve_V1_FetchingAttempts {
+    get {_storage._fetching ?? Reeve_V1_FetchingAttempts()}
+    set {_uniqueStorage()._fetching = newValue}
+  }
+  /// Returns true if `fetching` has been explicitly set.
+  package var hasFetching: Bool {_storage._fetching != nil}
+  /// Clears the value of `fetching`. Subsequent reads from it will return its default value.
+  package mutating func clearFetching() {_uniqueStorage()._fetching = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// All attributes of a node, after it has lost or regained a driver.
+package nonisolated struct Reeve_V1_ChangedAttributes: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// sorted by name
+  package var attributes: [Reeve_V1_Variable] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+/// All launches that wait on a node for their images.
+package nonisolated struct Reeve_V1_FetchingAttempts: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// sorted
+  package var attempts: [UInt64] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 /// The new resources of an attempt.
@@ -726,6 +774,16 @@ package nonisolated struct Reeve_V1_AttemptUse: @unchecked Sendable {
   package var hasResources: Bool {_storage._resources != nil}
   /// Clears the value of `resources`. Subsequent reads from it will return its default value.
   package mutating func clearResources() {_uniqueStorage()._resources = nil}
+
+  /// absent: it has no driver
+  package var image: Reeve_V1_ImageUse {
+    get {_storage._image ?? Reeve_V1_ImageUse()}
+    set {_uniqueStorage()._image = newValue}
+  }
+  /// Returns true if `image` has been explicitly set.
+  package var hasImage: Bool {_storage._image != nil}
+  /// Clears the value of `image`. Subsequent reads from it will return its default value.
+  package mutating func clearImage() {_uniqueStorage()._image = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1288,7 +1346,7 @@ nonisolated extension Reeve_V1_HeldClaim: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeReport"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}starts\0\u{1}ends\0\u{1}refused\0\u{2}\u{11}data\0\u{2}\u{14}health\0\u{1}use\0\u{1}resized\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}starts\0\u{1}ends\0\u{1}refused\0\u{2}\u{11}data\0\u{2}\u{14}health\0\u{1}use\0\u{1}resized\0\u{1}attributes\0\u{1}fetching\0")
 
   fileprivate class _StorageClass {
     var _starts: Reeve_V1_StartColumns? = nil
@@ -1298,6 +1356,8 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
     var _health: Reeve_V1_NodeHealth? = nil
     var _use: Reeve_V1_NodeUse? = nil
     var _resized: [Reeve_V1_ResizedAttempt] = []
+    var _attributes: Reeve_V1_ChangedAttributes? = nil
+    var _fetching: Reeve_V1_FetchingAttempts? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1315,6 +1375,8 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
       _health = source._health
       _use = source._use
       _resized = source._resized
+      _attributes = source._attributes
+      _fetching = source._fetching
     }
   }
 
@@ -1340,6 +1402,8 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
         case 40: try { try decoder.decodeSingularMessageField(value: &_storage._health) }()
         case 41: try { try decoder.decodeSingularMessageField(value: &_storage._use) }()
         case 42: try { try decoder.decodeRepeatedMessageField(value: &_storage._resized) }()
+        case 43: try { try decoder.decodeSingularMessageField(value: &_storage._attributes) }()
+        case 44: try { try decoder.decodeSingularMessageField(value: &_storage._fetching) }()
         default: break
         }
       }
@@ -1373,6 +1437,12 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
       if !_storage._resized.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._resized, fieldNumber: 42)
       }
+      try { if let v = _storage._attributes {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 43)
+      } }()
+      try { if let v = _storage._fetching {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 44)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1389,10 +1459,72 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._health != rhs_storage._health {return false}
         if _storage._use != rhs_storage._use {return false}
         if _storage._resized != rhs_storage._resized {return false}
+        if _storage._attributes != rhs_storage._attributes {return false}
+        if _storage._fetching != rhs_storage._fetching {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_ChangedAttributes: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ChangedAttributes"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attributes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.attributes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.attributes.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.attributes, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_ChangedAttributes, rhs: Reeve_V1_ChangedAttributes) -> Bool {
+    if lhs.attributes != rhs.attributes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_FetchingAttempts: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".FetchingAttempts"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempts\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedFixed64Field(value: &self.attempts) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.attempts.isEmpty {
+      try visitor.visitPackedFixed64Field(value: self.attempts, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_FetchingAttempts, rhs: Reeve_V1_FetchingAttempts) -> Bool {
+    if lhs.attempts != rhs.attempts {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2017,7 +2149,7 @@ nonisolated extension Reeve_V1_ReadUseReply: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_V1_AttemptUse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".AttemptUse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempt\0\u{3}cpu_micros\0\u{3}memory_peak\0\u{3}read_bytes\0\u{3}write_bytes\0\u{1}live\0\u{1}resources\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempt\0\u{3}cpu_micros\0\u{3}memory_peak\0\u{3}read_bytes\0\u{3}write_bytes\0\u{1}live\0\u{1}resources\0\u{1}image\0")
 
   fileprivate class _StorageClass {
     var _attempt: UInt64 = 0
@@ -2027,6 +2159,7 @@ nonisolated extension Reeve_V1_AttemptUse: SwiftProtobuf.Message, SwiftProtobuf.
     var _writeBytes: Int64 = 0
     var _live: Reeve_V1_LiveUse? = nil
     var _resources: Reeve_V1_Resources? = nil
+    var _image: Reeve_V1_ImageUse? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2044,6 +2177,7 @@ nonisolated extension Reeve_V1_AttemptUse: SwiftProtobuf.Message, SwiftProtobuf.
       _writeBytes = source._writeBytes
       _live = source._live
       _resources = source._resources
+      _image = source._image
     }
   }
 
@@ -2069,6 +2203,7 @@ nonisolated extension Reeve_V1_AttemptUse: SwiftProtobuf.Message, SwiftProtobuf.
         case 5: try { try decoder.decodeSingularInt64Field(value: &_storage._writeBytes) }()
         case 6: try { try decoder.decodeSingularMessageField(value: &_storage._live) }()
         case 7: try { try decoder.decodeSingularMessageField(value: &_storage._resources) }()
+        case 8: try { try decoder.decodeSingularMessageField(value: &_storage._image) }()
         default: break
         }
       }
@@ -2102,6 +2237,9 @@ nonisolated extension Reeve_V1_AttemptUse: SwiftProtobuf.Message, SwiftProtobuf.
       try { if let v = _storage._resources {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
       } }()
+      try { if let v = _storage._image {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2118,6 +2256,7 @@ nonisolated extension Reeve_V1_AttemptUse: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._writeBytes != rhs_storage._writeBytes {return false}
         if _storage._live != rhs_storage._live {return false}
         if _storage._resources != rhs_storage._resources {return false}
+        if _storage._image != rhs_storage._image {return false}
         return true
       }
       if !storagesAreEqual {return false}

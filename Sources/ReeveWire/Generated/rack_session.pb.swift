@@ -611,6 +611,12 @@ package nonisolated struct Reeve_V1_NodeState: @unchecked Sendable {
   /// Clears the value of `images`. Subsequent reads from it will return its default value.
   package mutating func clearImages() {_uniqueStorage()._images = nil}
 
+  /// attempts that wait there for their images
+  package var fetching: [UInt64] {
+    get {_storage._fetching}
+    set {_uniqueStorage()._fetching = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1786,7 +1792,7 @@ nonisolated extension Reeve_V1_ShapeFit: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeState"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}name\0\u{1}state\0\u{1}total\0\u{1}free\0\u{1}running\0\u{1}address\0\u{1}attributes\0\u{1}units\0\u{3}units_free\0\u{2}\u{a}data\0\u{2}\u{b}images\0\u{2}\u{9}problem\0\u{1}doubt\0\u{1}use\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}name\0\u{1}state\0\u{1}total\0\u{1}free\0\u{1}running\0\u{1}address\0\u{1}attributes\0\u{1}units\0\u{3}units_free\0\u{2}\u{a}data\0\u{2}\u{b}images\0\u{2}\u{9}problem\0\u{1}doubt\0\u{1}use\0\u{1}fetching\0")
 
   fileprivate class _StorageClass {
     var _number: UInt32 = 0
@@ -1804,6 +1810,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
     var _doubt: String = String()
     var _use: Reeve_V1_NodeUse? = nil
     var _images: Reeve_V1_NodeImages? = nil
+    var _fetching: [UInt64] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1829,6 +1836,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
       _doubt = source._doubt
       _use = source._use
       _images = source._images
+      _fetching = source._fetching
     }
   }
 
@@ -1862,6 +1870,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
         case 40: try { try decoder.decodeSingularStringField(value: &_storage._problem) }()
         case 41: try { try decoder.decodeSingularStringField(value: &_storage._doubt) }()
         case 42: try { try decoder.decodeSingularMessageField(value: &_storage._use) }()
+        case 43: try { try decoder.decodeRepeatedFixed64Field(value: &_storage._fetching) }()
         default: break
         }
       }
@@ -1919,6 +1928,9 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
       try { if let v = _storage._use {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 42)
       } }()
+      if !_storage._fetching.isEmpty {
+        try visitor.visitPackedFixed64Field(value: _storage._fetching, fieldNumber: 43)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1943,6 +1955,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._doubt != rhs_storage._doubt {return false}
         if _storage._use != rhs_storage._use {return false}
         if _storage._images != rhs_storage._images {return false}
+        if _storage._fetching != rhs_storage._fetching {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -68,6 +68,24 @@ import Testing
     }
   }
 
+  @Test func `the driver and the digest of each attempt are kept`() throws {
+    let images = [ImageUse(driver: "jail"), nil, ImageUse(driver: "docker", digest: "sha256:1")]
+    let outputs = try TaskOutputs([.init(name: "rows", value: "1")])
+    var past = [UInt64(7), 8].map {
+      PastAttempt(attempt: AttemptID($0), node: NodeNumber(1), rack: RackNumber(1), reason: .signal)
+    }
+    past[0].image = images[0]
+    var last = end(1)
+    last.detail = TaskEnd.Detail(past: past, outputs: outputs)
+    last.detail?.image = images[2]
+    let history = try FileHistory(directory: directory)
+    history.note(Self.roster + [.ended([last])])
+    var filled = view(1)
+    try history.fill(&filled)
+    #expect(filled.details?.attempts.map(\.image) == images)
+    #expect(filled.details?.end == TaskEnd.Detail(outputs: outputs))
+  }
+
   @Test func `each attempt has the reason for its placement, and is left out unless details are requested`()
     throws
   {

@@ -8,6 +8,9 @@ extension AgentCore {
       // A retry or another node wouldn't help.
       return abandon(spawn, .dependencyFailed, unknown.problem, at: now)
     }
+    if let container = spawn.shared.template.container, spawn.image == nil, settings.needsInputs {
+      return prepareContainer(container, of: spawn, at: now)
+    }
     guard settings.needsInputs, !spawn.shared.template.inputs.isEmpty else {
       return turn.spawns.append(spawn)
     }
@@ -77,7 +80,8 @@ extension AgentCore {
     }
   }
 
-  private mutating func abandon(
+  /// Ends a launch that holds resources and hasn't started.
+  mutating func abandon(
     _ spawn: AgentEffect.Spawn,
     _ reason: FailureReason,
     _ message: String,
@@ -96,19 +100,19 @@ extension AgentCore {
     outbox.end(end, at: now.boot)
   }
 
-  /// Removes a launch that waits for its inputs.
+  /// Removes a launch that waits for its inputs or its image.
   /// - Returns: its task. `nil`: there is no such launch.
   mutating func unprepare(_ attempt: AttemptID) -> TaskNumber? {
-    guard let spawn = files.staging.remove(attempt) else { return nil }
+    guard let spawn = files.staging.remove(attempt) ?? files.imageStaging.remove(attempt) else { return nil }
     unpin(spawn)
     _ = attempts.end(attempt)
     return spawn.task
   }
 
-  /// Removes all launches that wait for their inputs. Their fetches continue, so that the files are here when
-  /// the launches return.
+  /// Removes all launches that wait for their inputs or images. Their fetches continue, so that the files are
+  /// here when the launches return.
   mutating func unprepareAll() -> [TaskAttempt] {
-    files.staging.attempts.compactMap { attempt in
+    (files.staging.attempts + files.imageStaging.attempts).compactMap { attempt in
       unprepare(attempt).map { TaskAttempt(attempt: attempt, task: $0) }
     }
   }

@@ -1,25 +1,31 @@
 import ReeveModel
 
-/// The files of a node, and the launches that wait for inputs.
+/// The files and images of a node, and the launches that wait for them.
 struct AgentFiles: Sendable {
   var cache: DataCache
   var staging = InputStaging()
+  var images: ImageCache
+  var imageStaging = ImageStaging()
   /// The figures last reported to the rack scheduler, and when.
   private var reportedFigures = DataFigures()
   private var figuresReportedAt = Instant(microseconds: 0)
 
-  init(_ cache: DataCache) { self.cache = cache }
+  init(_ cache: DataCache, _ images: ImageCache) { (self.cache, self.images) = (cache, images) }
 
   /// Marks all files as unreported and asks for missing inputs again, because a new session begins.
   mutating func beginSession(at now: Instant) {
     cache.beginSession()
+    images.beginSession()
+    imageStaging.beginSession()
     staging.askAgain(at: now)
     reportedFigures = DataFigures()
   }
 
   /// The time at which the next report is due. Changed figures alone wait for `figuresInterval`.
   func reportDue(figuresInterval: TimeSpan) -> Instant? {
-    if cache.hasNews { return Instant(microseconds: .min) }
+    if cache.hasNews || images.isUnreported || imageStaging.isUnreported {
+      return Instant(microseconds: .min)
+    }
     let asked = staging.nextQuestion
     let figures = cache.figures == reportedFigures ? nil : figuresReportedAt + figuresInterval
     return [asked, figures].compactMap(\.self).min()
@@ -28,6 +34,7 @@ struct AgentFiles: Sendable {
   mutating func takeReport(at now: Instant) -> NodeData {
     var data = NodeData()
     cache.takeNews(into: &data)
+    data.images = images.takeReport()
     data.wanted = staging.takeWanted(at: now)
     if cache.figures != reportedFigures {
       (reportedFigures, figuresReportedAt) = (cache.figures, now)

@@ -103,6 +103,10 @@ extension MasterCore {
     guard let rack = cluster.state.active[view.number]?.rack else {
       return Explanation(task: view, code: .starting, sentence: "The task is about to start.")
     }
+    guard !view.isFetchingImage else {
+      let sentence = "Node \(view.node.quoted) is fetching the task's image."
+      return Explanation(task: view, code: .starting, sentence: sentence)
+    }
     let waiting = cluster.shapes.known(view.shape).map { cluster.racks[rack].waiting($0) } ?? 0
     return waiting > 0
       ? Explanation(

@@ -222,6 +222,10 @@ extension MasterCore {
     view.awaitsNode = cluster.state.awaited[view.number] != nil
     view.rack = cluster.state.registry[known.rack].name
     if cluster.state.registry.has(known.node) { view.node = cluster.state.registry[known.node].name }
+    guard view.state == .assigned, cluster.state.templates[known.template.index].hasImage,
+      let node = cluster.racks[known.rack].nodes.values.first(where: { $0.fetching.contains(known.attempt) })
+    else { return }
+    (view.isFetchingImage, view.node) = (true, node.name)
   }
 
   private func nodeViews(withImages: Bool) -> [NodeView] {

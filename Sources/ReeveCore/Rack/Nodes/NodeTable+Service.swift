@@ -36,6 +36,18 @@ extension NodeTable {
     changed(node, .figures)
   }
 
+  /// Replaces the attributes of a node that has lost or regained a driver.
+  mutating func note(attributes: [TaskTemplate.Variable], of node: Int) {
+    constraints.note(node, name: rows[node].name, attributes: attributes)
+    hasGrown = true
+    changed(node, .state)
+  }
+
+  mutating func note(fetching: [AttemptID], of node: Int) {
+    rows[node].fetching = fetching
+    changed(node, .figures)
+  }
+
   /// Whether the node can get launches. If it gathers resources, only backfilled ones can start.
   package func takesLaunches(_ node: Int) -> Bool {
     rows[node].isConnected && isInService(node) && rows[node].pausedUntil == nil

@@ -90,6 +90,8 @@ package struct NodeTable: Sendable {
     var data = DataFigures()
     var images = ReportedImages()
     package internal(set) var use: NodeUse?
+    /// Attempts that wait on the node for their images.
+    var fetching: [AttemptID] = []
 
     /// Whether the node may have forgotten launches that its registration lacks.
     ///
@@ -171,6 +173,7 @@ package struct NodeTable: Sendable {
     rows[node].serial = said.serial
     rows[node].name = said.name
     rows[node].address = said.address
+    rows[node].fetching = []
     note(said.health, of: node)
     rooms.resize(node, to: said.total)
     constraints.note(node, name: said.name, attributes: said.attributes)

@@ -72,7 +72,7 @@ extension Reeve_Api_V1_PendingPhase {
     switch view.state {
     case .blocked: self = .blocked
     case .queued: self = view.isInBackOff ? .backingOff : .queued
-    case .assigned: self = .assigned
+    case .assigned: self = view.isFetchingImage ? .fetchingImage : .assigned
     case .running, .succeeded, .failed, .cancelled, .skipped: self = .unspecified
     }
   }
@@ -121,6 +121,7 @@ extension Reeve_Api_V1_Attempt {
     attemptID = view.attempt.description
     (node, rack) = (view.node, view.rack)
     ended = view.isOver
+    if let use = view.image { (driver, imageDigest) = (use.driver, use.digest) }
     reason = Reeve_Api_V1_FailureReason(view.reason)
     if view.isOver, view.started != .none {
       let exit = ExitReport(view.status, view.reason)

@@ -39,6 +39,7 @@ EXPLANATION_CODE_WAITS_AT_RACK: ExplanationCode
 PENDING_PHASE_ASSIGNED: PendingPhase
 PENDING_PHASE_BACKING_OFF: PendingPhase
 PENDING_PHASE_BLOCKED: PendingPhase
+PENDING_PHASE_FETCHING_IMAGE: PendingPhase
 PENDING_PHASE_QUEUED: PendingPhase
 PENDING_PHASE_UNSPECIFIED: PendingPhase
 TASK_STATE_CANCELLED: TaskState
@@ -49,26 +50,30 @@ TASK_STATE_RUNNING: TaskState
 TASK_STATE_UNSPECIFIED: TaskState
 
 class Attempt(_message.Message):
-    __slots__ = ["attempt_id", "end_time", "ended", "exit_code", "node", "rack", "reason", "signal", "start_time"]
+    __slots__ = ["attempt_id", "driver", "end_time", "ended", "exit_code", "image_digest", "node", "rack", "reason", "signal", "start_time"]
     ATTEMPT_ID_FIELD_NUMBER: _ClassVar[int]
+    DRIVER_FIELD_NUMBER: _ClassVar[int]
     ENDED_FIELD_NUMBER: _ClassVar[int]
     END_TIME_FIELD_NUMBER: _ClassVar[int]
     EXIT_CODE_FIELD_NUMBER: _ClassVar[int]
+    IMAGE_DIGEST_FIELD_NUMBER: _ClassVar[int]
     NODE_FIELD_NUMBER: _ClassVar[int]
     RACK_FIELD_NUMBER: _ClassVar[int]
     REASON_FIELD_NUMBER: _ClassVar[int]
     SIGNAL_FIELD_NUMBER: _ClassVar[int]
     START_TIME_FIELD_NUMBER: _ClassVar[int]
     attempt_id: str
+    driver: str
     end_time: _timestamp_pb2.Timestamp
     ended: bool
     exit_code: int
+    image_digest: str
     node: str
     rack: str
     reason: _common_pb2.FailureReason
     signal: int
     start_time: _timestamp_pb2.Timestamp
-    def __init__(self, attempt_id: _Optional[str] = ..., node: _Optional[str] = ..., rack: _Optional[str] = ..., ended: bool = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., exit_code: _Optional[int] = ..., signal: _Optional[int] = ..., start_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
+    def __init__(self, attempt_id: _Optional[str] = ..., node: _Optional[str] = ..., rack: _Optional[str] = ..., ended: bool = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., exit_code: _Optional[int] = ..., signal: _Optional[int] = ..., start_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., driver: _Optional[str] = ..., image_digest: _Optional[str] = ...) -> None: ...
 
 class Explanation(_message.Message):
     __slots__ = ["code", "message", "queue_position", "racks", "rank_terms", "task", "unmet_dependencies", "unmet_dependency_count"]

@@ -108,20 +108,30 @@ class EndColumns(_message.Message):
     def __init__(self, attempts: _Optional[_Iterable[int]] = ..., tasks: _Optional[_Iterable[int]] = ..., nodes: _Optional[_Iterable[int]] = ..., reasons: _Optional[_Iterable[int]] = ..., statuses: _Optional[_Iterable[int]] = ..., started_micros: _Optional[_Iterable[int]] = ..., ended_micros: _Optional[_Iterable[int]] = ..., cpu_micros: _Optional[_Iterable[int]] = ..., memory_peak: _Optional[_Iterable[int]] = ..., read_bytes: _Optional[_Iterable[int]] = ..., write_bytes: _Optional[_Iterable[int]] = ..., details: _Optional[_Iterable[_Union[EndDetail, _Mapping]]] = ..., earlier: _Optional[_Iterable[int]] = ..., preemptors: _Optional[_Iterable[int]] = ..., memory_steps: _Optional[_Iterable[int]] = ..., placements: _Optional[_Union[PlacementColumns, _Mapping]] = ...) -> None: ...
 
 class EndDetail(_message.Message):
-    __slots__ = ["message", "outputs", "past", "place", "stderr_tail", "stdout_tail"]
+    __slots__ = ["image", "message", "outputs", "past", "place", "stderr_tail", "stdout_tail"]
+    IMAGE_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_FIELD_NUMBER: _ClassVar[int]
     OUTPUTS_FIELD_NUMBER: _ClassVar[int]
     PAST_FIELD_NUMBER: _ClassVar[int]
     PLACE_FIELD_NUMBER: _ClassVar[int]
     STDERR_TAIL_FIELD_NUMBER: _ClassVar[int]
     STDOUT_TAIL_FIELD_NUMBER: _ClassVar[int]
+    image: ImageUse
     message: str
     outputs: _containers.RepeatedCompositeFieldContainer[_job_pb2.Variable]
     past: _containers.RepeatedCompositeFieldContainer[PastAttempt]
     place: int
     stderr_tail: bytes
     stdout_tail: bytes
-    def __init__(self, place: _Optional[int] = ..., message: _Optional[str] = ..., stdout_tail: _Optional[bytes] = ..., stderr_tail: _Optional[bytes] = ..., past: _Optional[_Iterable[_Union[PastAttempt, _Mapping]]] = ..., outputs: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ...) -> None: ...
+    def __init__(self, place: _Optional[int] = ..., message: _Optional[str] = ..., stdout_tail: _Optional[bytes] = ..., stderr_tail: _Optional[bytes] = ..., past: _Optional[_Iterable[_Union[PastAttempt, _Mapping]]] = ..., outputs: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., image: _Optional[_Union[ImageUse, _Mapping]] = ...) -> None: ...
+
+class ImageUse(_message.Message):
+    __slots__ = ["digest", "driver"]
+    DIGEST_FIELD_NUMBER: _ClassVar[int]
+    DRIVER_FIELD_NUMBER: _ClassVar[int]
+    digest: str
+    driver: str
+    def __init__(self, driver: _Optional[str] = ..., digest: _Optional[str] = ...) -> None: ...
 
 class KillColumns(_message.Message):
     __slots__ = ["attempts", "reasons"]
@@ -242,11 +252,12 @@ class NumberedTemplate(_message.Message):
     def __init__(self, number: _Optional[int] = ..., job: _Optional[str] = ..., template: _Optional[_Union[_job_pb2.TaskTemplate, _Mapping]] = ..., role: _Optional[int] = ..., user: _Optional[str] = ...) -> None: ...
 
 class PastAttempt(_message.Message):
-    __slots__ = ["attempt", "cause", "choices", "ended_micros", "lead_millis", "node", "rack", "reason", "started_micros", "status"]
+    __slots__ = ["attempt", "cause", "choices", "ended_micros", "image", "lead_millis", "node", "rack", "reason", "started_micros", "status"]
     ATTEMPT_FIELD_NUMBER: _ClassVar[int]
     CAUSE_FIELD_NUMBER: _ClassVar[int]
     CHOICES_FIELD_NUMBER: _ClassVar[int]
     ENDED_MICROS_FIELD_NUMBER: _ClassVar[int]
+    IMAGE_FIELD_NUMBER: _ClassVar[int]
     LEAD_MILLIS_FIELD_NUMBER: _ClassVar[int]
     NODE_FIELD_NUMBER: _ClassVar[int]
     RACK_FIELD_NUMBER: _ClassVar[int]
@@ -257,13 +268,14 @@ class PastAttempt(_message.Message):
     cause: int
     choices: int
     ended_micros: int
+    image: ImageUse
     lead_millis: int
     node: int
     rack: int
     reason: int
     started_micros: int
     status: int
-    def __init__(self, attempt: _Optional[int] = ..., node: _Optional[int] = ..., rack: _Optional[int] = ..., cause: _Optional[int] = ..., choices: _Optional[int] = ..., lead_millis: _Optional[int] = ..., started_micros: _Optional[int] = ..., ended_micros: _Optional[int] = ..., reason: _Optional[int] = ..., status: _Optional[int] = ...) -> None: ...
+    def __init__(self, attempt: _Optional[int] = ..., node: _Optional[int] = ..., rack: _Optional[int] = ..., cause: _Optional[int] = ..., choices: _Optional[int] = ..., lead_millis: _Optional[int] = ..., started_micros: _Optional[int] = ..., ended_micros: _Optional[int] = ..., reason: _Optional[int] = ..., status: _Optional[int] = ..., image: _Optional[_Union[ImageUse, _Mapping]] = ...) -> None: ...
 
 class PlacementColumns(_message.Message):
     __slots__ = ["causes", "choices", "lead_millis"]

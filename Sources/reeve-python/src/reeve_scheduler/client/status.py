@@ -55,6 +55,8 @@ class FailureReason(enum.StrEnum):
     PREEMPTED = "preempted"
     DATA_MISSING = "data-missing"
     DATA_UNAVAILABLE = "data-unavailable"
+    IMAGE_MISSING = "image-missing"
+    DRIVER_FAILED = "driver-failed"
     UNKNOWN = "unknown"
 
 

@@ -1,0 +1,141 @@
+import Foundation
+import ReeveCore
+import ReeveModel
+import ReeveNode
+
+/// Turns the request for a task's command into one for the command `run` of its driver.
+struct ContainerLaunch {
+  let spawn: AgentEffect.Spawn
+  let container: ContainerSpec
+  let use: ImageUse
+  /// The absolute path of the attempt's sandbox.
+  let sandbox: String
+  let shares: [AgentOptions.Share]
+  let drivers: NodeDrivers
+
+  /// The beginnings of inherited variables that describe the programs of a machine. They would break an image.
+  private static let machinePrefixes = [
+    "PATH=", "MANPATH=", "SHELL=", "TMPDIR=", "BASH_ENV=", "LD_", "XDG_", "SSL_CERT_", "PYTHON", "CONDA",
+    "VIRTUAL_ENV", "PERL5LIB=", "R_LIBS", "R_HOME=", "JAVA_HOME=", "NODE_PATH=",
+  ]
+  /// The variables for which the agent only has defaults.
+  private static let defaults: Set<String> = ["PATH", "LANG", "TZ", "HOME", "USER", "LOGNAME"]
+
+  func apply(to request: inout SpawnRequest) throws {
+    guard let program = drivers.caller.program(use.driver) else {
+      preconditionFailure("unknown driver \(use.driver)")
+    }
+    let account = request.rights.account
+    let directory = request.directory.isEmpty ? sandbox : request.directory
+    var settings = try variables(from: request.environment)
+    settings["ATTEMPT"] = drivers.caller.name(of: spawn.attempt)
+    settings["DIGEST"] = use.digest
+    settings["MOUNTS"] = try Self.lines(of: mounts(in: directory, for: account))
+    settings["TASK_MOUNTS"] = try Self.lines(of: container.mounts)
+    settings["DIRECTORY"] = directory
+    settings["NETWORK"] = container.network.word
+    settings["CPU_MILLIS"] = "\(spawn.template.resources.cpuMillis)"
+    settings["GRACE_MILLIS"] = "\(spawn.template.grace.milliseconds)"
+    settings["MEMORY"] = "\(request.limits.memory)"
+    settings["GPUS"] = spawn.units["gpu"]?.ids.joined(separator: ",") ?? ""
+    settings["ERROR"] = try drivers.attempts.begin(spawn.attempt, with: program, as: account)
+    let common = try drivers.caller.environment(of: program, for: account, pull: container.pull)
+    request.environment =
+      common.map { "\($0.key)=\($0.value)" } + settings.map { "REEVE_DRIVER_\($0.key)=\($0.value)" }
+    request.arguments = program.command + ["run", container.image] + request.arguments
+    request.directory = container.pathOnNode(of: request.directory)
+    request.rights.isForFiles = program.usesEngine
+    // The container has its own /tmp, and the engine's socket may be in that of the node.
+    if program.usesEngine { request.rights.hasOwnTmp = false }
+  }
+
+  /// Wraps the variables of the command, so that none of them can affect the driver.
+  private func variables(from environment: [String]) throws(Refusal) -> [String: String] {
+    let own = Set(spawn.template.environment.map(\.name))
+    let inherited = Set(spawn.template.inheritedEnvironment.map { "\($0.name)=\($0.value)" })
+    let sockets = drivers.caller.files.sockets
+    let replaced = [
+      "REEVE_SOCKET": TaskSocket.path(in: sockets), "REEVE_LOGIN_SOCKET": TaskLogins.path(in: sockets),
+    ]
+    var (settings, names, defaults) = ([String: String](), [String](), [String]())
+    for variable in environment {
+      let bytes = variable.utf8.prefix { $0 != UInt8(ascii: "=") }
+      let name = String(decoding: bytes, as: UTF8.self)
+      // Drivers may be shell scripts, which lose variables with other names.
+      let isPlain = name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") }
+      guard isPlain, !name.hasPrefix("REEVE_DRIVER_") else {
+        guard own.contains(name) else { continue }
+        throw Refusal(
+          .invalid,
+          "a container can't get the variable \(name.quoted)",
+          hint: "use letters, digits and '_', and don't start with REEVE_DRIVER_"
+        )
+      }
+      if !own.contains(name), Self.defaults.contains(name) || inherited.contains(variable), name != "PWD",
+        !name.hasPrefix("REEVE_"), !name.hasSuffix("_VISIBLE_DEVICES")
+      {
+        if !container.image.isEmpty, Self.machinePrefixes.contains(where: variable.hasPrefix) { continue }
+        defaults.append(name)
+      }
+      names.append(name)
+      settings["SET_\(name)"] =
+        replaced[name] ?? String(decoding: variable.utf8.dropFirst(bytes.count + 1), as: UTF8.self)
+    }
+    settings["VARIABLES"] = names.joined(separator: " ")
+    settings["DEFAULTS"] = defaults.joined(separator: " ")
+    return settings
+  }
+
+  /// The task's own mounts, and those that it needs to work like other tasks. Parents come first.
+  private func mounts(in directory: String, for account: Account?) -> [ContainerMount] {
+    // Inputs from shared directories are symbolic links.
+    var added = shares.filter { share in spawn.inputs.contains { $0.set == share.set } }
+      .filter { !$0.directory.pathParts.starts(with: directory.pathParts) || directory.pathParts.isEmpty }
+      .map { ContainerMount(source: $0.directory, isReadOnly: true) }
+    added.append(ContainerMount(source: drivers.caller.files.sockets, isReadOnly: true))
+    if let program = TaskEnvironment.programs.map({ "\($0)/reeve" }),
+      account?.firstClosed(onTheWayTo: program) == nil,
+      access(program, X_OK) == 0
+    {
+      let target = container.image.isEmpty ? program : "/usr/local/bin/reeve"
+      added.append(ContainerMount(source: program, target: target, isReadOnly: true))
+    }
+    var writable = [ContainerMount(source: sandbox)]
+    if directory != sandbox, !directory.pathParts.isEmpty, container.mount(containing: directory) == nil {
+      writable.append(ContainerMount(source: directory))
+    }
+    return added.overridden(by: writable).overridden(by: container.mounts)
+      .sorted { $0.target.pathParts.lexicographicallyPrecedes($1.target.pathParts) }
+  }
+
+  private static func lines(of mounts: [ContainerMount]) throws(Refusal) -> String {
+    if let odd = mounts.first(where: { $0.source.utf8.contains { $0 < 0x20 } }) {
+      throw Refusal(
+        .invalid,
+        "a container can't mount \(odd.source.quoted)",
+        hint: "use a path without control characters"
+      )
+    }
+    return mounts.map { "\($0.source)\t\($0.target)\t\($0.isReadOnly ? "ro" : "rw")" }.joined(separator: "\n")
+  }
+}
+
+extension ContainerSpec {
+  /// The innermost of the task's own mounts that contains a path of the container.
+  fileprivate func mount(containing path: String) -> ContainerMount? {
+    mounts.filter { path.pathParts.starts(with: $0.target.pathParts) }
+      .max { $0.target.pathParts.count < $1.target.pathParts.count }
+  }
+
+  /// The path on the node of a directory in the container.
+  func pathOnNode(of path: String) -> String {
+    guard let mount = mount(containing: path) else { return path }
+    return ([mount.source[...]] + path.pathParts.dropFirst(mount.target.pathParts.count)).joined(
+      separator: "/"
+    )
+  }
+}
+
+extension String {
+  fileprivate var pathParts: [Substring] { split(separator: "/").filter { $0 != "." } }
+}

@@ -1,0 +1,138 @@
+import Logging
+import ReeveModel
+import ReeveNode
+import Synchronization
+
+/// The attempts of which drivers may have something left, and the calls that clean up after them.
+///
+/// Each attempt has a file named `ATTEMPT,DRIVER,ACCOUNT`, in which its driver can report a failure. The file
+/// stays until `clean` has succeeded and the master has the result, so that the next agent can do the rest.
+final class DriverAttempts: Sendable {
+  private struct Row {
+    var file: String
+    var driver: String
+    /// The name of the task's account. Empty: that of the agent.
+    var user: String
+    /// Whether the attempt has ended, and `clean` must be called again.
+    var needsCleaning = false
+    var isClean = false
+    var isAcknowledged = false
+  }
+
+  private let caller: DriverCaller
+  private let rows: Mutex<[AttemptID: Row]>
+  private let log: Logger
+
+  /// - Parameters:
+  ///   - caller: Calls the drivers.
+  ///   - known: The attempts whose ends this agent will report.
+  ///   - log: The agent's log.
+  /// - Throws: An error if the files can't be listed.
+  init(_ caller: DriverCaller, known: Set<AttemptID>, log: Logger) throws(FileError) {
+    var found: [AttemptID: Row] = [:]
+    for file in try caller.files.attemptFiles() {
+      let parts = file.split(separator: ",", maxSplits: 2, omittingEmptySubsequences: false).map(String.init)
+      guard parts.count == 3, let attempt = AttemptID(text: parts[0]) else { continue }
+      let isOver = !known.contains(attempt)
+      found[attempt] = Row(
+        file: file,
+        driver: parts[1],
+        user: parts[2],
+        needsCleaning: isOver,
+        isAcknowledged: isOver
+      )
+    }
+    (self.caller, self.log) = (caller, log)
+    rows = Mutex(found)
+  }
+
+  /// Notes an attempt before its start.
+  /// - Returns: The path of the file for the driver's report.
+  func begin(_ attempt: AttemptID, with program: DriverProgram, as account: Account?) throws(FileError)
+    -> String
+  {
+    let user = account?.name ?? ""
+    let row = Row(file: "\(attempt),\(program.name),\(user)", driver: program.name, user: user)
+    rows.withLock { $0[attempt] = row }
+    return try caller.files.makeAttemptFile(row.file, for: program.usesEngine ? nil : account)
+  }
+
+  /// The line with which the driver has explained a failure. `nil`: none.
+  func report(of attempt: AttemptID) -> String? {
+    rows.withLock { $0[attempt]?.file }.flatMap(caller.files.report)
+  }
+
+  /// Notes that the driver was never started for an attempt.
+  func discard(_ attempt: AttemptID) { change(attempt) { $0.isClean = true } }
+
+  /// Notes that the master has stored these results.
+  func forget(_ attempts: [AttemptID]) {
+    guard !rows.withLock({ $0.isEmpty }) else { return }
+    for attempt in attempts { change(attempt) { $0.isAcknowledged = true } }
+  }
+
+  /// Lets the driver remove the remains of an ended attempt, and waits for that.
+  /// - Returns: The reason why it failed. `cleanEnded` then repeats it. `nil`: it succeeded.
+  func clean(_ attempt: AttemptID) -> String? {
+    guard let row = rows.withLock({ $0[attempt] }) else { return nil }
+    let problem = clean(attempt, row)
+    if let problem, !row.needsCleaning {
+      log.warning(
+        "driver did not clean up",
+        metadata: ["driver": "\(row.driver)", "attempt": "\(attempt)", "reason": "\(problem)"]
+      )
+    }
+    change(attempt) { ($0.needsCleaning, $0.isClean) = (problem != nil, problem == nil) }
+    return problem
+  }
+
+  private func clean(_ attempt: AttemptID, _ row: Row) -> String? {
+    guard let program = caller.program(row.driver) else { return "the agent no longer has this driver" }
+    do {
+      let account = try caller.accounts.account(startedAs: row.user)
+      let reply = caller.call(program, "clean", caller.name(of: attempt), for: account)
+      return reply.hasSucceeded ? nil : reply.problem(limit: caller.timeout)
+    } catch { return "\(error)" }
+  }
+
+  /// Cleans up after earlier agents and after failed calls, until a call fails.
+  func cleanEnded(of program: DriverProgram) {
+    let ended = rows.withLock { $0.filter { $0.value.needsCleaning && $0.value.driver == program.name }.keys }
+    // The order is random, so that an attempt that always fails doesn't block the others.
+    for attempt in ended.shuffled() where clean(attempt) != nil { return }
+  }
+
+  /// Cleans up the attempts that only the driver knows, for example after a power failure.
+  func cleanUnknown(of program: DriverProgram) {
+    let listed = caller.call(program, "list", for: nil)
+    guard listed.hasSucceeded else { return }
+    // An attempt is noted before its start. So each one that was listed and still runs is known by now.
+    let known = Set(rows.withLock { $0.keys }.map(caller.name))
+    for name in listed.output.split(whereSeparator: \.isNewline).map(String.init) where !known.contains(name)
+    {
+      guard name.first != "-", name.allSatisfy({ $0.isLetter || $0.isNumber || "-.".contains($0) }) else {
+        continue
+      }
+      let reply = caller.call(program, "clean", name, for: nil)
+      guard !reply.hasSucceeded else { continue }
+      let problem = reply.problem(limit: caller.timeout)
+      log.warning(
+        "driver did not clean up",
+        metadata: ["driver": "\(program.name)", "attempt": "\(name)", "reason": "\(problem)"]
+      )
+      if reply.ending == .late { return }
+    }
+  }
+
+  /// Changes a row, and deletes it if nothing is left to do.
+  private func change(_ attempt: AttemptID, _ body: (inout Row) -> Void) {
+    let done: Row? = rows.withLock { rows in
+      guard var row = rows[attempt] else { return nil }
+      body(&row)
+      let isDone = row.isClean && row.isAcknowledged
+      rows[attempt] = isDone ? nil : row
+      return isDone ? row : nil
+    }
+    if let done { caller.files.removeAttemptFile(done.file) }
+  }
+}

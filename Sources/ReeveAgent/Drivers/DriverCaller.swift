@@ -1,0 +1,119 @@
+import Foundation
+import ReeveModel
+import ReeveNode
+
+/// Prepares calls to drivers, with the account and the variables that each gets.
+struct DriverCaller: Sendable {
+  let programs: [DriverProgram]
+  let files: DriverDirectory
+  let accounts: TaskAccounts
+  /// The time limit of all commands except `fetch` and `run`.
+  let timeout: TimeSpan
+  private let node: String
+  /// Tells the containers of this node from those of other clusters that use the same engine.
+  private let suffix: String
+  private let variables = ProcessInfo.processInfo.environment
+
+  /// The beginnings of the agent's variables that configure container tools. Others may be secrets.
+  private static let toolPrefixes = [
+    "DOCKER_", "CONTAINER", "PODMAN_", "KUBE", "APPTAINER_", "CH_", "SSL_CERT_",
+  ]
+
+  init(
+    _ programs: [DriverProgram],
+    files: DriverDirectory,
+    accounts: TaskAccounts,
+    timeout: TimeSpan,
+    node: String,
+    incarnation: UInt64
+  ) {
+    (self.programs, self.files, self.accounts, self.timeout) = (programs, files, accounts, timeout)
+    suffix = String(UInt32(truncatingIfNeeded: incarnation), radix: 16)
+    // Labels of Kubernetes have at most 63 characters.
+    self.node = "\(node.prefix(50))-\(suffix)"
+  }
+
+  func program(_ name: String) -> DriverProgram? { programs.first { $0.name == name } }
+
+  /// The name under which drivers know an attempt.
+  func name(of attempt: AttemptID) -> String { "\(attempt)-\(suffix)" }
+
+  /// Runs a command of a driver, and waits for it. `account` is the task's user. `nil`: the agent's.
+  func call(_ program: DriverProgram, _ arguments: String..., for account: Account?) -> DriverCall.DriverReply
+  {
+    do {
+      let limit = Duration.microseconds(timeout.microseconds)
+      return try prepare(program, arguments, for: account, .total(limit)).run()
+    } catch { return DriverCall.DriverReply(ending: .broke("\(error)")) }
+  }
+
+  func prepare(
+    _ program: DriverProgram,
+    _ arguments: [String],
+    for account: Account?,
+    pull: PullPolicy = .missing,
+    _ patience: DriverCall.Patience
+  ) throws(FileError) -> DriverCall {
+    DriverCall(
+      program.command + arguments,
+      environment: try environment(of: program, for: account, pull: pull),
+      as: program.usesEngine ? nil : account,
+      patience
+    )
+  }
+
+  /// The variables that all commands of a driver get. None of them comes from a job.
+  func environment(of program: DriverProgram, for account: Account?, pull: PullPolicy) throws(FileError)
+    -> [String: String]
+  {
+    let runner = program.usesEngine ? nil : account
+    let ownPrefix = "REEVE_\(String(program.name.uppercased().map { $0 == "-" || $0 == "." ? "_" : $0 }))_"
+    var all = variables.filter { name, _ in
+      if ["PATH", "LANG", "TZ"].contains(name) { return true }
+      if ["HOME", "USER", "XDG_RUNTIME_DIR"].contains(name) { return runner == nil }
+      // Users can read the variables of programs that run as them.
+      guard runner == nil || !["PASSWORD", "SECRET", "TOKEN"].contains(where: name.contains) else {
+        return false
+      }
+      return name.uppercased().hasSuffix("_PROXY")
+        || (Self.toolPrefixes + [ownPrefix]).contains(where: name.hasPrefix)
+    }
+    all["PATH"] = all["PATH"] ?? "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+    if let runner { (all["HOME"], all["USER"]) = (runner.home, runner.name) }
+    let groups = account?.groups ?? Self.ownGroups
+    let settings = [
+      "NODE": node, "CACHE": try files.cache(of: program.name, for: runner), "PULL": pull.word,
+      "UID": "\(account?.user ?? geteuid())", "GID": "\(groups[0])",
+      "GROUPS": groups.map(String.init).joined(separator: ","),
+      "HOME": account?.home ?? variables["HOME"] ?? NSHomeDirectory(),
+    ]
+    for (name, value) in settings { all["REEVE_DRIVER_\(name)"] = value }
+    return all
+  }
+
+  /// The groups of this process, the primary one first.
+  private static let ownGroups: [UInt32] = {
+    var groups = [gid_t](repeating: 0, count: Int(max(0, getgroups(0, nil))))
+    let count = Int(max(0, getgroups(Int32(groups.count), &groups)))
+    return [getegid()] + groups.prefix(count).filter { $0 != getegid() }
+  }()
+}
+
+extension DriverCall.DriverReply {
+  /// The exit code of a driver that doesn't support a command.
+  private static let notSupported: Int32 = 64
+
+  var hasSucceeded: Bool { ending == .exited(0) }
+  var isUnsupported: Bool { ending == .exited(Self.notSupported) }
+
+  /// Why the call has failed, without a final period.
+  func problem(limit: TimeSpan) -> String {
+    switch ending {
+    case .exited(let code):
+      lastLine.map { $0.hasSuffix(".") ? String($0.dropLast()) : $0 } ?? "it exited with \(code)"
+    case .late: "it didn't answer within \(Quantity.text(limit))"
+    case .stopped: "it was stopped"
+    case .broke(let reason): reason
+    }
+  }
+}

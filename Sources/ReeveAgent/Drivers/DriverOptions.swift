@@ -1,0 +1,62 @@
+import Foundation
+import ReeveCore
+package import ReeveModel
+
+/// The operator's settings for drivers and images.
+package struct DriverOptions: Sendable {
+  /// The drivers of `--driver`.
+  private var named: [DriverProgram]
+  /// The path of `reeve-driver`.
+  private var builtIn: String
+  /// A fetch fails after this time without output.
+  var fetchTimeout: TimeSpan
+  var imageLifetime: TimeSpan
+  var imageBytes: Int64
+
+  private static let siteDirectory = "/usr/lib/reeve/drivers"
+  private static let builtInNames = [
+    "docker", "podman", "apptainer", "charliecloud", "bubblewrap", "kubernetes",
+  ]
+
+  /// - Parameters:
+  ///   - programs: The names of drivers with the absolute paths of their programs.
+  ///   - builtIn: The path of `reeve-driver`.
+  ///   - fetchTimeout: The longest silence of a fetch. `nil`: five minutes.
+  ///   - imageLifetime: The time without use after which an image is removed. `nil`: the default.
+  ///   - imageBytes: The maximum size of all fetched images. `nil`: the default.
+  package init(
+    programs: [(name: String, path: String)],
+    builtIn: String,
+    fetchTimeout: TimeSpan?,
+    imageLifetime: TimeSpan?,
+    imageBytes: Int64?
+  ) {
+    named = programs.map { DriverProgram(name: $0.name, command: [$0.path], isBuiltIn: false) }
+    self.builtIn = builtIn
+    self.fetchTimeout = fetchTimeout ?? .seconds(300)
+    self.imageLifetime = imageLifetime ?? DriverSettings.defaultImageLifetime
+    self.imageBytes = imageBytes ?? DriverSettings.defaultImageBytes
+  }
+
+  /// Finds all drivers, in the order of preference: those of `--driver`, of the site, and built-in ones.
+  func discover() -> [DriverProgram] {
+    let files = (try? FileManager.default.contentsOfDirectory(atPath: Self.siteDirectory)) ?? []
+    let site = files.sorted().filter { (try? ContainerSpec.validate(driver: $0, field: "")) != nil }.map {
+      DriverProgram(name: $0, command: ["\(Self.siteDirectory)/\($0)"], isBuiltIn: false)
+    }
+    let own = Self.builtInNames.map { DriverProgram(name: $0, command: [builtIn, $0], isBuiltIn: true) }
+    var names: Set<String> = []
+    return (named + site + (access(builtIn, X_OK) == 0 ? own : [])).filter { names.insert($0.name).inserted }
+  }
+}
+
+/// The program of a driver.
+struct DriverProgram: Sendable {
+  var name: String
+  /// The words before the driver's command, such as `check`.
+  var command: [String]
+  var isBuiltIn: Bool
+
+  /// Whether the program runs as the agent instead of the task's user.
+  var usesEngine: Bool { DriverSettings.usesEngine(name) }
+}

@@ -1,0 +1,124 @@
+import Foundation
+import Logging
+import ReeveCore
+import ReeveModel
+import ReeveNode
+
+/// The drivers of a node: programs between the supervisor and the commands of tasks.
+struct NodeDrivers: Sendable {
+  let caller: DriverCaller
+  let attempts: DriverAttempts
+  let monitor: DriverMonitor
+  let images: ImageFetcher
+  let settings: DriverSettings
+
+  /// Finds the drivers, and starts to check them.
+  /// - Parameters:
+  ///   - options: The agent's options.
+  ///   - accounts: The accounts of tasks.
+  ///   - found: The attempts that the supervisor knows.
+  ///   - incarnation: The random ID of the node's directory.
+  ///   - log: The agent's log.
+  ///   - post: Posts an event to the core.
+  /// - Throws: An error of the file system.
+  init(
+    _ options: AgentOptions,
+    _ accounts: TaskAccounts,
+    _ found: SupervisorState,
+    incarnation: UInt64,
+    log: Logger,
+    post: @escaping @Sendable (AgentEvent) -> Void
+  ) throws {
+    caller = DriverCaller(
+      options.drivers.discover(),
+      files: try DriverDirectory(in: options.data),
+      accounts: accounts,
+      timeout: options.health.timeout,
+      node: options.membership.node,
+      incarnation: incarnation
+    )
+    let known = found.running.map(\.attempt) + found.ended.map(\.attempt) + found.failed.map(\.attempt)
+    attempts = try DriverAttempts(caller, known: Set(known.map { AttemptID($0) }), log: log)
+    monitor = DriverMonitor(caller, attempts, interval: options.health.interval, log: log, post: post)
+    images = ImageFetcher(caller, monitor, timeout: options.drivers.fetchTimeout, log: log, post: post)
+    settings = DriverSettings(
+      names: caller.programs.map(\.name),
+      separatesUsers: geteuid() == 0 && options.rights.runAs == nil,
+      imageLifetime: options.drivers.imageLifetime,
+      imageBytes: options.drivers.imageBytes
+    )
+    monitor.start()
+  }
+
+  func stop() {
+    monitor.stop()
+    images.flush()
+  }
+
+  /// Cleans up after an attempt on another thread, and then passes on the driver's part of the result.
+  func finish(_ attempt: AttemptID, _ use: ImageUse, then: @escaping @Sendable (DriverVerdict) -> Void) {
+    Thread.detachNewThread {
+      let report = attempts.report(of: attempt)
+      let isBuiltIn = caller.program(use.driver)?.isBuiltIn == true
+      then(
+        DriverVerdict(
+          use: use,
+          isBuiltIn: isBuiltIn,
+          report: report,
+          cleaningProblem: attempts.clean(attempt)
+        )
+      )
+    }
+  }
+}
+
+/// The facts that a driver adds to the result of an attempt.
+struct DriverVerdict: Sendable {
+  var use: ImageUse
+  /// Built-in drivers report each failure of their own. Without a report, any exit code is the command's.
+  var isBuiltIn: Bool
+  /// The line `REASON message` in `REEVE_DRIVER_ERROR`. `nil`: none.
+  var report: String?
+  /// Why `clean` has failed. `nil`: it hasn't.
+  var cleaningProblem: String?
+
+  /// The exit code with which a driver says that it has failed itself.
+  private static let ownFailure: Int32 = 125
+  /// The reasons that a driver may report. Its user can write the file, and others would give free retries.
+  private static let reportable: [FailureReason] = [
+    .imageMissing, .driverFailed, .couldNotStart, .outOfMemory, .outOfDisk, .exitUnknown, .exitCode,
+  ]
+
+  /// Replaces the exit code of the driver's program by the reason that the driver has given.
+  func explain(_ end: inout TaskEnd) {
+    guard end.reason == .exitCode || end.reason == .signal else { return }
+    let driver = "The driver \(use.driver.quoted)"
+    guard let report else {
+      guard end.status == Self.ownFailure, !isBuiltIn else { return }
+      end.reason = .driverFailed
+      end.detail = TaskEnd.Detail(
+        message: "\(driver) failed with exit code 125. Read its output with `reeve logs`."
+      )
+      return
+    }
+    let word = report.prefix { $0 != " " }
+    let named = FailureReason(code: String(word)).map { $0 == .nodeLost ? .exitUnknown : $0 }
+    let reason = named.flatMap { Self.reportable.contains($0) ? $0 : nil }
+    let text = reason == nil ? report : String(report.dropFirst(word.count + 1))
+    if reason != .exitCode { end.reason = reason ?? .driverFailed }
+    guard !text.isEmpty else { return }
+    end.detail = TaskEnd.Detail(message: "\(driver) reports: \(text)\(text.hasSuffix(".") ? "" : ".")")
+  }
+
+  /// Adds the image, and a note if something may be left.
+  func complete(_ end: inout TaskEnd) {
+    var detail = end.detail ?? TaskEnd.Detail()
+    detail.image = use
+    if let cleaningProblem {
+      detail.message +=
+        "\(detail.message.isEmpty ? "" : " ")The driver \(use.driver.quoted) couldn't clean up: "
+        + "\(cleaningProblem). The agent tries again after each health check."
+    }
+    end.detail = detail
+  }
+}

@@ -1,0 +1,148 @@
+import Foundation
+import ReeveCore
+import ReeveModel
+import ReeveNode
+import ReeveRuntime
+
+// Handles the events of the supervisor, on its reader's thread.
+extension ProcessExecutor {
+  func handle(_ events: [SupervisorEvent]) {
+    // The events are posted together, so that the core needs only one turn.
+    var found: [AgentEvent] = []
+    var isGone = false
+    for event in events {
+      switch event {
+      case .started(let attempt, let pid, let micros):
+        live.started(AttemptID(attempt), pid)
+        found.append(.started(AttemptID(attempt), WallTime(microseconds: Int64(clamping: micros))))
+      case .ended(let process): if let end = ended(process) { found.append(.ended(end)) }
+      case .failed(let failure): if let end = failed(failure) { found.append(.ended(end)) }
+      case .measured(let uses):
+        live.uses.note(uses)
+        for use in uses where live.running[AttemptID(use.attempt)]?.memoryMax != nil {
+          found.append(.usesMemory(AttemptID(use.attempt), Int64(clamping: use.memoryBytes)))
+        }
+      case .answered(let isShuttingDown): live.supervision.answered(isShuttingDown: isShuttingDown)
+      case .disconnected: isGone = true
+      }
+    }
+    post(found)
+    if isGone { live.supervision.disconnected() }
+  }
+
+  /// - Returns: `nil` if the result is reported later.
+  private func ended(_ process: ProcessEnd) -> TaskEnd? {
+    let attempt = AttemptID(process.attempt)
+    let tag = live.running.remove(attempt)
+    live.supervision.ended(attempt)
+    live.inputs.ended(attempt)
+    live.desk.ended(attempt)
+    guard let tag = tag ?? AttemptMetadata(bytes: process.tag) else { return nil }
+    guard tag.hasFiles || tag.outputFiles != .none || tag.image != nil else { return end(of: process, tag) }
+    // Reading the outputs may take long, and other attempts end meanwhile.
+    let queue = tag.checkpoint == nil ? data.queue : live.checkpoints.stopped(attempt, tag)
+    if let use = tag.image {
+      // A container may still write to the sandbox until its driver has removed it.
+      drivers.finish(attempt, use) { [self] verdict in
+        queue.async { [self] in post([.ended(end(of: process, tag, verdict))]) }
+      }
+    } else {
+      queue.async { [self] in post([.ended(end(of: process, tag))]) }
+    }
+    return nil
+  }
+
+  private func end(of process: ProcessEnd, _ tag: AttemptMetadata, _ verdict: DriverVerdict? = nil) -> TaskEnd
+  {
+    let attempt = AttemptID(process.attempt)
+    var end = TaskEnd(process, tag: tag)
+    verdict?.explain(&end)
+    if end.reason == .driverFailed, let verdict { drivers.monitor.checkSoon(verdict.use.driver) }
+    if tag.hasData {
+      let problem = data.collect(
+        attempt,
+        in: sandboxes.workDirectory(of: attempt, name: tag.name),
+        publishing: end.reason == .none
+      )
+      if let problem { (end.reason, end.detail) = (.dataMissing, TaskEnd.Detail(message: problem)) }
+    }
+    if let rule = tag.checkpoint { keepState(of: process, tag, rule, &end) }
+    if end.reason != .none {
+      let hasOutput = process.stdoutBytes + process.stderrBytes > 0 || tag.outputFiles != .none
+      let tails = hasOutput ? sandboxes.tails(of: attempt, tag) : ([], [])
+      let message = end.detail?.message ?? ""
+      end.detail = TaskEnd.Detail(message: message, stdoutTail: tails.0, stderrTail: tails.1)
+    } else if let outputs = data.outputs[attempt] {
+      end.detail = TaskEnd.Detail(outputs: outputs)
+    }
+    if tag.hasData { UploadMark.removeUploads(from: sandboxes.workDirectory(of: attempt, name: tag.name)) }
+    // The supervisor doesn't notice files that were written next to a linked input, so the directory counts
+    // as changed.
+    var changes = tag.hasFiles ? process.changes.union(.work) : process.changes
+    if let verdict {
+      verdict.complete(&end)
+      // A container that has outlived its driver may have written more, or may still have the sandbox.
+      if end.reason != .none || verdict.cleaningProblem != nil { changes = .all }
+    }
+    sandboxes.giveBack(attempt, changes, name: tag.name, hasFailed: end.reason != .none)
+    return end
+  }
+
+  /// Saves the state from which the next attempt can continue.
+  private func keepState(
+    of process: ProcessEnd,
+    _ tag: AttemptMetadata,
+    _ rule: CheckpointRule,
+    _ end: inout TaskEnd
+  ) {
+    let attempt = AttemptID(process.attempt)
+    guard end.reason != .none else { return live.checkpoints.succeeded(attempt) }
+    // A program that exits after SIGTERM has written its state. A killed one may have left it incomplete.
+    if case .code = process.exit, process.hasSavedItself(by: end.reason) {
+      save(attempt, tag, rule)
+    }
+    guard let saved = live.checkpoints[attempt]?.saved else { return }
+    let tenths = max(0, end.ended.microseconds - saved.microseconds) / 100_000
+    let words = "A checkpoint from \(Quantity.text(.milliseconds(tenths * 100))) before the end is saved."
+    end.detail = TaskEnd.Detail(
+      message: [end.detail?.message, words].compactMap(\.self).joined(separator: " ")
+    )
+  }
+
+  /// - Returns: `nil` if the result is reported later.
+  private func failed(_ failure: ProcessFailure) -> TaskEnd? {
+    let attempt = AttemptID(failure.attempt)
+    let tag = live.running.remove(attempt)
+    live.inputs.ended(attempt)
+    guard let tag = tag ?? AttemptMetadata(bytes: failure.tag) else { return nil }
+    guard tag.hasData else { return end(of: failure, tag) }
+    // Deleting uploaded files may take long, and other attempts end meanwhile.
+    data.queue.async { [self] in post([.ended(end(of: failure, tag))]) }
+    return nil
+  }
+
+  private func end(of failure: ProcessFailure, _ tag: AttemptMetadata) -> TaskEnd {
+    let attempt = AttemptID(failure.attempt)
+    if tag.image != nil { drivers.attempts.discard(attempt) }
+    if tag.hasData {
+      let work = sandboxes.workDirectory(of: attempt, name: tag.name)
+      _ = data.collect(attempt, in: work, publishing: false)
+      UploadMark.removeUploads(from: work)
+    }
+    // Files for output are made before the program starts.
+    let hasChanged = tag.hasFiles || tag.outputFiles != .none
+    sandboxes.giveBack(attempt, hasChanged ? .work : [], name: tag.name, hasFailed: true)
+    return TaskEnd(failure, tag: tag)
+  }
+}
+
+extension ProcessEnd {
+  /// Whether the process was told to stop, and could save a state for the next attempt.
+  fileprivate func hasSavedItself(by reason: FailureReason) -> Bool {
+    switch self.reason {
+    case Self.shutdown: true
+    case Self.outOfMemory, Self.machineFull, Self.unknown: false
+    default: reason.leavesUnfinished
+    }
+  }
+}

@@ -1,0 +1,170 @@
+import ReeveModel
+
+/// The images of a node, the users that may run them, and the choice of those to remove.
+struct ImageCache: Sendable {
+  private var rows: [ImageKey: Row] = [:]
+  /// The images of attempts, including some that have ended.
+  private var pins: [AttemptID: ImageUse] = [:]
+  private var isUnstored = false
+  private(set) var isUnreported = false
+
+  private struct Row: Sendable {
+    var image: CachedImage
+    /// The job for which the driver last confirmed the image. `nil`: the next task needs a fetch.
+    var confirmedFor: JobID?
+    /// The time of use that the disk and the rack know.
+    var publishedUse: WallTime
+    /// The earliest time for the next removal, after one has failed.
+    var keptUntil: Instant?
+  }
+
+  /// The precision of the time of use on disk and in the rack. Otherwise each task would cause a write.
+  private static let usePrecision = TimeSpan.seconds(60)
+  /// A removal usually fails because a container outside Reeve uses the image, and that takes a while.
+  private static let removalDelay = TimeSpan.seconds(600)
+
+  init(_ images: [CachedImage] = []) {
+    for image in images { rows[image.key] = Row(image: image, publishedUse: image.lastUsed) }
+  }
+
+  func has(_ key: ImageKey) -> Bool { rows[key] != nil }
+
+  /// The image if a task can use it without a fetch.
+  ///
+  /// An image that Reeve hasn't fetched is looked up again for each job, because users may rebuild it.
+  func ready(_ key: ImageKey, for user: String, job: JobID) -> ImageUse? {
+    guard let row = rows[key], let confirmed = row.confirmedFor, row.image.isFetched || confirmed == job,
+      row.image.users.contains(user)
+    else { return nil }
+    return row.image.use
+  }
+
+  /// Whether Reeve has pulled an image into a shared engine, but never with the logins of this user.
+  ///
+  /// Digests are compared, because an engine has several names for each image.
+  func isClosed(_ use: ImageUse, to user: String) -> Bool {
+    guard DriverSettings.usesEngine(use.driver) else { return false }
+    let same = rows.values.map(\.image).filter { $0.use == use }
+    return same.contains(where: \.isFetched) && !same.contains { $0.users.contains(user) }
+  }
+
+  mutating func add(_ found: FetchedImage, as key: ImageKey, for user: String, job: JobID, at now: WallTime) {
+    var image = CachedImage(
+      key: key,
+      digest: found.digest,
+      bytes: found.bytes,
+      lastUsed: now,
+      isFetched: found.isNew,
+      users: [user]
+    )
+    if let old = rows[key]?.image, old.digest == found.digest {
+      image.isFetched = old.isFetched || found.isNew
+      image.users = old.users.contains(user) ? old.users : old.users + [user]
+      if found.bytes == 0 { image.bytes = old.bytes }
+    } else if var old = rows[key]?.image, old.isFetched, DriverSettings.usesEngine(key.driver) {
+      // The engine keeps the replaced version without a name.
+      old.key.name = old.digest
+      if !old.digest.isEmpty { rows[old.key] = Row(image: old, publishedUse: old.lastUsed) }
+    }
+    var before = rows[key]
+    before?.image.lastUsed = now
+    rows[key] = Row(image: image, confirmedFor: job, publishedUse: before?.publishedUse ?? now)
+    if before?.image != image { noteChange() }
+  }
+
+  /// Keeps an image for an attempt until its end.
+  mutating func pin(_ use: ImageUse, for attempt: AttemptID) { pins[attempt] = use }
+
+  mutating func touch(_ key: ImageKey, at now: WallTime) {
+    guard let published = rows[key]?.publishedUse else { return }
+    rows[key]?.image.lastUsed = now
+    guard abs(now.microseconds - published.microseconds) >= Self.usePrecision.microseconds else { return }
+    rows[key]?.publishedUse = now
+    noteChange()
+  }
+
+  /// Lets the next task fetch an image again, because it may have been removed by hand.
+  mutating func distrust(_ use: ImageUse) {
+    for (key, row) in rows where row.image.use == use { rows[key]?.confirmedFor = nil }
+  }
+
+  /// Counts the images of attempts as used, and forgets the attempts that have ended.
+  mutating func refreshPins(at now: WallTime, isHeld: (AttemptID) -> Bool) {
+    let used = Set(pins.values)
+    for (key, row) in rows where used.contains(row.image.use) { touch(key, at: now) }
+    pins = pins.filter { isHeld($0.key) }
+  }
+
+  /// Chooses the images to remove, the least recently used first. Images that Reeve hasn't fetched only leave
+  /// the table.
+  /// - Parameters:
+  ///   - settings: the limits.
+  ///   - isDiskFull: whether all unused images must go.
+  ///   - now: the time.
+  ///   - isRemovable: whether the driver of an image works, and has no other call for it.
+  /// - Returns: the images that their drivers must remove.
+  mutating func takeRemovals(
+    _ settings: DriverSettings,
+    isDiskFull: Bool,
+    at now: Now,
+    isRemovable: (ImageKey) -> Bool
+  ) -> [ImageKey] {
+    let used = Set(pins.values)
+    let sorted = rows.values.sorted { ($0.image.lastUsed, $0.image.key) < ($1.image.lastUsed, $1.image.key) }
+    let fetched = sorted.map(\.image).filter(\.isFetched)
+    var (bytes, count) = (fetched.reduce(0.0) { $0 + Double($1.bytes) }, rows.count)
+    var removals: [ImageKey] = []
+    for row in sorted where !used.contains(row.image.use) && row.keptUntil.map({ $0 <= now.boot }) ?? true {
+      let image = row.image
+      let isOld = now.wall.microseconds - image.lastUsed.microseconds >= settings.imageLifetime.microseconds
+      // The newest image stays. Otherwise each task would fetch an image that exceeds the limit by itself.
+      let lacksRoom = isDiskFull || bytes > Double(settings.imageBytes) && image.key != fetched.last?.key
+      guard isOld || count > Limits.nodeImages || image.isFetched && lacksRoom else { continue }
+      if image.isFetched {
+        guard isRemovable(image.key) else { continue }
+        rows[image.key]?.confirmedFor = nil
+        bytes -= Double(image.bytes)
+        removals.append(image.key)
+      } else {
+        drop(image.key)
+      }
+      count -= 1
+    }
+    return removals
+  }
+
+  mutating func drop(_ key: ImageKey) {
+    if rows.removeValue(forKey: key) != nil { noteChange() }
+  }
+
+  mutating func delayRemoval(of key: ImageKey, at now: Instant) {
+    rows[key]?.keptUntil = now + Self.removalDelay
+  }
+
+  private mutating func noteChange() { (isUnstored, isUnreported) = (true, true) }
+
+  mutating func beginSession() { isUnreported = !rows.isEmpty }
+
+  /// All images, sorted, if they have changed since the last call.
+  mutating func takeUnstored() -> [CachedImage]? {
+    guard isUnstored else { return nil }
+    isUnstored = false
+    return rows.values.map(\.image).sorted { $0.key < $1.key }
+  }
+
+  /// The images for the rack, if they have changed. Without a digest, a driver keeps nothing on the node.
+  mutating func takeReport() -> [NodeImage]? {
+    guard isUnreported else { return nil }
+    isUnreported = false
+    let images = rows.values.map(\.image).filter { !$0.digest.isEmpty }.sorted { $0.key < $1.key }
+    return images.prefix(Limits.nodeImages).map {
+      NodeImage(
+        name: $0.key.name,
+        driver: $0.key.driver,
+        digest: $0.digest,
+        bytes: $0.bytes,
+        lastUsed: $0.lastUsed
+      )
+    }
+  }
+}
