@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "engine_api.h"
+#include "engine_libpod.h"
 #include "failure.h"
 #include "settings.h"
 
@@ -50,6 +51,10 @@ static noreturn void fail_to_start(const struct engine_answer *answer) {
 
 bool engine_start_container(const char *attempt, json_t *specification) {
   struct engine_request create = {"POST", formatted("/containers/create?name=%s", name_of(attempt)), .body = specification};
+  if (engine->is_podman) {
+    create.path = LIBPOD_CREATE_PATH;
+    create.body = engine_libpod_specification(name_of(attempt), specification);
+  }
   struct engine_answer answer = engine_call(create);
   // Podman reports a name in use with the status 500.
   if (answer.has_error && remove_container(attempt)) answer = engine_call(create);

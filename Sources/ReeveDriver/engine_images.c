@@ -102,7 +102,8 @@ static bool has_digest(const json_t *description, const char *digest) {
     const char *at = json_is_string(entry) ? strchr(json_string_value(entry), '@') : NULL;
     if (at != NULL && strcmp(at + 1, digest) == 0) return true;
   }
-  return strcmp(engine_text(description, "Id"), digest) == 0;
+  // Podman has no `RepoDigests` for an image without a tag.
+  return strcmp(engine_text(description, "Digest"), digest) == 0 || strcmp(engine_text(description, "Id"), digest) == 0;
 }
 
 /// The ID of the image with a digest. NULL: it is gone, or a tag still names it.

@@ -31,11 +31,6 @@ static void append(json_t *object, const char *key, json_t *value) {
 }
 
 static void add_mount(json_t *host, const char *source, const char *target, bool is_read_only) {
-  // Podman splits the fields of `Mounts` at commas. `Binds` allow no colons.
-  if (engine->is_podman && (strchr(source, ',') != NULL || strchr(target, ',') != NULL)) {
-    append(host, "Binds", json_sprintf("%s:%s:%s", source, target, is_read_only ? "ro" : "rw"));
-    return;
-  }
   append(host, "Mounts", json_pack("{ss ss ss sb}", "Type", "bind", "Source", source, "Target", target, "ReadOnly", is_read_only));
 }
 
@@ -94,12 +89,6 @@ static void add_gpus(json_t *container, json_t *host) {
   // CUDA images ask NVIDIA's runtime for all GPUs with this variable.
   append(container, "Env", json_sprintf("NVIDIA_VISIBLE_DEVICES=%s", gpus.count == 0 ? "void" : setting("GPUS")));
   if (gpus.count == 0) return;
-  if (engine->is_podman) {
-    for (size_t i = 0; i < gpus.count; i++) {
-      append(host, "Devices", json_pack("{ss}", "PathOnHost", formatted("nvidia.com/gpu=%s", gpus.items[i])));
-    }
-    return;
-  }
   json_t *request = json_pack("{s[[s]]}", "Capabilities", "gpu");
   for (size_t i = 0; i < gpus.count; i++) append(request, "DeviceIDs", json_string(gpus.items[i]));
   append(host, "DeviceRequests", request);
