@@ -1,0 +1,283 @@
+"""Tests that only concern Docker and Podman, whose driver runs as root. `run --engine` starts this program."""
+
+import base64
+import json
+import os
+import signal
+import subprocess
+import unittest
+from pathlib import Path
+
+import images
+import machine
+from machine import BASE, DRIVER, GID, HOME, TEAM, UID, wait_for
+
+# `docker-registry` accepts only bcrypt. This is the password below, whose Base64 has the special digits.
+PASSWORD = "s3:c>>>???t"
+PASSWORD_FILE = "ada:$2y$04$qWY4ehXQk4HbkbLYla6YMuARG2lCvr/KXv77ASQQQaB4k4iJDUFPS"
+SECURED = "localhost:5000"
+
+
+def setUpModule():
+    global public, private, root, image, daemon
+    machine.prepare()
+    public, private = machine.start_registries()
+    with open("/etc/containers/registries.conf", "a") as file:
+        file.write(f'[[registry]]\nlocation = "{SECURED}"\ninsecure = true\n')
+    root = images.make_busybox(BASE / "busybox")
+    image, _ = public.push("busybox", root)
+    imitate_gpus()
+    daemon = machine.Daemon()
+
+
+def imitate_gpus():
+    """Stands in for the NVIDIA Container Toolkit: a hook that Docker calls, and devices that Podman looks up."""
+    hook = BASE / "hooks/nvidia-container-runtime-hook"
+    hook.parent.mkdir()
+    hook.write_text("#!/bin/sh\n")
+    hook.chmod(0o755)
+    os.environ["PATH"] += f":{hook.parent}"
+    devices = [{"name": str(index), "containerEdits": {"env": [f"HAS_GPU_{index}=yes"]}} for index in range(4)]
+    Path("/etc/cdi").mkdir(exist_ok=True)
+    Path("/etc/cdi/nvidia.json").write_text(json.dumps({"cdiVersion": "0.5.0", "kind": "nvidia.com/gpu", "devices": devices}))
+
+
+class EngineTest(unittest.TestCase):
+    """Calls the driver as an agent of root does for the user. After each test, `clean` must leave nothing."""
+
+    def setUp(self):
+        self.attempt = self.id().split(".test_")[1].replace("_", "-")
+        self.work = self.directory(BASE / "work" / self.attempt, UID)
+        self.report = BASE / "work" / f"{self.attempt}.error"
+
+    def tearDown(self):
+        self.output(self.start("clean", self.attempt))
+        self.assertEqual(daemon.containers(), [])
+        self.assertEqual(list(BASE.glob("cache/*/*")), [])
+        self.assertNotIn(str(self.work), Path("/proc/mounts").read_text())
+
+    def directory(self, path, owner, mode=0o755):
+        path.mkdir(parents=True)
+        os.chown(path, owner, owner)
+        path.chmod(mode)
+        return path
+
+    def start(self, *words, mounts=(), variables={}, account={}, **changes):
+        lines = "\n".join(f"{source}\t{target}\trw" for source, target in [(self.work, self.work), *mounts])
+        settings = {"NODE": "n1", "CACHE": BASE / "cache", "ATTEMPT": self.attempt, "ERROR": self.report, "HOME": HOME}
+        settings.update(UID=UID, GID=GID, GROUPS=f"{GID},{TEAM}", DIRECTORY=self.work, MOUNTS=lines)
+        settings.update({f"SET_{name}": value for name, value in variables.items()}, VARIABLES=" ".join(variables))
+        environment = {f"REEVE_DRIVER_{name}": str(value) for name, value in {**settings, **changes}.items()}
+        self.report.write_text("")
+        self.report.chmod(0o666)
+        streams = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True}
+        return subprocess.Popen([BASE / "bin/reeve-driver", DRIVER, *words], env=environment, **streams, **account)
+
+    def shell(self, script, using=None, **settings):
+        return self.start("run", using or image, "sh", "-c", script, **settings)
+
+    def started(self, **settings):
+        """Returns a task whose command runs until its input ends."""
+        task = self.shell("echo started; cat", **settings)
+        if task.stdout.readline() != "started\n":
+            self.fail(self.finish(task))
+        return task
+
+    def finish(self, process):
+        output, errors = process.communicate(timeout=machine.PATIENCE_SECONDS)
+        return process.returncode, output, errors
+
+    def output(self, process):
+        code, output, errors = self.finish(process)
+        self.assertEqual(code, 0, output + errors)
+        return output
+
+    def expect_failure(self, process, reason, *parts):
+        code, output, errors = self.finish(process)
+        self.assertEqual(code, 125, output + errors)
+        self.assertEqual(self.report.read_text(), f"{reason} {errors}")
+        for part in parts:
+            self.assertIn(part, errors)
+
+    def variant(self, name, change):
+        """Offers an image with changed files."""
+        copy = images.make_busybox(BASE / name)
+        change(copy)
+        return public.push(name, copy)[0]
+
+
+class HostileUsers(EngineTest):
+    def test_links_into_closed_directories(self):
+        closed = self.directory(self.work / "closed", 0, 0o700)
+        inner = self.directory(closed / "inner", 0)
+        (self.work / "link").symlink_to(inner)
+        for source in [self.work / "link", "/proc/self/cwd"]:
+            task = self.shell("true", mounts=[(source, "/data")], account={"cwd": inner})
+            self.expect_failure(task, "could-not-start", f"cannot mount {source}")
+
+    def test_source_swapped_after_its_check(self):
+        (self.directory(self.work / "source", UID) / "own").touch()
+        (self.directory(self.directory(self.work / "closed", 0, 0o700) / "inner", 0) / "secret").touch()
+        daemon.process.send_signal(signal.SIGSTOP)
+        try:
+            task = self.shell("ls /data", mounts=[(self.work / "source", "/data")])
+            # The driver connects to the engine after it has opened the sources.
+            files = Path(f"/proc/{task.pid}/fd")
+            wait_for("the request", lambda: any(map(Path.is_socket, files.iterdir())))
+            (self.work / "source").rename(self.work / "moved")
+            (self.work / "source").symlink_to(self.work / "closed/inner")
+        finally:
+            daemon.process.send_signal(signal.SIGCONT)
+        self.assertEqual(self.output(task), "own\n")
+
+    def test_no_mount_point_in_a_directory_of_root(self):
+        foreign = self.directory(self.work / "foreign", 0)
+        linked = self.variant("linked", lambda files: (files / "link").symlink_to("/data"))
+        for target in ["/data/nologin", "/link/nologin"]:
+            task = self.shell("true", using=linked, mounts=[(foreign, "/data"), (self.work, target)])
+            self.expect_failure(task, "could-not-start", f"at {target}: Permission denied")
+        self.assertEqual(list(foreign.iterdir()), [])
+
+    def test_inner_mount_stays_in_the_container(self):
+        shared = self.directory(self.work / "shared", UID)
+        machine.call("mount", "-t", "tmpfs", "--make-shared", "tmpfs", shared)
+        try:
+            task = self.started(mounts=[(shared, "/data"), (self.work, "/data/inner")])
+            self.assertNotIn(f"{shared}/inner", Path("/proc/mounts").read_text())
+            self.assertEqual((shared / "inner").stat().st_uid, UID)
+            self.output(task)
+        finally:
+            machine.call("umount", "--recursive", shared)
+
+    def test_image_with_a_numeric_group_name(self):
+        hostile = self.variant("groups", lambda files: (files / "etc/group").write_text(f"{TEAM}:x:0:\n"))
+        code, output, errors = self.finish(self.shell("id -G", using=hostile))
+        # Newer engines ignore such names.
+        self.assertTrue(output == f"{GID} {TEAM}\n" or (code == 125 and "/etc/group" in errors), output + errors)
+
+    def test_passwords_of_another_user(self):
+        secret = self.directory(self.work / "closed", 0, 0o700) / "config.json"
+        secret.write_text(json.dumps({"auths": {private.address: {"auth": private.login}}}))
+        (self.directory(self.work / ".docker", UID) / "config.json").symlink_to(secret)
+        name, _ = private.push("of-root", root)
+        self.expect_failure(self.start("fetch", name, HOME=self.work), "image-missing", "docker login")
+        self.output(self.start("fetch", name, HOME=self.work, UID=0))
+
+    def test_name_that_changes_the_request(self):
+        for name in ["a/../../containers/x", "a?force=1", "a HTTP/1.1\r\n", "/srv/image"]:
+            self.expect_failure(self.start("remove", name), "image-missing", "invalid image")
+
+
+class Containers(EngineTest):
+    def test_signal_differs_from_exit_code(self):
+        self.assertEqual(self.finish(self.shell("exit 137"))[0], 137)
+        self.assertEqual(self.finish(self.shell("kill -KILL $$"))[0], -signal.SIGKILL)
+
+    def test_labels_and_no_secrets(self):
+        task = self.started(variables={"TOKEN": "very-secret"})
+        self.assertEqual(self.output(self.start("list")), f"{self.attempt}\n")
+        self.assertEqual(self.output(self.start("list", NODE="n2")), "")
+        self.output(self.start("clean", self.attempt, NODE="n2"))
+        description = images.output_of(DRIVER, "inspect", daemon.containers()[0][0].strip("/"))
+        self.assertIn(self.attempt, description)
+        self.assertNotIn("very-secret", description)
+        self.output(task)
+
+    def test_container_of_the_same_attempt_is_replaced(self):
+        first = self.started()
+        self.assertEqual(self.output(self.shell("echo second")), "second\n")
+        self.expect_failure(first, "driver-failed", "killed from outside")
+
+    def test_start_while_the_engine_is_down(self):
+        daemon.kill()
+        try:
+            self.expect_failure(self.start("check"), "driver-failed", f"{DRIVER} is not running")
+        finally:
+            task = self.shell("echo ran")
+            daemon.start()
+        self.assertEqual(self.output(task), "ran\n")
+
+    def test_end_while_the_engine_is_down(self):
+        task = self.started()
+        daemon.kill()
+        try:
+            task.terminate()
+            # Its input must stay open until then.
+            task.wait(machine.PATIENCE_SECONDS)
+            self.assertEqual(self.finish(task)[0], -signal.SIGTERM)
+        finally:
+            daemon.start()
+
+    def test_missing_directory(self):
+        self.expect_failure(self.shell("true", DIRECTORY=self.work / "missing"), "could-not-start", "cannot enter")
+        self.assertFalse((self.work / "missing").exists())
+
+    def test_agent_without_root(self):
+        # The engine then mounts the files and limits the memory.
+        os.chmod(daemon.socket, 0o666)
+        self.addCleanup(os.chmod, daemon.socket, 0o660)
+        settings = {"account": machine.AS_USER, "CACHE": self.work / "cache", "MEMORY": 64 << 20}
+        odd = self.directory(self.work / "a, b", UID)
+        self.assertEqual(self.output(self.shell("id -G; touch /data/made", mounts=[(odd, "/data")], **settings)), f"{GID} {TEAM}\n")
+        self.assertEqual((odd / "made").stat().st_uid, UID)
+        if not any(Path("/sys/fs/cgroup", name).exists() for name in ["memory", "memory.stat"]):
+            self.skipTest("this machine can't limit memory")
+        self.finish(self.shell("dd if=/dev/zero of=/dev/null bs=300M count=1", **settings))
+        self.assertRegex(self.report.read_text(), "^out-of-memory ")
+
+    def test_gpus(self):
+        script = "env | grep -E 'GPU|VISIBLE' | sort"
+        self.assertEqual(self.output(self.shell(script)), "NVIDIA_VISIBLE_DEVICES=void\n")
+        output = self.output(self.shell(script, GPUS="1,3", variables={"CUDA_VISIBLE_DEVICES": "1,3"}))
+        devices = "HAS_GPU_1=yes\nHAS_GPU_3=yes\n" * (DRIVER == "podman")
+        self.assertEqual(output, f"CUDA_VISIBLE_DEVICES=0,1\n{devices}NVIDIA_VISIBLE_DEVICES=1,3\n")
+
+
+class Registries(EngineTest):
+    def test_moved_tag(self):
+        name, old = public.push("moving", root, Cmd=["echo", "old"])
+        self.assertRegex(self.output(self.start("fetch", name)), rf"{old} \d+ new\n$")
+        self.assertRegex(self.output(self.start("fetch", name, PULL="always")), rf"{old} \d+\n$")
+        _, new = public.push("moving", root, Cmd=["echo", "new"])
+        self.assertRegex(self.output(self.start("fetch", name, PULL="always")), rf"{new} \d+ new\n$")
+        self.assertEqual(self.output(self.start("run", name, DIGEST=old)), "old\n")
+        self.output(self.start("clean", self.attempt))
+        for digest in [old, new]:
+            self.output(self.start("remove", digest))
+        self.expect_failure(self.start("run", name, DIGEST=old), "image-missing", "was replaced")
+        self.assertEqual(self.output(self.start("run", name, DIGEST=new, PULL="never")), "new\n")
+        self.output(self.start("clean", self.attempt))
+        self.output(self.start("remove", name))
+        self.expect_failure(self.start("fetch", name, PULL="never"), "image-missing", "pull policy")
+
+    def test_real_registry_with_a_password(self):
+        (self.work / "passwords").write_text(f"{PASSWORD_FILE}\n")
+        configuration = {"version": "0.1", "http": {"addr": SECURED}, "storage": {"inmemory": {}}}
+        configuration["auth"] = {"htpasswd": {"realm": "tests", "path": str(self.work / "passwords")}}
+        (self.work / "registry.yaml").write_text(json.dumps(configuration))
+        quiet = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
+        registry = subprocess.Popen(["docker-registry", "serve", self.work / "registry.yaml"], **quiet)
+        self.addCleanup(registry.wait)
+        self.addCleanup(registry.kill)
+        name = f"{SECURED}/team/tool"
+        copy = ["skopeo", "copy", "--dest-creds", f"ada:{PASSWORD}", f"docker://{image}", f"docker://{name}"]
+        wait_for("the upload", lambda: subprocess.run(copy, **quiet).returncode == 0)
+
+        file = self.directory(self.work / ".docker", UID) / "config.json"
+        self.expect_failure(self.start("fetch", name, HOME=self.work), "image-missing", f"docker login {SECURED}")
+        for text, part in [("{", "invalid file"), ('{"credsStore": "pass"}', "credential helpers")]:
+            file.write_text(text)
+            self.expect_failure(self.start("fetch", name, HOME=self.work), "image-missing", part)
+
+        def fetch(password):
+            login = base64.b64encode(f"ada:{password}".encode()).decode()
+            file.write_text(json.dumps({"auths": {f"https://{SECURED}/v2/": {"auth": login}}}))
+            return self.start("fetch", name, HOME=self.work, PULL="always")
+
+        digest = self.output(fetch(PASSWORD)).splitlines()[-1].split()[0]
+        self.assertEqual(self.output(self.shell("echo pinned", using=f"{name}@{digest}", HOME=self.work)), "pinned\n")
+        self.expect_failure(fetch("wrong"), "image-missing", "check the password")
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2, failfast=True)
