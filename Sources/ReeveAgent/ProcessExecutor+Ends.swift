@@ -38,22 +38,30 @@ extension ProcessExecutor {
     live.inputs.ended(attempt)
     live.desk.ended(attempt)
     guard let tag = tag ?? AttemptMetadata(bytes: process.tag) else { return nil }
-    guard tag.hasFiles || tag.outputFiles != .none || tag.image != nil else { return end(of: process, tag) }
+    let verdict = tag.image.map { drivers.verdict(on: attempt, $0) }
+    // Ends from before the agent's start don't wait for the driver, because the registration must have them.
+    let waitsForDriver = verdict != nil && drivers.attempts.isActive(attempt)
+    guard tag.hasFiles || tag.outputFiles != .none || waitsForDriver else {
+      return end(of: process, tag, verdict)
+    }
     // Reading the outputs may take long, and other attempts end meanwhile.
     let queue = tag.checkpoint == nil ? data.queue : live.checkpoints.stopped(attempt, tag)
-    if let use = tag.image {
-      // A container may still write to the sandbox until its driver has removed it.
-      drivers.finish(attempt, use) { [self] verdict in
-        queue.async { [self] in post([.ended(end(of: process, tag, verdict))]) }
-      }
-    } else {
-      queue.async { [self] in post([.ended(end(of: process, tag))]) }
+    guard waitsForDriver else {
+      queue.async { [self] in post([.ended(end(of: process, tag, verdict))]) }
+      return nil
+    }
+    // A container may still write to the sandbox until its driver has removed it.
+    Thread.detachNewThread { [self] in
+      let problem = drivers.attempts.clean(attempt)
+      var verdict = verdict
+      verdict?.cleaningProblem = problem
+      verdict?.isClean = problem == nil
+      queue.async { [self, verdict] in post([.ended(end(of: process, tag, verdict))]) }
     }
     return nil
   }
 
-  private func end(of process: ProcessEnd, _ tag: AttemptMetadata, _ verdict: DriverVerdict? = nil) -> TaskEnd
-  {
+  private func end(of process: ProcessEnd, _ tag: AttemptMetadata, _ verdict: DriverVerdict?) -> TaskEnd {
     let attempt = AttemptID(process.attempt)
     var end = TaskEnd(process, tag: tag)
     verdict?.explain(&end)
@@ -82,7 +90,7 @@ extension ProcessExecutor {
     if let verdict {
       verdict.complete(&end)
       // A container that has outlived its driver may have written more, or may still have the sandbox.
-      if end.reason != .none || verdict.cleaningProblem != nil { changes = .all }
+      if end.reason != .none || !verdict.isClean { changes = .all }
     }
     sandboxes.giveBack(attempt, changes, name: tag.name, hasFailed: end.reason != .none)
     return end

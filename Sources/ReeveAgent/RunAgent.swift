@@ -48,41 +48,16 @@ package func machineLimits(data: String) throws -> Resources {
     executable: options.supervisor,
     onEvents: { early.handle($0) }
   )
-  let accounts = try options.rights.accounts(in: options.data, with: found.controls)
   let loop = CoreLoop<AgentCore>(clock: clock)
   let post: @Sendable (AgentEvent) -> Void = { loop.post($0) }
-  let life = try countStart(options.data + "/incarnation")
-  let drivers = try NodeDrivers(options, accounts, found, incarnation: life.incarnation, log: log, post: post)
+  let opened = try OpenedNode(options, supervisor, found, log: log, post: post)
+  let (store, sandboxes, live, drivers) = (opened.data.store, opened.sandboxes, opened.live, opened.drivers)
+  drivers.monitor.start()
   defer { drivers.stop() }
-  let archive = try AttemptArchive(directory: options.data) { WallTime(Date()) }
-  let recovered = Recovered(found, archive, missingLimits: options.missingLimits(found, log))
-  let store = try DataStore(directory: options.data)
-  let shared = try SharedData(options.shares, store: store)
-  let sandboxes = try Sandboxes(
-    directory: options.data,
-    archive: archive,
-    accounts: accounts,
-    running: recovered.slots,
-    log: log
-  )
-  let fence = try FencingRecord(directory: options.data)
-  let data = try TaskData(store, of: options, recovered, found, log: log, post: post)
-  let supervision = SupervisorWatch(supervisor, found, log: log, post: post)
-  let inputs = try TaskInputs(supervisor, found, in: options.data)
-  let live = try RunningTasks(
-    recovered.tags,
-    options,
-    supervisor,
-    supervision,
-    data,
-    sandboxes,
-    inputs,
-    fence: fence,
-    log: log,
-    post: post
-  )
-  let processes = ProcessExecutor(supervisor, options, sandboxes, data, live, drivers, log) { loop.post($0) }
-  let runtime = AgentRuntime(options.membership, tasks: processes, fence: fence, log: log, post: post)
+  let processes = ProcessExecutor(supervisor, options, sandboxes, opened.data, live, drivers, log) {
+    loop.post($0)
+  }
+  let runtime = AgentRuntime(options.membership, tasks: processes, fence: opened.fence, log: log, post: post)
   let cleaner = FileCleaner(sandboxes, store, options, node: runtime.node, log: log, post: post)
   let listener = options.listener(for: live, sandboxes, store, cleaner, log: log, post: post)
   let watch = HealthMonitor(options.health, node: node, directory: options.data, log: log, post: post)
@@ -91,18 +66,10 @@ package func machineLimits(data: String) throws -> Resources {
   try await serve(
     listener,
     reachedAt: options.reach,
-    beforeEnd: { await supervision.stayForShutdown(of: live.running) }
+    beforeEnd: { await live.supervision.stayForShutdown(of: live.running) }
   ) { own in
     live.copies?.address.value = own
-    let core = options.core(
-      at: own,
-      life,
-      recovered,
-      obeyed: fence.obeyed,
-      data: store.held,
-      drivers,
-      clock.now()
-    )
+    let core = options.core(at: own, of: opened, clock.now())
     loop.start("agent core", core: core) { for effect in $0 { runtime.perform(effect) } }
     processes.handle(found.ended.map { .ended($0) } + found.failed.map { .failed($0) })
     early.open { processes.handle($0) }
@@ -111,7 +78,7 @@ package func machineLimits(data: String) throws -> Resources {
     await watch.start()
     await drivers.monitor.awaitFirstResults()
     await withDiscardingTaskGroup { group in
-      keep(shared, watch, sandboxWatch, post, in: &group)
+      keep(opened.shared, watch, sandboxWatch, post, in: &group)
       group.addTask { await cleaner.keep() }
       group.addTask { await live.keep(in: socketDirectories, log: log) }
       group.addTask { await NodeSessionClient(runtime: runtime, log: log).keep() }
@@ -120,6 +87,55 @@ package func machineLimits(data: String) throws -> Resources {
   watch.stop()
   loop.stop()
   processes.close()
+}
+
+/// The files and attempts that an agent finds in the node's directory and at the supervisor.
+private struct OpenedNode {
+  let life: (incarnation: UInt64, start: UInt32)
+  let recovered: Recovered
+  let fence: FencingRecord
+  let sandboxes: Sandboxes
+  let shared: SharedData
+  let data: TaskData
+  let live: RunningTasks
+  let drivers: NodeDrivers
+
+  init(
+    _ options: AgentOptions,
+    _ supervisor: Supervisor,
+    _ found: SupervisorState,
+    log: Logger,
+    post: @escaping @Sendable (AgentEvent) -> Void
+  ) throws {
+    let accounts = try options.rights.accounts(in: options.data, with: found.controls)
+    let archive = try AttemptArchive(directory: options.data) { WallTime(Date()) }
+    recovered = Recovered(found, archive, missingLimits: options.missingLimits(found, log))
+    let store = try DataStore(directory: options.data)
+    shared = try SharedData(options.shares, store: store)
+    sandboxes = try Sandboxes(
+      directory: options.data,
+      archive: archive,
+      accounts: accounts,
+      running: recovered.slots,
+      log: log
+    )
+    fence = try FencingRecord(directory: options.data)
+    data = try TaskData(store, of: options, recovered, found, log: log, post: post)
+    live = try RunningTasks(
+      recovered.tags,
+      options,
+      supervisor,
+      SupervisorWatch(supervisor, found, log: log, post: post),
+      data,
+      sandboxes,
+      try TaskInputs(supervisor, found, in: options.data),
+      fence: fence,
+      log: log,
+      post: post
+    )
+    life = try countStart(options.data + "/incarnation")
+    drivers = try NodeDrivers(options, accounts, found, incarnation: life.incarnation, log: log, post: post)
+  }
 }
 
 extension TaskData {
@@ -198,29 +214,21 @@ extension AgentOptions {
   }
 
   /// Creates the agent's core with the state that an earlier agent has left.
-  fileprivate func core(
-    at own: Address,
-    _ life: (incarnation: UInt64, start: UInt32),
-    _ recovered: Recovered,
-    obeyed: Generation,
-    data: [HeldData],
-    _ drivers: NodeDrivers,
-    _ now: Now
-  ) -> AgentCore {
+  fileprivate func core(at own: Address, of node: OpenedNode, _ now: Now) -> AgentCore {
     AgentCore(
       name: membership.node,
       address: own.description,
-      incarnation: life.incarnation,
-      start: life.start,
+      incarnation: node.life.incarnation,
+      start: node.life.start,
       total: membership.resources,
-      attributes: membership.attributes(lacking: recovered.missingLimits),
+      attributes: membership.attributes(lacking: node.recovered.missingLimits),
       units: membership.units,
-      obeyed: obeyed,
-      running: recovered.running,
+      obeyed: node.fence.obeyed,
+      running: node.recovered.running,
       ends: [],
-      data: data,
-      images: drivers.images.stored,
-      settings: AgentSettings(cacheBytes: cacheBytes, drivers: drivers.settings),
+      data: node.data.store.held,
+      images: node.drivers.images.stored,
+      settings: AgentSettings(cacheBytes: cacheBytes, drivers: node.drivers.settings),
       at: now
     )
   }

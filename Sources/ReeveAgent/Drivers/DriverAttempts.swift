@@ -25,21 +25,22 @@ final class DriverAttempts: Sendable {
 
   /// - Parameters:
   ///   - caller: Calls the drivers.
-  ///   - known: The attempts whose ends this agent will report.
+  ///   - state: The attempts that the supervisor knows.
   ///   - log: The agent's log.
   /// - Throws: An error if the files can't be listed.
-  init(_ caller: DriverCaller, known: Set<AttemptID>, log: Logger) throws(FileError) {
+  init(_ caller: DriverCaller, _ state: SupervisorState, log: Logger) throws(FileError) {
+    let running = Set(state.running.map(\.attempt))
+    let known = running.union(state.ended.map(\.attempt) + state.failed.map(\.attempt))
     var found: [AttemptID: Row] = [:]
     for file in try caller.files.attemptFiles() {
       let parts = file.split(separator: ",", maxSplits: 2, omittingEmptySubsequences: false).map(String.init)
       guard parts.count == 3, let attempt = AttemptID(text: parts[0]) else { continue }
-      let isOver = !known.contains(attempt)
       found[attempt] = Row(
         file: file,
         driver: parts[1],
         user: parts[2],
-        needsCleaning: isOver,
-        isAcknowledged: isOver
+        needsCleaning: !running.contains(attempt.rawValue),
+        isAcknowledged: !known.contains(attempt.rawValue)
       )
     }
     (self.caller, self.log) = (caller, log)
@@ -60,6 +61,11 @@ final class DriverAttempts: Sendable {
   /// The line with which the driver has explained a failure. `nil`: none.
   func report(of attempt: AttemptID) -> String? {
     rows.withLock { $0[attempt]?.file }.flatMap(caller.files.report)
+  }
+
+  /// Whether an attempt has started under this agent, or was running at its start, and wasn't cleaned up.
+  func isActive(_ attempt: AttemptID) -> Bool {
+    rows.withLock { $0[attempt].map { !$0.needsCleaning && !$0.isClean } ?? false }
   }
 
   /// Notes that the driver was never started for an attempt.

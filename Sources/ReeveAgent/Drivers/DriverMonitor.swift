@@ -28,7 +28,7 @@ final class DriverMonitor: Sendable {
   /// The shortest interval for built-in drivers that have never worked, because most machines lack most tools.
   private static let absentInterval = TimeSpan.seconds(10)
   /// The longest delay of the agent's start by a built-in driver. A slower one is announced later.
-  private static let builtInWait = TimeSpan.seconds(1)
+  private static let builtInWait = TimeSpan.seconds(3)
 
   init(
     _ caller: DriverCaller,

@@ -12,7 +12,7 @@ struct NodeDrivers: Sendable {
   let images: ImageFetcher
   let settings: DriverSettings
 
-  /// Finds the drivers, and starts to check them.
+  /// Finds the drivers.
   /// - Parameters:
   ///   - options: The agent's options.
   ///   - accounts: The accounts of tasks.
@@ -37,8 +37,7 @@ struct NodeDrivers: Sendable {
       node: options.membership.node,
       incarnation: incarnation
     )
-    let known = found.running.map(\.attempt) + found.ended.map(\.attempt) + found.failed.map(\.attempt)
-    attempts = try DriverAttempts(caller, known: Set(known.map { AttemptID($0) }), log: log)
+    attempts = try DriverAttempts(caller, found, log: log)
     monitor = DriverMonitor(caller, attempts, interval: options.health.interval, log: log, post: post)
     images = ImageFetcher(caller, monitor, timeout: options.drivers.fetchTimeout, log: log, post: post)
     settings = DriverSettings(
@@ -47,7 +46,6 @@ struct NodeDrivers: Sendable {
       imageLifetime: options.drivers.imageLifetime,
       imageBytes: options.drivers.imageBytes
     )
-    monitor.start()
   }
 
   func stop() {
@@ -55,20 +53,13 @@ struct NodeDrivers: Sendable {
     images.flush()
   }
 
-  /// Cleans up after an attempt on another thread, and then passes on the driver's part of the result.
-  func finish(_ attempt: AttemptID, _ use: ImageUse, then: @escaping @Sendable (DriverVerdict) -> Void) {
-    Thread.detachNewThread {
-      let report = attempts.report(of: attempt)
-      let isBuiltIn = caller.program(use.driver)?.isBuiltIn == true
-      then(
-        DriverVerdict(
-          use: use,
-          isBuiltIn: isBuiltIn,
-          report: report,
-          cleaningProblem: attempts.clean(attempt)
-        )
-      )
-    }
+  /// The driver's part of the result of an ended attempt, before `clean`.
+  func verdict(on attempt: AttemptID, _ use: ImageUse) -> DriverVerdict {
+    DriverVerdict(
+      use: use,
+      isBuiltIn: caller.program(use.driver)?.isBuiltIn == true,
+      report: attempts.report(of: attempt)
+    )
   }
 }
 
@@ -81,6 +72,8 @@ struct DriverVerdict: Sendable {
   var report: String?
   /// Why `clean` has failed. `nil`: it hasn't.
   var cleaningProblem: String?
+  /// Whether `clean` has succeeded.
+  var isClean = false
 
   /// The exit code with which a driver says that it has failed itself.
   private static let ownFailure: Int32 = 125
