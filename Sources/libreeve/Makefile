@@ -24,7 +24,7 @@ LIBRARIES = $(shell pkg-config --libs libprotobuf-c) -lgrpc -lgpr -pthread
 # and refuses others.
 GENERATED = $(BUILD)/generated
 PROTO = ../../proto
-PROTOS = $(addprefix reeve/internal/v1/,framework_session job rack_session columns scheduler task)
+PROTOS = $(addprefix reeve/internal/v1/,framework_session job pool rack_session columns scheduler task)
 PB_C = $(PROTOS:%=$(GENERATED)/%.pb-c.c)
 API = $(addprefix reeve/api/v1/,common job job_service task task_service)
 API_PROTOS = $(API) google/protobuf/duration google/protobuf/timestamp
@@ -51,9 +51,9 @@ $(eval $(call objects,release,$(CC),$(CFLAGS)))
 # The tests must not find a service on this machine, so they use a socket in their own directory.
 $(eval $(call objects,checked,$(CC),$(SANITIZE) -DSERVICE_SOCKET='"service.sock"'))
 
-$(PB_C) &: $(PROTOS:%=$(PROTO)/%.proto)
+$(PB_C) &: $(PROTOS:%=$(BUILD)/proto/%.proto)
 	@mkdir -p $(GENERATED)
-	protoc-c -I $(PROTO) --c_out=$(GENERATED) $^
+	protoc-c -I $(BUILD)/proto --c_out=$(GENERATED) $^
 
 # protoc-c 1.4 rejects `optional` in proto3. A oneof with one field has the same encoding. The HTTP paths aren't needed.
 $(BUILD)/proto/%.proto: $(PROTO)/%.proto
