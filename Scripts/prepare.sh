@@ -43,7 +43,8 @@ build() {
   local product
   for product; do
     # A check that a plain build does not make: imports of targets that are not declared as dependencies.
-    swift build -c release --explicit-target-dependency-import-check error --product "$product"
+    # With random hashing, SwiftPM passes the traits of swift-protobuf in any order, and then compiles it again.
+    SWIFT_DETERMINISTIC_HASHING=1 swift build -c release --explicit-target-dependency-import-check error --product "$product"
   done
 }
 
