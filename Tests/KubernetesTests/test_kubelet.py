@@ -9,7 +9,7 @@ import shutil
 import subprocess
 import unittest
 
-from control_plane import EXAMPLES, PATIENCE_SECONDS, PODS, ControlPlane, output_of, start, wait_until
+from control_plane import EXAMPLES, PATIENCE_SECONDS, PODS, SERVER, ControlPlane, output_of, start, wait_until
 from real_kubelet import HOST, import_image, isolate, start_kubelet
 
 IMAGE = "test.invalid/busybox:1"
@@ -30,8 +30,7 @@ def setUpModule():
     os.mkdir("/run/programs")
     for program in "reeve", "reeve-spawn", "reeve-driver", "kubectl":
         shutil.copy(shutil.which(program), "/run/programs")
-    config = output_of("kubectl", "--kubeconfig", plane.driver_config, "config", "view", "--flatten")
-    pathlib.Path("/run/kubeconfig").write_text(config)
+    write_config_as_in_manual("/run/kubeconfig")
     os.environ.update(PATH=f"/run/programs:{os.environ['PATH']}", REEVE_DATA="/run/reeve", REEVE_KUBERNETES_PULL_SECONDS="1",
                       REEVE_KUBERNETES_CONFIG="/run/kubeconfig", REEVE_KUBERNETES_VOLUMES=f"{SHARED}=shared")
     for name in "REEVE_ADDRESS", "REEVE_TOKEN_FILE":
@@ -44,6 +43,15 @@ def setUpModule():
 
 def tearDownModule():
     agent.terminate()
+
+
+def write_config_as_in_manual(path):
+    wait_until("the secret has a token", lambda: "data" in plane.call("GET", PODS.replace("pods", "secrets/reeve-driver")))
+    page = (EXAMPLES / "../../Sources/ReeveCLI/Documentation.docc/operators/kubernetes-tasks.md").read_text()
+    script = re.search(r"field\(\).*?(?=```)", page, re.DOTALL)[0]
+    script = script.replace("/etc/reeve/kubeconfig", path).replace("https://10.0.0.9:6443", SERVER)
+    output_of("bash", "-ec", script, env={**os.environ, "KUBECONFIG": plane.admin_config, "HOME": os.getcwd()})
+    os.chmod(path, 0o644)
 
 
 def start_agent():
