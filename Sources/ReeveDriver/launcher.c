@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/capability.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,8 +12,8 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/signalfd.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -34,7 +35,7 @@ enum {
   PLAN_VARIABLE = 'V',
 };
 
-/// A message from the container. The value is `errno` for failures, and the status of `waitpid` for the end.
+/// A message from the container. The value is the command's process ID, then `errno` or the status of `waitpid`.
 struct report {
   enum { REPORT_READY, REPORT_NO_SETUP, REPORT_NO_DIRECTORY, REPORT_NO_COMMAND, REPORT_END } kind;
   int value;
@@ -86,7 +87,7 @@ static noreturn void start_command(void) {
   for (int file = CHANNEL; file <= PROGRAM; file++) fcntl(file, F_SETFD, FD_CLOEXEC);
   for (int number = 1; number < NSIG; number++) signal(number, SIG_DFL);
   // Until the driver answers, a signal ends it. From then on, only the command reacts to signals.
-  report(REPORT_READY, 0);
+  report(REPORT_READY, getpid());
   char answer;
   if (recv(CHANNEL, &answer, 1, 0) != 1) _exit(EXIT_DRIVER_FAILED);
   mask_signals(SIG_UNBLOCK);
@@ -145,17 +146,32 @@ static noreturn void start_engine(struct launch *launch, int channel, int plan, 
   fail(REASON_DRIVER, "cannot start %s: %s", launch->engine.items[0], strerror(errno));
 }
 
-/// Answers the container until it reports an end or a failure. `REPORT_READY`: the engine has ended without either.
-static struct report await_end(int channel) {
-  struct report last = {REPORT_READY, 0};
-  while (recv(channel, &last, sizeof last, 0) == sizeof last && last.kind == REPORT_READY) {
-    mask_signals(SIG_BLOCK);
-    send(channel, "", 1, MSG_NOSIGNAL);
-  }
-  return last;
+static void ignore_signal(int number) { (void)number; }
+
+/// Passes a signal on if the command has left the task's process group, as `timeout` does.
+static void forward_signal(int signals, pid_t command) {
+  struct signalfd_siginfo received;
+  if (read(signals, &received, sizeof received) != sizeof received || received.ssi_signo == SIGCHLD) return;
+  // The supervisor looks for a handler to learn that an exit with 0 may be the answer to a shutdown.
+  if (received.ssi_signo == SIGTERM) signal(SIGTERM, ignore_signal);
+  if (getpgid(command) == command) kill(-command, (int)received.ssi_signo);
 }
 
-static void ignore_signal(int number) { (void)number; }
+/// Serves the container until it reports an end or a failure. `REPORT_READY`: the engine has ended without either.
+static struct report await_end(int channel) {
+  struct report last = {REPORT_READY, 0};
+  if (recv(channel, &last, sizeof last, 0) != sizeof last || last.kind != REPORT_READY) return last;
+  sigset_t all;
+  sigfillset(&all);
+  mask_signals(SIG_BLOCK);
+  struct pollfd files[] = {{channel, POLLIN, 0}, {signalfd(-1, &all, SFD_CLOEXEC), POLLIN, 0}};
+  send(channel, "", 1, MSG_NOSIGNAL);
+  while (files[0].revents == 0 && (poll(files, 2, -1) >= 0 || errno == EINTR)) {
+    if (files[1].revents != 0) forward_signal(files[1].fd, last.value);
+  }
+  recv(channel, &last, sizeof last, 0);
+  return last;
+}
 
 static noreturn void end_like(int status) {
   if (WIFSIGNALED(status)) {
@@ -170,9 +186,6 @@ static noreturn void end_like(int status) {
   }
   int code = WEXITSTATUS(status);
   if (code == EXIT_DRIVER_FAILED) failure_note(REASON_EXIT_CODE, "");
-  // The supervisor looks for a handler to learn that an exit with 0 may be the answer to a shutdown.
-  sigset_t pending;
-  if (sigpending(&pending) == 0 && sigismember(&pending, SIGTERM)) signal(SIGTERM, ignore_signal);
   _exit(code);
 }
 

@@ -226,6 +226,13 @@ class Limits(TaskTest):
         self.expect(state="cancelled", exitCode=3)
         self.assertTrue((self.work / "saved").exists())
 
+    @unittest.skipIf(HAS_DAEMON or DRIVER == "example", "the command already leads its process group")
+    def test_signals_reach_a_command_in_its_own_process_group(self):
+        self.submit(["setsid", "sh", "-c", "trap 'exit 3' TERM; " + PAUSE], "--grace", "100s")
+        self.await_file()
+        self.reeve("cancel", self.job)
+        self.expect(state="cancelled", exitCode=3)
+
     def test_cancel_with_sigterm_ignored(self):
         self.submit("trap '' TERM; setsid sleep 1000 & " + PAUSE, "--grace", "300ms")
         self.await_file()

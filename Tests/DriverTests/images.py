@@ -46,6 +46,8 @@ def make_busybox(root):
         (root / "usr/bin" / name).symlink_to("busybox")
     for program in ["busybox", "reeve"]:
         copy_libraries(root, shutil.which(program))
+    # glibc loads this library when a thread exits.
+    copy_into(root, f"/usr/lib/{sysconfig.get_config_var('MULTIARCH')}/libgcc_s.so.1")
     files = {"passwd": "root:x:0:0::/root:/bin/sh\n", "group": "root:x:0:\n", "hosts": "", "resolv.conf": ""}
     for name, text in {**files, "image-name": "busybox\n"}.items():
         (root / "etc" / name).write_text(text)
