@@ -69,6 +69,8 @@ static struct words follow_plan(void) {
   struct words command = {0};
   size_t size;
   char *plan = read_to_end(PLAN, &size);
+  // Apptainer sets this value if the image has none. It mustn't hide the user's locale.
+  if (getenv("LANG") != NULL && strcmp(getenv("LANG"), "C") == 0) unsetenv("LANG");
   for (char *entry = plan; entry < plan + size; entry = strchr(entry, 0) + 1) {
     char *text = entry + 1;
     if (*entry == PLAN_ARGUMENT) words_add(&command, text);

@@ -330,10 +330,10 @@ class Images(TaskTest):
     @needs_registry
     def test_command_and_variables_of_the_image(self):
         self.submit(None)
-        self.submit('echo "$FROM_IMAGE"', job="image-variable")
+        self.submit('echo "$FROM_IMAGE $LANG"', job="image-variable")
         self.submit('echo "$FROM_IMAGE"', "--env", "FROM_IMAGE=mine", job="own-variable")
         self.expect_output("its own command\n")
-        self.expect_output("two words\n", "image-variable")
+        self.expect_output("two words C.UTF-8\n", "image-variable")
         self.expect_output("mine\n", "own-variable")
         self.assertIn(digest, json.dumps(self.result()))
 
