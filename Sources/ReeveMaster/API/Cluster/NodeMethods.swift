@@ -30,7 +30,8 @@ enum NodeMethods {
     Reeve_Api_V1_Node(try node(request.node, among: try await nodes(call)))
   }
 
-  private static func node(_ name: String, among nodes: [NodeView]) throws(Refusal) -> NodeView {
+  /// With a typed `throws`, the optimizer of Swift 6.3.1 crashes in `getNode`.
+  private static func node(_ name: String, among nodes: [NodeView]) throws -> NodeView {
     try TaskName.validate(name, of: "node", field: "node")
     guard let node = nodes.first(where: { $0.status.name == name }) else {
       throw Refusal(
