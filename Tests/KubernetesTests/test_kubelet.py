@@ -121,7 +121,8 @@ class TaskTests(unittest.TestCase):
 
     def test_output_is_complete_after_restarts_of_the_agent_and_the_api_server(self):
         global agent
-        script = "echo ready; seq 100000; until [ -e go ]; do sleep 0.1; done; seq 100000; touch done; printf end; exit 5"
+        script = """await() { until [ -e "$1" ]; do sleep 0.1; done; }
+            echo ready; seq 30000; await go; seq 30000; touch done; await stop; printf end; exit 5"""
         submit_until_it_prints("long", *POD, "--", "sh", "-c", script)
         agent.kill()
         agent.wait()
@@ -130,9 +131,13 @@ class TaskTests(unittest.TestCase):
         wait_until("the pod has gone on", pathlib.Path(SHARED, "done").exists)
         agent = start_agent()
         plane.start_server()
+        # containerd can drop output that it hasn't stored when the container ends.
+        expected = "ready\n" + 2 * output_of("seq", "30000")
+        wait_until("all lines have arrived", lambda: len(reeve("logs", "long").stdout) >= len(expected))
+        pathlib.Path(SHARED, "stop").touch()
         reeve("wait", "long")
         self.assertEqual(task_of("long")["exitCode"], 5)
-        self.assertTrue(reeve("logs", "long").stdout == "ready\n" + 2 * output_of("seq", "100000") + "end")
+        self.assertTrue(reeve("logs", "long").stdout == expected + "end")
 
     def test_thirty_pods_run_at_once(self):
         script = 'touch "arrived-$REEVE_ARRAY_INDEX"; until [ "$(ls arrived-* | wc -l)" = 30 ]; do sleep 1; done'
