@@ -266,8 +266,7 @@ extension World {
       }
     }
     faults.deadline = now + .seconds(180) + workLeft
-    // Failed orders pause their pool for minutes.
-    if options.hasPools { faults.deadline = faults.deadline + .seconds(900) }
+    if options.hasPools { healPools() }
   }
 
   /// The longest time that all tasks together could run, one after the other and three times each.

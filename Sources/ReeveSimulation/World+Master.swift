@@ -199,7 +199,10 @@ extension World {
       return connections[id.index].server.session.map { .rackRegistered($0, planted(report)) }
     case .rackReport(let report):
       return connections[id.index].server.session.map { .rackReported($0, planted(report)) }
-    case .locate(let node, let rack): return .nodeLocated(takeRequest(0, on: id), node: node, rack: rack)
+    case .locate(let node, let rack):
+      // Real machines join with a certificate, which is revoked when they are gone.
+      if case .agent(let i) = connections[id.index].client.process, !cloud.isOn(i) { return nil }
+      return .nodeLocated(takeRequest(0, on: id), node: node, rack: rack)
     case .request(let tag, let request): return masterEvent(request, takeRequest(tag, on: id))
     case .framework(let message): return frameworkEvent(message, on: id)
     default: return nil

@@ -181,6 +181,15 @@ extension World {
     queue.schedule(.cloud(.boot(agent: i)), at: now + late + chance.span(.milliseconds(100), .seconds(5)))
   }
 
+  /// Gives pools the time to recover from the faults.
+  mutating func healPools() {
+    // Failed orders pause their pool for minutes.
+    faults.deadline = faults.deadline + .seconds(900)
+    // After jumps of clocks, jobs may have ended in the master's future, and their outputs keep machines.
+    guard promises.tally[Fault.clockJump] > 0 else { return }
+    master.life.wallSkew = master.life.wallSkew + .seconds(86_400)
+  }
+
   /// Describes the machines, orders and nodes of pools that are left. At the end, there must be none.
   var poolLeftovers: [String] {
     let state = master.core.state

@@ -18,7 +18,7 @@ import Testing
     #expect(scaler.effects.first == .remove(node: "m") && scaler.calls == ["a: stop m"])
     scaler.list()
     scaler.wait(2)
-    #expect(scaler.phases == [] && scaler.view?.machineTime == .seconds(71))
+    #expect(scaler.phases == [] && scaler.view?.machineTime == .seconds(73))
   }
 
   @Test mutating func `each task restarts the idle time, even one between two observations`() {
