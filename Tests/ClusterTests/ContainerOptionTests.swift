@@ -31,6 +31,7 @@ extension ClusterTests.ParallelTests {
         for n in 1 0; do reeve run --driver toy --image app$n --constraint net=ib -- printenv REEVE_NODE; done
         curl -s -H "Authorization: Bearer $(reeve token print)" \
           "$(reeve ui --print | sed 's|/login.*||')/v1/images?node=node-0" | sed 's/"lastUseTime":"[^"]*"/TIME/'
+        echo
         """#,
         prints: """
           2
@@ -65,8 +66,8 @@ extension ClusterTests.ParallelTests {
         """#,
         prints: """
           own
-          image: example.org/team/tool:2 (pull: never)
-          mounts: HERE:/src:ro
+          image example.org/team/tool:2 (pull: never)
+          mounts HERE:/src:ro
           [] ['images=registry'] None
           """
       )

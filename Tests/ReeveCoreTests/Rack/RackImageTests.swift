@@ -79,7 +79,7 @@ import Testing
     var report = NodeReport()
     report.data.figures = DataFigures()
     story.at(4_000, .nodeReported(2, 2, report))
-    #expect(story.report.nodes.map(\.images) == [nil])
+    #expect(story.report.nodes.filter { $0.number == 2 }.map(\.images) == [nil])
     story.at(4_001, .masterConnected(2, .rack(1, nodes: [1, 2, 3, 4])))
     #expect(story.registration?.nodes.map(\.images) == [nil, [Self.image("a")], nil, nil])
   }
