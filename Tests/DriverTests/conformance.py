@@ -260,7 +260,7 @@ class Faults(TaskTest):
         node = self.node_of_task()
         self.kill(lambda words: words[1:2] == ["agent"] and node in words)
         # The restarted agent cleans up unknown attempts. It has done so when it runs the next task.
-        cluster.operate("nodes", "drain", other := {"node-1": "node-2", "node-2": "node-1"}[node])
+        cluster.operate("nodes", "drain", other := {"node-0": "node-1", "node-1": "node-0"}[node])
         self.addCleanup(cluster.operate, "nodes", "resume", other)
         self.submit("true", "--allow-pending", job="after-restart")
         self.expect("after-restart", state="completed")
@@ -402,4 +402,4 @@ class Images(TaskTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2, failfast=True)
+    unittest.main(verbosity=2)
