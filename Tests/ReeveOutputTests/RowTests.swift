@@ -88,7 +88,7 @@ import Testing
       )
     )
     let names =
-      "attempt node rack cause choices why assigned sent started ended outcome reason exitCode signal"
+      "attempt node rack cause choices why assigned sent started ended outcome reason exitCode signal driver digest"
     let history = fields.first { $0.name == "history" }?.value
     guard case .list(let all)? = history, case .object(let first)? = all.first else {
       return #expect(Bool(false), "no history")

@@ -83,7 +83,7 @@ import Testing
     "\"1KIB\"", "\"1e3KB\"", "\"+1M\"", "\"90s\"", "\"1h30m\"", "\"1.5h\"", "\"250 ms\"", "\"2d 3h\"",
     "\"1:00:00\"",
     "\"2-12:00:00\"", "\"0:00:00.5\"", "\"1min\"", "\"3 Sec\"", "\"wait\"", "\"fail\"", "\"Wait\"",
-    "\"pack\"", "\"node\"",
+    "\"pack\"", "\"node\"", "\"none\"", "\"never\"", "[\"/a:/b:ro\"]", "[\"/a:rw\"]",
     "\"/tmp\"", "\"tmp\"",
     "\"x\"", "\"a b\"", "\"a/b\"", "\"größe\"", "[\"x\"]", "[1]", "[null]", "[\"0\"]", "[{\"task\": \"a\"}]",
     "[\"gpu=a,b\"]", "[\"zone!=c\"]",
@@ -95,8 +95,9 @@ import Testing
   /// A file whose second task has this value.
   private static func file(_ key: TaskKey, _ value: String) -> String {
     let command = key == .command ? "" : "\"command\": \"x\", "
+    let image = [.mounts, .network, .pull].contains(key) ? "\"image\": \"i\", " : ""
     return """
-      {"tasks": [{"id": "a", "command": "x"}, {\(command)\(key == .warning ? "\"time\": 9, " : "")"\(key.rawValue)": \(value)}]}
+      {"tasks": [{"id": "a", "command": "x"}, {\(command)\(image)\(key == .warning ? "\"time\": 9, " : "")"\(key.rawValue)": \(value)}]}
       """
   }
 
