@@ -30,7 +30,7 @@ extension ClusterTests.ParallelTests {
         #"""
         touch $TOY/hang-fetch
         submit a --image app -- true; submit b --image app -- sh -c 'exit 3'
-        await '[ $(reeve ps a b | grep -c "pending .*node-0 .*fetching image") = 2 ]'
+        for job in a b; do await "reeve ps $job | grep 'pending .*node-0 .*fetching image'"; done
         reeve explain a | grep -o 'is fetching.*'
         rm $TOY/hang-fetch
         result a; result b
@@ -38,7 +38,7 @@ extension ClusterTests.ParallelTests {
         reeve show a | grep -o 'toy, image.*'
         submit c --image app --pull always --retries 1 --retry-delay 0s -- sh -c "echo 2 > $TOY/version; exit 1"
         reeve wait c >/dev/null 2>&1; rm $TOY/version
-        field c/t "[(a['driver'], a['digest']) for a in t['history']]"
+        field c "[(a['driver'], a['digest']) for a in t['history']]"
         """#,
         prints: """
           is fetching the task's image.
@@ -61,8 +61,8 @@ extension ClusterTests.ParallelTests {
         grep -c '^DOCKER_HOST=\|^COLOUR=' seen
         grep '^REEVE_DRIVER_\(NETWORK\|DIGEST\|TASK_MOUNTS\)=' seen | sort
         grep -c "$PWD	$PWD	rw$\|/work	.*/slots/[0-9]*/work	rw$\|/reeve	/usr/local/bin/reeve	ro$" seen
-        mkdir -p inner/sub; reeve run --image app --mount inner:/mnt --directory /mnt/sub --stdout out -- echo hi
-        cat inner/sub/out
+        mkdir -p inner/sub; reeve run --image app --mount inner:/mnt --directory /mnt/sub -- touch made
+        ls inner/sub
         """#,
         prints: """
           evil red none
@@ -71,8 +71,7 @@ extension ClusterTests.ParallelTests {
           REEVE_DRIVER_NETWORK=none
           REEVE_DRIVER_TASK_MOUNTS=/usr\t/mnt\tro
           3
-          hi
-          hi
+          made
           """
       )
     }
@@ -82,18 +81,19 @@ extension ClusterTests.ParallelTests {
         #"""
         submit saves --image app --sandbox --checkpoint state --retries 1 --retry-delay 0s --output kept -- sh -c '
           [ -e state/n ] && exec cp state/n kept
-          echo 7 > state/n; reeve task progress 0.5 && reeve task checkpoint && reeve ps >/dev/null && exit 1'
-        result saves; field saves/t "[a['exitCode'] for a in t['history']]"
+          echo 7 > state/n
+          reeve task resize --memory +64MiB && reeve task checkpoint && reeve ps && exit 9'
+        result saves; field saves "[a['exitCode'] for a in t['history']]"
         reeve run --image app --sandbox --input saves:kept -- cat kept
         """#,
-        prints: "completed None None\n[1, 0]\n7"
+        prints: "completed None None\n[9, 0]\n7"
       )
     }
 
     private func explainFailures(_ cluster: TemporaryCluster) async throws {
       try await cluster.expectToy(
         #"""
-        reeve submit --driver nosuch -- true 2>&1 | grep -c 'driver'  | sed 's/[1-9]/rejected/'
+        reeve submit --driver nosuch -- true 2>&1 | grep -c nosuch | sed 's/[1-9]/rejected/'
         printf 'looking\nmanifest unknown\n' > $TOY/fail-fetch
         submit typo --image ap -- true; result typo; rm $TOY/fail-fetch
         submit broken --image broken -- true; result broken
@@ -134,9 +134,9 @@ extension ClusterTests.ParallelTests {
           await '! kill -0 $(cat $TOY/pid-fetch)'
           rm $TOY/hang-*; await '! ls $TOY/container-*'
           for way in fail hang; do
-            touch $TOY/$way-check; await '! reeve nodes --json | grep toy'
+            touch $TOY/$way-check; await 'reeve nodes --json > nodes && ! grep toy nodes'
             reeve run -- echo plain
-            submit $way --driver toy -- true; field $way/t "t['state']"
+            submit $way --driver toy -- true; field $way "t['state']"
             rm $TOY/$way-check; reeve wait $way >/dev/null 2>&1 && echo regained
           done
           """#,
@@ -163,6 +163,7 @@ extension ClusterTests.ParallelTests {
           reeve run --image old -- true
           submit long --image app -- sh -c "until [ -e $TOY/go ]; do sleep 0.05; done; reeve task progress 1"
           await "reeve show long | grep 'toy, image sha256:app'"
+          await 'grep app ../data/agent/node-0/drivers/images && ls $TOY/container-*'
           touch $TOY/fail-clean; reeve run --driver toy -- true 2>/dev/null
           touch $TOY/hang-fetch $TOY/container-9.9-stray; submit waits --image third -- true
           await '[ -e $TOY/pid-fetch ]'; cp $TOY/pid-fetch orphan; ls $TOY | grep -c container
@@ -176,7 +177,7 @@ extension ClusterTests.ParallelTests {
           rm $TOY/hang-fetch $TOY/fail-clean; result waits
           await '[ $(ls $TOY | grep -c container) = 1 ]'
           await 'grep "remove old" $TOY/calls'
-          touch $TOY/go; result long; field long/t "t['history'][0]['digest']"
+          touch $TOY/go; result long; field long "t['history'][0]['digest']"
           grep -c '^remove' $TOY/calls
           """#,
           prints: "completed None None\ncompleted None None\nsha256:app\n1"

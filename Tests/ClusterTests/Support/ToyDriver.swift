@@ -58,9 +58,10 @@ extension TemporaryCluster {
     let prelude = #"""
       TOY=\#(directory)/toy; : > $TOY/calls
       await() { until eval "$1" >/dev/null 2>&1; do sleep 0.05; done; }
-      field() { reeve show $1 --json | python3 -c "import json, sys; t = json.load(sys.stdin); print($2)"; }
-      result() { reeve wait $1 >/dev/null 2>&1; field $1/t "t['state'], t['reason'], t['message']"; }
-      submit() { reeve submit -q --allow-pending --name t --id "$@" >/dev/null; }
+      task() { reeve ps $1 -o jsonl | cut -d'"' -f4; }
+      field() { reeve show $(task $1) --json | python3 -c "import json, sys; t = json.load(sys.stdin); print($2)"; }
+      result() { reeve wait $1 >/dev/null 2>&1; field $1 "t['state'], t['reason'], t['message']"; }
+      submit() { reeve submit -q --allow-pending --id "$@" >/dev/null; }
 
       """#
     let ended = try await shell(prelude + script)
