@@ -48,7 +48,9 @@ extension Workload {
 
   private mutating func poolJob(_ j: Int) -> JobSpec {
     var spec = JobSpec(id: JobID("p\(j)"), name: "pool job", user: "operator")
-    let resources = Resources(cpuMillis: chance.pick([500, 2_000, 4_000, 8_000]), memory: 1 << 30)
+    // A role may be limited to the largest node, and each task must fit into that.
+    let most = nodes.map(\.total.cpuMillis).max() ?? 0
+    let resources = Resources(cpuMillis: min(most, chance.pick([500, 2_000, 4_000, 8_000])), memory: 1 << 30)
     var template = TaskTemplate(command: ["work"], resources: resources)
     template.constraints = [AttributeConstraint("elastic", in: ["yes"])]
     if chance.chance(0.2) { template.placement.units = [CustomResourceAmount("gpu", 1)] }
