@@ -10,7 +10,7 @@
 #include "failure.h"
 #include "settings.h"
 
-// The engine removes an ended container by itself, and rejects a second removal meanwhile.
+// Podman removes an ended container by itself, and rejects a second removal meanwhile.
 #define REMOVAL_WAIT_MS 60000
 #define REMOVAL_LOOK_MIN_MS 10
 #define REMOVAL_LOOK_MAX_MS 500

@@ -104,7 +104,8 @@ json_t *engine_specification(const char *image_id, const char *socket_file, cons
   set(container, "Labels", json_pack("{ss ss}", "reeve.node", setting("NODE"), "reeve.attempt", setting("ATTEMPT")));
   set(container, "Healthcheck", json_pack("{s[s]}", "Test", "NONE"));
   set(container, "HostConfig", host);
-  set(host, "AutoRemove", json_true());
+  // When Docker 20.10 restarts, it kills containers with this option, even with live-restore. `clean` removes them instead.
+  set(host, "AutoRemove", json_boolean(engine->is_podman));
   set(host, "Init", json_false());
   set(host, "LogConfig", json_pack("{ss}", "Type", "none"));
   set(host, "NetworkMode", json_string(setting_has_network() ? "host" : "none"));
