@@ -20,6 +20,14 @@ needs_cache = unittest.skipUnless(PULLS and not HAS_DAEMON, "the driver has no c
 PAUSE = "touch started; until [ -e continue ]; do sleep 0.1; done"
 
 
+def mount_points():
+    return {line.split()[1] for line in Path("/proc/mounts").read_text().splitlines()}
+
+
+# Containers of the machine's own engine don't count as remains.
+earlier_mounts = mount_points()
+
+
 def setUpModule():
     global public, private, root, image, digest, daemon, cluster
     machine.prepare()
@@ -50,7 +58,7 @@ class TaskTest(unittest.TestCase):
 
     def remains(self):
         found = [words for _, user, words in machine.processes() if user == UID]
-        mounts = [line.split()[1] for line in Path("/proc/mounts").read_text().splitlines()]
+        mounts = sorted(mount_points() - earlier_mounts)
         found += [path for path in mounts if re.search(r"[0-9a-f]{64}|^/run/tests/(data|work)|^/run/reeve", path)]
         # The supervisor keeps the groups of tasks for later ones. Groups below them belong to containers.
         found += [path for group in cluster.groups for path, _, _ in os.walk(group) if Path(path).parent.parent == group]
