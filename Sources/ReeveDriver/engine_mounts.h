@@ -20,7 +20,7 @@ struct opened_mounts {
   bool are_attached_by_driver;
 };
 
-/// Opens each source as the task's user, or fails. Of several mounts with one target, the last one counts.
+/// Opens each source as the task's user, or fails. If mounts share a target, the last one counts.
 struct opened_mounts engine_open_mounts(const struct task_user *user);
 
 /// Attaches the mounts in the container of a process, given as its directory in /proc.

@@ -2,7 +2,7 @@ import ReeveModel
 
 /// Queries, answers and journal entries. `kind` chooses the case of the enum.
 extension RandomValues {
-  static let queryKinds = 0..<10
+  static let queryKinds = 0..<11
   mutating func query(_ kind: Int) -> Query {
     switch kind {
     case 0:
@@ -29,12 +29,12 @@ extension RandomValues {
       )
     case 2: .nodes
     case 3: .racks
-    case 9: .images
     case 4: .queue(limit: Int(max(1, u32())))
     case 5: .policy
     case 6: .overview
     case 8: .fileNeeds(list { $0.job() }, withInputs: bool())
     case 9: .pools
+    case 10: .images
     default: .explain(selector())
     }
   }

@@ -203,7 +203,9 @@ extension RandomValues {
   }
   /// The message is never empty, because a view drops an end without any detail.
   mutating func detail() -> TaskEnd.Detail {
-    .init(message: name(), stdoutTail: bytes(), stderrTail: bytes(), outputs: outputs())
+    var detail = TaskEnd.Detail(message: name(), stdoutTail: bytes(), stderrTail: bytes(), outputs: outputs())
+    detail.image = some { ImageUse(driver: "driver-\($0.bits(8))", digest: "sha256:\($0.bits(32))") }
+    return detail
   }
   mutating func outputs() -> TaskOutputs {
     let values = list(0...3) { TaskTemplate.Variable(name: "k-\($0.bits(8))", value: $0.word()) }
@@ -299,6 +301,7 @@ extension RandomValues {
     status.data = some { $0.dataFigures() } ?? DataFigures()
     status.use = some { $0.nodeUse() }
     status.images = some { $0.list { $0.nodeImage() } }
+    status.fetching = list { $0.attempt() }
     return status
   }
 

@@ -213,7 +213,8 @@ import Testing
     master.submit(next)
     end(1)
     #expect(master.state(3) == .queued)
-    let old = JournalEntry.calledOff([TaskRange(first: TaskNumber(3), count: 1)], .notNeeded, at: .none)
+    let time = WallTime(microseconds: 1_700_000_001_000_000)
+    let old = JournalEntry.calledOff([TaskRange(first: TaskNumber(3), count: 1)], .notNeeded, at: time)
     master = MasterStory(after: master.entries + [old])
     #expect(master.state(3) == .skipped && master.core.violations().isEmpty)
   }

@@ -65,7 +65,9 @@ import Testing
   @Test mutating func `a key can't create a second job with another ID`() {
     #expect(id("a", key: "k") == "a")
     #expect(id("b", key: "k") == nil)
-    #expect(id(key: "k") == "a")
+    var unnamed = JobSpec.of(1, id: "")
+    (unnamed.name, unnamed.key) = ("a", "k")
+    #expect(id(of: unnamed) == "a")
     #expect(id(key: "n") == "1")
     #expect(id("c", key: "n") == nil)
     #expect(master.core.state.jobs.jobs.count == 2)
