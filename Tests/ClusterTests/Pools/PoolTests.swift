@@ -45,7 +45,7 @@ extension ClusterTests.ParallelTests {
         pools:
           - {name: full, provider: ./full, $size}
           - {name: garbage, provider: ./garbage, $size}
-          - {name: good, provider: ./local, $size, max: 3, idle: 1s, price: 3600, attributes: {zone: a},
+          - {name: good, provider: ./local, $size, max: 3, idle: 1h, price: 3600, attributes: {zone: a},
              $package: '$(sha256sum reeve.tar.gz | cut -c 1-64)'}
           - {name: hangs, provider: ./hangs, cpus: 1, memory: 1GiB}
         END
@@ -76,8 +76,14 @@ extension ClusterTests.ParallelTests {
         #expect(
           !Processes.mentioning(cluster.directory).contains { Processes.describe($0).contains(invitation) }
         )
-        #expect(try await pool("full", of: cluster)?.reason?.contains("sold out") == true)
-        #expect(try await pool("garbage", of: cluster)?.reason?.contains("instead of a JSON object") == true)
+        for (name, reason) in [("full", "sold out"), ("garbage", "instead of a JSON object")] {
+          try await waitUntil("pool \(name) has its reason", within: Self.patience) {
+            try await pool(name, of: cluster)?.reason?.contains(reason) == true
+          }
+        }
+        try await waitUntil("the provider has listed the machines", within: Self.patience) {
+          try await pool("good", of: cluster)?.running == 3
+        }
         let nodes = try await cluster.reeve("nodes", "-o", "name").stdout
         #expect(try await cluster.reeve("pools", "--machines", "-o", "name").stdout == nodes)
 
@@ -93,6 +99,9 @@ extension ClusterTests.ParallelTests {
         _ = try cluster.write("", to: "go")
         #expect(try await cluster.reeve("wait", "work", "zoned").status == 0)
         #expect(try await cluster.tasks("work").map(\.attempts) == Array(repeating: 1, count: 100))
+        #expect(
+          try await cluster.reeve("pools", "set", "good", "--idle", "1s").stdout == "updated pool good\n"
+        )
         try await waitUntil("all machines are gone", within: Self.patience) {
           try await pool("good", of: cluster)?.machines == 0
         }
