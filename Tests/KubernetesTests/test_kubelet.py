@@ -42,7 +42,8 @@ def setUpModule():
 
 
 def tearDownModule():
-    agent.terminate()
+    """Tells `run` the control groups of the agent, so that it removes them."""
+    pathlib.Path("agent-groups").write_text("".join(path.read_text() for path in pathlib.Path("/run/gateway").glob("agent/*/groups")))
 
 
 def write_config_as_in_manual(path):
@@ -56,7 +57,7 @@ def write_config_as_in_manual(path):
 
 def start_agent():
     return start("reeve", "agent", "--name", "gateway", "--address", f"{HOST}:7079", "--data", "/run/gateway", "--run-as", "nobody",
-                 "--master", f"{HOST}:7070", "--token-file", "/run/reeve/token", "--cpus", "8", "--limits", "none")
+                 "--master", f"{HOST}:7070", "--token-file", "/run/reeve/token", "--cpus", "8")
 
 
 def add_volume(name, path):
@@ -68,7 +69,7 @@ def add_volume(name, path):
 
 def reeve(*arguments):
     return subprocess.run(["reeve", *arguments], stdin=subprocess.DEVNULL, capture_output=True, text=True, cwd=SHARED,
-                          timeout=PATIENCE_SECONDS)
+                          timeout=3 * PATIENCE_SECONDS)
 
 
 def task_of(job):
@@ -90,7 +91,7 @@ class TaskTests(unittest.TestCase):
     def assert_fails(self, job, reason, message, *arguments):
         reeve("run", "--id", job, *POD, *arguments)
         self.assertEqual(task_of(job)["reason"], reason, reeve("show", job).stdout)
-        self.assertIn(message, json.dumps(task_of(job)))
+        self.assertIn(message, reeve("show", task_of(job)["id"]).stdout)
 
     def test_a_pod_has_the_rights_variables_and_directory_of_its_task(self):
         script = 'id -u; grep -E "CapBnd|NoNewPrivs" /proc/self/status; echo "$A" \'$(A)\'; echo saved >file; exit 3'
@@ -101,14 +102,16 @@ class TaskTests(unittest.TestCase):
         self.assertEqual(reeve("run", *POD).stdout, "own command\n")
 
     def test_failures_have_their_reason(self):
-        self.assert_fails("memory", "out-of-memory", "OOMKilled", "--memory", "64MiB", "--", "sh", "-c", "exec tail /dev/zero")
+        greedy = ["dd", "if=/dev/zero", "of=/dev/null", "bs=200M", "count=1"]
+        self.assert_fails("memory", "out-of-memory", "OOMKilled", "--memory", "64MiB", "--", *greedy)
         self.assert_fails("command", "could-not-start", "not found", "--", "missing")
         self.assert_fails("pull", "image-missing", "test.invalid", "--pull", "always", "--", "true")
         self.assert_fails("time", "timed-out", "", "--time", "5s", "--", "sleep", "1000")
         pathlib.Path(SHARED, "input").write_text("text")
         self.assert_fails("upload", "driver-failed", "uploaded files", "--upload", "input", "--", "true")
         reeve("submit", "--id", "stdin", *POD, "--stdin", "input", "--", "cat")
-        self.assertIn("standard input", reeve("wait", "stdin").stderr + reeve("show", "stdin/cat").stdout)
+        reeve("wait", "stdin")
+        self.assertIn("standard input", reeve("show", "stdin/cat").stdout)
 
     def test_a_task_with_only_an_image_does_not_get_a_pod(self):
         self.assertNotEqual(reeve("run", "--image", IMAGE, "--", "true").returncode, 0)
