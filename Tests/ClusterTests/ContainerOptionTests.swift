@@ -3,7 +3,8 @@ import Testing
 extension ClusterTests.ParallelTests {
   @Suite("Container options and images", .timeLimit(.minutes(5))) struct ContainerOptionTests {
     @Test func `options reach the driver, and tasks follow their image`() async throws {
-      try await TemporaryCluster.prepare(nodes: 2, racks: 2) { cluster in
+      // One rack, because the master may choose among racks before all of them have reported their room.
+      try await TemporaryCluster.prepare(nodes: 2) { cluster in
         let driver = try ToyDriver.install(in: cluster)
         try await cluster.start(
           "--driver",
