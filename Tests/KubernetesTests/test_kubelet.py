@@ -108,7 +108,7 @@ class TaskTests(unittest.TestCase):
         self.assert_fails("pull", "image-missing", "test.invalid", "--pull", "always", "--", "true")
         self.assert_fails("time", "timed-out", "", "--time", "5s", "--", "sleep", "1000")
         pathlib.Path(SHARED, "input").write_text("text")
-        self.assert_fails("upload", "driver-failed", "uploaded files", "--upload", "input", "--", "true")
+        self.assert_fails("upload", "driver-failed", "uploaded files", "--upload", ".", "--", "true")
         reeve("submit", "--id", "stdin", *POD, "--stdin", "input", "--", "cat")
         reeve("wait", "stdin")
         self.assertIn("standard input", reeve("show", "stdin/cat").stdout)
