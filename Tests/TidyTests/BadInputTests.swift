@@ -55,7 +55,8 @@ import Testing
     }
     #expect(options.count > 25)
     for (_, option, value) in options where !others.contains(String(option)) {
-      let samples = value == nil ? [[]] : ["1", "1s", "1MiB", "node", "pack", "wait", "now"].map { [$0] }
+      let values = ["1", "1s", "1MiB", "node", "pack", "wait", "now", "none", "never"]
+      let samples = value == nil ? [[]] : values.map { [$0] }
       let isRefused = try samples.contains {
         try Program.run(["submit", "-f", "job", String(option)] + $0).errors.contains("with a job file")
       }
