@@ -18,7 +18,7 @@ import ReeveWire
   try options.web.check(options.http)
   raiseFileLimit()
   let log = Logger(label: "reeve.master")
-  let ending = Ending()
+  let ending = MasterEnding()
   try FileManager.default.createDirectory(
     atPath: options.data,
     withIntermediateDirectories: true,
@@ -32,7 +32,7 @@ import ReeveWire
 }
 
 /// Whether the process must end, both for code that polls and for code that waits.
-private struct Ending {
+private struct MasterEnding {
   let isNear = LatestValue<Bool>()
   let news: AsyncStream<Never>
 
@@ -52,7 +52,7 @@ private struct Ending {
 @concurrent private func succeed(
   _ options: MasterOptions,
   _ token: Token,
-  _ ending: Ending,
+  _ ending: MasterEnding,
   _ log: Logger
 ) async throws -> Standby.Succession? {
   if let store = options.store {
@@ -85,7 +85,7 @@ private struct Ending {
   _ options: MasterOptions,
   _ token: Token,
   _ logins: LoginIssuer,
-  _ ending: Ending,
+  _ ending: MasterEnding,
   _ log: Logger
 ) async throws {
   let lease = succession.lease

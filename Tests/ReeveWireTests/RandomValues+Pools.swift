@@ -97,7 +97,7 @@ extension RandomValues {
     }
     (view.machineTime, view.retryIn, view.sentence) = (span(), span(), word())
     view.cost = some { $0.price() }
-    view.failure = some { ProviderFailure($0.one(of: ProviderFailure.Cause.allCases), $0.word()) }
+    view.failure = some { ProviderFailure($0.one(of: ProviderFailure.FailureClass.allCases), $0.word()) }
     return view
   }
 }

@@ -69,7 +69,7 @@ import Testing
   }
 
   @Test func `every key of a pool and every error of a provider is listed`() throws {
-    let words = PoolKey.allCases.map(\.rawValue) + ProviderFailure.Cause.allCases.map(\.rawValue)
+    let words = PoolKey.allCases.map(\.rawValue) + ProviderFailure.FailureClass.allCases.map(\.rawValue)
     try expectLines(for: words, on: "reference/providers.md")
   }
 

@@ -4,7 +4,7 @@ import ReeveProcess
 
 /// One call of a driver by `reeve driver test`. It leads a process group, like a task.
 final class DriverProcess {
-  struct Outcome {
+  struct CallResult {
     /// The exit code, or the negative number of a signal.
     var status: Int32
     var output: String
@@ -63,10 +63,10 @@ final class DriverProcess {
     try finish().expect(output: text)
   }
 
-  func finish() throws(BrokenRule) -> Outcome {
+  func finish() throws(BrokenRule) -> CallResult {
     defer { stop() }
     try wait(for: "the end of the driver", until: hasEnded)
-    return Outcome(status: status ?? 0, output: read("out"), errors: read("err"))
+    return CallResult(status: status ?? 0, output: read("out"), errors: read("err"))
   }
 
   /// Kills the process group, if the process still runs.

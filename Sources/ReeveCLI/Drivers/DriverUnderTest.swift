@@ -53,16 +53,16 @@ final class DriverUnderTest {
   }
 
   /// Calls a verb other than `run`, and waits for its end.
-  func call(_ arguments: String...) throws -> DriverProcess.Outcome {
+  func call(_ arguments: String...) throws -> DriverProcess.CallResult {
     try start(arguments, variables: [:], input: "").finish()
   }
 
   /// Runs a command to its end, and cleans up after it.
-  func run(_ command: [String], _ options: Options = Options()) throws -> DriverProcess.Outcome {
+  func run(_ command: [String], _ options: Options = Options()) throws -> DriverProcess.CallResult {
     try withTask(command, options) { task, _ in try task.finish() }
   }
 
-  func run(script: String, _ options: Options = Options()) throws -> DriverProcess.Outcome {
+  func run(script: String, _ options: Options = Options()) throws -> DriverProcess.CallResult {
     try run(["sh", "-c", script], options)
   }
 

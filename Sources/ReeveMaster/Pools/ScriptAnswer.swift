@@ -91,7 +91,7 @@ struct ScriptAnswer {
   private var reportedFailure: ProviderFailure? {
     guard let word = text("error", of: 0) else { return nil }
     let message = Self.line(text("message", of: 0) ?? "`\(verb)` reported an error without a message")
-    guard let cause = ProviderFailure.Cause(rawValue: word), cause != .notJoined else {
+    guard let cause = ProviderFailure.FailureClass(rawValue: word), cause != .notJoined else {
       return ProviderFailure(.failed, "unknown error \(word.quoted): \(message)")
     }
     return ProviderFailure(cause, message)

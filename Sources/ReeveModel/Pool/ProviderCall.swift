@@ -58,7 +58,7 @@ package struct ListedMachine: Hashable, Sendable {
 /// The reason why a pool delivers no machines.
 package struct ProviderFailure: Error, Hashable, Sendable {
   /// The raw values are part of the API.
-  package enum Cause: String, Sendable, CaseIterable {
+  package enum FailureClass: String, Sendable, CaseIterable {
     case capacity
     case quota
     case denied
@@ -70,11 +70,11 @@ package struct ProviderFailure: Error, Hashable, Sendable {
     case notJoined = "not-joined"
   }
 
-  package var cause: Cause
+  package var cause: FailureClass
   /// One line in lower case, without a final period.
   package var message: String
 
-  package init(_ cause: Cause, _ message: String) {
+  package init(_ cause: FailureClass, _ message: String) {
     self.cause = cause
     self.message = message
   }

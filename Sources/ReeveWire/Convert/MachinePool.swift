@@ -133,7 +133,7 @@ extension PoolView {
     machineTime = try TimeSpan("machine_micros", wire: wire.machineMicros)
     if wire.hasCost { cost = wire.cost }
     if !wire.failureCause.isEmpty {
-      guard let cause = ProviderFailure.Cause(rawValue: wire.failureCause) else {
+      guard let cause = ProviderFailure.FailureClass(rawValue: wire.failureCause) else {
         throw WireError("failure_cause", "unknown cause \(wire.failureCause.quoted)")
       }
       failure = ProviderFailure(cause, wire.failureMessage)

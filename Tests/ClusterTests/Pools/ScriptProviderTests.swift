@@ -58,7 +58,7 @@ extension ClusterTests.ParallelTests {
     @Test func `each wrong answer has a reason`() async throws {
       let machine = #"{"id": "a", "key": "k", "state": "running"}"#
       func list(_ text: String) -> String { #"echo '{"machines": [\#(text)]}'"# }
-      let answers: [(script: String, cause: ProviderFailure.Cause, message: String)] = [
+      let answers: [(script: String, cause: ProviderFailure.FailureClass, message: String)] = [
         (#"printf '%s' '{"error": "quota", "message": "No\n\u001bCPUs."}'; exit 1"#, .quota, "No CPUs"),
         (#"echo '{"error": "busy", "message": "later"}'"#, .busy, "later"),
         (#"echo '{"error": "full", "message": "later"}'"#, .failed, #"unknown error "full": later"#),
