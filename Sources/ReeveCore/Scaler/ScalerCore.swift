@@ -26,7 +26,12 @@ package struct ScalerCore: Core {
 
   package mutating func handle(_ event: ScalerEvent, at now: Now, into effects: inout [ScalerEffect]) {
     switch event {
-    case .leading(let term, let table): (self.term, self.table) = (term, table)
+    case .leading(let term, let table):
+      (self.term, self.table) = (term, table)
+      // The last leader may have closed an order of a removed pool whose machines aren't listed yet.
+      for record in table.records where record.isRemoved {
+        providers[record.pool.name, default: ProviderHealth()].expectLateMachines(from: now.boot)
+      }
     case .changed(let change):
       table.apply(change)
       if case .poolSet(let record) = change { providers[record.pool.name]?.reset() }

@@ -52,7 +52,7 @@ package struct ObservedNode: Sendable {
   package var rack: String
   /// The attempts that the journal has on the node.
   package var attempts: [RemainingWork] = []
-  /// Whether an attempt has ended on the node since the last observation.
+  /// Whether an attempt has ended on the node since the last observation, or may be about to start there.
   package var wasUsed = false
   package var isDrained = false
   /// Whether the node is drained, and no launch from before the drain can start there any more.

@@ -125,6 +125,12 @@ import Testing
     spec.templates[0].checkpoint = CheckpointRule(directory: "state")
     assign(spec)
     wait(120)
+    #expect(phases == [.running])
+    // This launch leaves before the master has noticed that its rack knows of the drain.
+    master.report { [attempt = master.named(1)] in ($0.returned, $0.offer) = ([attempt], RackOffer()) }
+    for _ in 0..<120 where phases == [.running] { wait() }
+    master.offer(.cores(4, memory: 16))
+    wait(120)
     #expect(phases == [.draining])
     master.report { [start = master.start(1)] in $0.started = [start] }
     #expect(master.kills == [])

@@ -34,10 +34,12 @@ struct NodeObserver: Sendable {
   mutating func observe(_ cluster: Cluster, at now: WallTime) -> [ObservedNode] {
     var attempts: [NodeNumber: [(task: TaskNumber, work: RemainingWork)]] = [:]
     var oldestUnstarted: [RackNumber: AttemptID] = [:]
+    var waiting: [RackNumber: Set<TemplateNumber>] = [:]
     for (task, attempt) in cluster.state.active {
       if attempt.hasStarted {
         attempts[attempt.node, default: []].append((task, cluster.state.remainingWork(of: attempt, at: now)))
       } else {
+        if cluster.state.awaited[task] == nil { waiting[attempt.rack, default: []].insert(attempt.template) }
         oldestUnstarted[attempt.rack] = min(attempt.attempt, oldestUnstarted[attempt.rack] ?? attempt.attempt)
       }
     }
@@ -52,6 +54,10 @@ struct NodeObserver: Sendable {
       // The order makes sums of floating-point numbers the same in each run.
       node.attempts = (attempts[number] ?? []).sorted { $0.task < $1.task }.map(\.work)
       node.wasUsed = used.contains(number)
+      // A launch that waits for its data may be meant for this node. A drain would send it back to the queue.
+      if !node.wasUsed, node.attempts.isEmpty, let templates = waiting[known.rack] {
+        node.wasUsed = templates.contains { node.canRun(cluster.state.templates[$0.index].shape) }
+      }
       if let fence = fences[number] {
         // A node that has moved may have launches of its former rack.
         let oldest = known.since == .none ? oldestUnstarted[known.rack] : oldestUnstarted.values.min()
