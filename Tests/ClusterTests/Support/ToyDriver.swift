@@ -45,7 +45,9 @@ enum ToyDriver {
       shift
       [ $# != 0 ] || { echo "could-not-start the image has no command" > $REEVE_DRIVER_ERROR; exit 127; }
       for name in $REEVE_DRIVER_VARIABLES; do value=REEVE_DRIVER_SET_$name; all+=("$name=${!value}"); done
-      exec env -i "PATH=$PATH" "${all[@]}" "$@" ;;
+      # Nothing is mounted, so the command finds reeve at the source of its mount.
+      programs=$(echo "$REEVE_DRIVER_MOUNTS" | cut -f1 | sed -n 's|/reeve$||p')
+      exec env -i "PATH=$PATH:$programs" "${all[@]}" "$@" ;;
     esac
     """#
 }
