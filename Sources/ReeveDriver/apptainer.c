@@ -84,6 +84,7 @@ static int run(const char *image, char **command) {
   words_add_all(engine, WORDS("--cleanenv", "--no-eval", "--no-privs", "--pwd", "/"));
   // Without a work directory, /tmp would be limited to 64 MiB.
   words_add_all(engine, WORDS("--contain", "--workdir", directory, "--no-mount", "home,cwd"));
+  if (access("/dev/fuse", R_OK | W_OK) != 0) words_add(engine, "--unsquash");
   if (!setting_has_network()) words_add_all(engine, WORDS("--net", "--network", "none"));
   if (setting_gpus().count > 0) words_add(engine, access("/dev/kfd", F_OK) == 0 ? "--rocm" : "--nv");
   struct task_mounts mounts = setting_mounts();
