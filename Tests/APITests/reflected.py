@@ -66,7 +66,8 @@ class Client:
 
     def call(self, name: str, /, **fields) -> dict:
         responses = self.stream(name, [fields])
-        if not methods()[name].server_streaming:
+        # A session is read to its end, because a heartbeat can come before its error.
+        if not methods()[name].server_streaming or methods()[name].client_streaming:
             return list(responses)[0]
         try:
             return next(responses)
