@@ -44,6 +44,10 @@ static bool remove_container(const char *attempt) {
 }
 
 static noreturn void fail_to_start(const struct engine_answer *answer) {
+  // The runtime names the mount whose target it can't use.
+  if (strstr(answer->message, "error mounting") != NULL && strstr(answer->message, "not a directory") != NULL) {
+    fail(REASON_START, "a mount doesn't fit the image: %s; choose another target", answer->message);
+  }
   bool is_about_gpus = setting_gpus().count > 0 && (strstr(answer->message, "gpu") || strstr(answer->message, "nvidia"));
   const char *advice = is_about_gpus ? "install the NVIDIA Container Toolkit on the node" : "read the engine's log on the node";
   fail(REASON_DRIVER, "%s cannot start the container: %s; %s", engine->name, answer->message, advice);
@@ -58,6 +62,13 @@ bool engine_start_container(const char *attempt, json_t *specification) {
   struct engine_answer answer = engine_call(create);
   // Podman reports a name in use with the status 500.
   if (answer.has_error && remove_container(attempt)) answer = engine_call(create);
+  // Podman keeps the name of a container for a moment after it has stopped showing the container.
+  int64_t deadline = engine_now_ms() + REMOVAL_WAIT_MS;
+  while (answer.has_error && strstr(answer.message, "already in use") != NULL && engine_now_ms() < deadline) {
+    engine_pause(CREATION_LOOK_MS);
+    remove_container(attempt);
+    answer = engine_call(create);
+  }
   if (!answer.has_error) answer = call("POST", attempt, "/start");
   if (answer.was_repeated && answer.status != 204) return false;
   if (answer.has_error) fail_to_start(&answer);

@@ -128,9 +128,13 @@ static void start_command(int connection, struct words command) {
   if (!entrypoint_send_command(connection, directory, variables_of_command(), command)) {
     fail(REASON_DRIVER, "cannot send the command to the container: %s; retry the task", strerror(errno));
   }
-  int error;
-  if (recv(connection, &error, sizeof error, 0) == sizeof error) {
-    fail(REASON_START, "cannot enter %s in the container: %s; mount it, or choose another directory", directory, strerror(error));
+  struct entrypoint_failure failure;
+  if (recv(connection, &failure, sizeof failure, 0) == sizeof failure) {
+    if (failure.step == ENTRYPOINT_DIRECTORY_FAILED) {
+      fail(REASON_START, "cannot enter %s in the container: %s; mount it, or choose another directory", directory,
+           strerror(failure.error));
+    }
+    failure_note_start(command.items[0], failure.error);
   }
   close(connection);
 }

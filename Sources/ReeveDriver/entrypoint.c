@@ -86,6 +86,10 @@ static struct words receive_command(int connection, struct command_header *heade
   return strings;
 }
 
+static void send_failure(int connection, struct entrypoint_failure failure) {
+  send(connection, &failure, sizeof failure, MSG_NOSIGNAL);
+}
+
 static noreturn void become_command(void) {
   setsid();
   int connection = connect_to_driver();
@@ -93,7 +97,7 @@ static noreturn void become_command(void) {
   struct words strings = receive_command(connection, &header);
   const char *directory = strings.items[0];
   if (*directory != 0 && chdir(directory) != 0) {
-    send(connection, &(int){errno}, sizeof(int), MSG_NOSIGNAL);
+    send_failure(connection, (struct entrypoint_failure){ENTRYPOINT_DIRECTORY_FAILED, errno});
     _exit(EXIT_DRIVER_FAILED);
   }
   for (size_t i = 1; i <= header.variable_count; i++) putenv(strings.items[i]);
@@ -105,9 +109,9 @@ static noreturn void become_command(void) {
   sigprocmask(SIG_SETMASK, &none, NULL);
   char **command = strings.items + 1 + header.variable_count;
   execvp(command[0], command);
-  bool is_missing = errno == ENOENT;
-  dprintf(STDERR_FILENO, "cannot run %s in the image: %s\n", command[0], strerror(errno));
-  _exit(is_missing ? EXIT_NOT_FOUND : EXIT_NOT_EXECUTABLE);
+  int error = errno;
+  send_failure(connection, (struct entrypoint_failure){ENTRYPOINT_PROGRAM_FAILED, error});
+  _exit(failure_start_code(error));
 }
 
 // MARK: The first process

@@ -6,7 +6,7 @@
 // 1. The first process receives signals as single bytes, and sends the wait status of the command as an `int`. It exits when the
 //    driver closes the connection or is killed. The kernel then kills all other processes of the container.
 // 2. Its child receives the standard streams and the command, and becomes the command. That closes the connection. If the child
-//    can't enter the working directory, it sends errno as an `int`.
+//    can't enter the working directory or start the program, it sends an `entrypoint_failure`.
 #pragma once
 
 #include <stdbool.h>
@@ -17,6 +17,11 @@
 #define ENTRYPOINT_PROGRAM ENTRYPOINT_DIRECTORY "/entrypoint"
 #define ENTRYPOINT_SOCKET ENTRYPOINT_DIRECTORY "/socket"
 #define ENTRYPOINT_OPTION "--entrypoint"
+
+struct entrypoint_failure {
+  enum { ENTRYPOINT_DIRECTORY_FAILED, ENTRYPOINT_PROGRAM_FAILED } step;
+  int error;  // errno
+};
 
 /// The main function inside the container.
 int entrypoint_main(void);

@@ -1,11 +1,13 @@
 #define _GNU_SOURCE
 #include "failure.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 // Engines put whole stack traces into some errors.
@@ -47,3 +49,18 @@ noreturn void fail(const char *reason, const char *format, ...) {
   if (undo_work != NULL) undo_work();
   _exit(EXIT_DRIVER_FAILED);
 }
+
+void failure_note_start(const char *program, int error) {
+  char message[MESSAGE_MAX];
+  // The kernel reports a missing loader or interpreter like a missing program.
+  if (error == ENOENT) {
+    snprintf(message, sizeof message, "%s not found in the container: check that the image has it, and its C library or "
+             "interpreter", program);
+  } else {
+    snprintf(message, sizeof message, "cannot start %s in the container: %s", program, strerror(error));
+  }
+  dprintf(STDERR_FILENO, "%s\n", message);
+  failure_note(REASON_START, message);
+}
+
+int failure_start_code(int error) { return error == ENOENT ? EXIT_NOT_FOUND : EXIT_NOT_EXECUTABLE; }

@@ -28,3 +28,9 @@ void failure_note(const char *reason, const char *message);
 ///
 /// Write the message in lower case, with the value and the next step.
 noreturn void fail(const char *reason, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/// Reports that the task's program couldn't be started. `error` is the errno of `exec`.
+void failure_note_start(const char *program, int error);
+
+/// The exit code of a shell for this errno of `exec`.
+int failure_start_code(int error);

@@ -192,11 +192,8 @@ static noreturn void end_like(int status) {
 }
 
 static noreturn void end_without_command(const char *program, int error) {
-  char *message = error == ENOENT ? formatted("%s not found in the container: check the command and the image", program)
-                                  : formatted("cannot start %s in the container: %s", program, strerror(error));
-  dprintf(STDERR_FILENO, "%s\n", message);
-  failure_note(REASON_START, message);
-  _exit(error == ENOENT ? EXIT_NOT_FOUND : EXIT_NOT_EXECUTABLE);
+  failure_note_start(program, error);
+  _exit(failure_start_code(error));
 }
 
 static void check_mounts(void) {

@@ -173,6 +173,9 @@ class Commands(TaskTest):
         task = self.expect(state="failed")
         self.assertEqual(self.reeve("wait", self.job).returncode, 127)
         self.assertIn("no-such-command", f"{task['message']} {task['stderrTail']}")
+        # The example leaves this to its shell.
+        if os.environ["DRIVER"] != "example":
+            self.assertEqual(task["reason"], "could-not-start")
 
     def test_user_and_rights(self):
         (self.work / "of-team").write_text("readable\n")
