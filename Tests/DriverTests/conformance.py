@@ -174,7 +174,7 @@ class Commands(TaskTest):
         self.assertEqual(self.reeve("wait", self.job).returncode, 127)
         self.assertIn("no-such-command", f"{task['message']} {task['stderrTail']}")
         # The example leaves this to its shell.
-        if os.environ["DRIVER"] != "example":
+        if DRIVER != "example":
             self.assertEqual(task["reason"], "could-not-start")
 
     def test_user_and_rights(self):
