@@ -157,7 +157,9 @@ extension RandomValues {
     }
   }
   mutating func nodeView() -> NodeView {
-    NodeView(status: nodeStatus(), rack: word(), drain: some { $0.drain() })
+    var status = nodeStatus()
+    status.fetching = []
+    return NodeView(status: status, rack: word(), drain: some { $0.drain() })
   }
   mutating func drain() -> Drain { Drain(endsAt: some { WallTime(microseconds: max(1, $0.amount())) }) }
 
@@ -239,6 +241,7 @@ extension RandomValues {
       end: some { $0.detail() },
       attempts: list { $0.attemptView() }
     )
+    details.end?.image = nil
     details.live = some { $0.liveUse() }
     details.durable = WallTime(microseconds: amount())
     details.queued = WallTime(microseconds: amount())

@@ -6,12 +6,15 @@ import Testing
 
 @Suite("Wire: round trips")
 struct RoundTripTests {
+  /// Fields that clients get in another form: a failed dependency as a message, the image with each attempt,
+  /// and fetches as the phase of each task.
+  private static let unsentInViews = [".failedDependency", ".details.end.image", ".status.fetching"]
+
   @Test(arguments: Form.all)
   func `every field of a full value survives`(_ form: Form) throws {
     for seed in 1...20 as ClosedRange<UInt64> {
       var random = RandomValues(seed: seed, isFull: true)
-      // The master replaces failed dependencies by a message before it sends a view.
-      let unset = try form.roundTrip(&random).filter { !$0.hasSuffix(".failedDependency") }
+      let unset = try form.roundTrip(&random).filter { !Self.unsentInViews.contains(where: $0.hasSuffix) }
       #expect(unset.isEmpty, "the sample leaves fields at their defaults")
     }
   }

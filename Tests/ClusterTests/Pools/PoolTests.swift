@@ -85,7 +85,9 @@ extension ClusterTests.ParallelTests {
           try await pool("good", of: cluster)?.running == 3
         }
         let nodes = try await cluster.reeve("nodes", "-o", "name").stdout
-        #expect(try await cluster.reeve("pools", "--machines", "-o", "name").stdout == nodes)
+        let machines = try await cluster.reeve("pools", "--machines", "-o", "name").stdout
+        // Nodes are listed in the order in which they joined.
+        #expect(machines.split(separator: "\n").sorted() == nodes.split(separator: "\n").sorted())
 
         try await cluster.submit(
           "--id",
