@@ -86,7 +86,7 @@ extension ClusterTests.ParallelTests {
         }
         let nodes = try await cluster.reeve("nodes", "-o", "name").stdout
         let machines = try await cluster.reeve("pools", "--machines", "-o", "name").stdout
-        // Nodes are listed in the order in which they joined.
+        // `reeve nodes` sorts numbers in names by value, so the order can differ.
         #expect(machines.split(separator: "\n").sorted() == nodes.split(separator: "\n").sorted())
 
         try await cluster.submit(
