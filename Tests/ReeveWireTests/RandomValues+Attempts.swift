@@ -21,7 +21,7 @@ extension RandomValues {
       reason: reason(),
       status: i32()
     )
-    past.image = some { ImageUse(driver: $0.word(), digest: $0.word()) }
+    past.image = some { ImageUse(driver: "driver-\($0.bits(8))", digest: "sha256:\($0.bits(32))") }
     return past
   }
 
