@@ -3,7 +3,8 @@ import Testing
 
 @Suite("Table headers") struct TableHeaderTests {
   private static let rows: [any Row.Type] = [
-    ClusterRow.self, FrameworkRow.self, JobRow.self, MachineRow.self, MasterRow.self, NodeRow.self,
+    ClusterRow.self, FrameworkRow.self, ImageRow.self, JobRow.self, MachineRow.self, MasterRow.self,
+    NodeRow.self,
     OfferRow.self, PoolRow.self, RackRow.self, RoleRow.self, TaskFileRow.self, TaskRow.self, TokenRow.self,
     UserRow.self,
   ]
