@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -168,20 +167,6 @@ static int await_command(int connection, const sigset_t *blocked) {
        "`%s kill`", engine->name, engine->name);
 }
 
-static int end_like_command(int status) {
-  if (!WIFSIGNALED(status)) return WEXITSTATUS(status);
-  int number = WTERMSIG(status);
-  // A core file of the driver would be of no use.
-  prctl(PR_SET_DUMPABLE, 0);
-  signal(number, SIG_DFL);
-  sigset_t only;
-  sigemptyset(&only);
-  sigaddset(&only, number);
-  sigprocmask(SIG_UNBLOCK, &only, NULL);
-  raise(number);
-  return 128 + number;
-}
-
 int engine_run(const char *image, char **given_command) {
   attempt = checked_attempt(setting_required("ATTEMPT"));
   failure_prepare();
@@ -213,5 +198,6 @@ int engine_run(const char *image, char **given_command) {
   } else if (WIFEXITED(status) && WEXITSTATUS(status) == EXIT_DRIVER_FAILED) {
     failure_note(REASON_EXIT_CODE, "");
   }
-  return end_like_command(status);
+  if (WIFSIGNALED(status)) end_by_signal(WTERMSIG(status));
+  return WEXITSTATUS(status);
 }

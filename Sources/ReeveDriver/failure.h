@@ -34,3 +34,6 @@ void failure_note_start(const char *program, int error);
 
 /// The exit code of a shell for this errno of `exec`.
 int failure_start_code(int error);
+
+/// Ends this process with the signal that has ended the command, so that the supervisor reports that signal.
+noreturn void end_by_signal(int number);

@@ -11,7 +11,6 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
-#include <sys/resource.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
@@ -176,16 +175,7 @@ static struct report await_end(int channel) {
 }
 
 static noreturn void end_like(int status) {
-  if (WIFSIGNALED(status)) {
-    sigset_t only;
-    sigemptyset(&only);
-    sigaddset(&only, WTERMSIG(status));
-    setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0});
-    signal(WTERMSIG(status), SIG_DFL);
-    raise(WTERMSIG(status));
-    sigprocmask(SIG_UNBLOCK, &only, NULL);
-    _exit(128 + WTERMSIG(status));
-  }
+  if (WIFSIGNALED(status)) end_by_signal(WTERMSIG(status));
   int code = WEXITSTATUS(status);
   if (code == EXIT_DRIVER_FAILED) failure_note(REASON_EXIT_CODE, "");
   _exit(code);
