@@ -15,7 +15,7 @@ let tests: [SwiftSetting] = house + [.unsafeFlags(["-Onone"])]
 
 // Debian's packages have an archive of each library. With these, programs also run where only glibc is installed.
 let hasArchives = ["x86_64", "aarch64"].contains { architecture in
-  ["yaml", "z", "zstd"].allSatisfy {
+  ["expat", "yaml", "z", "zstd"].allSatisfy {
     FileManager.default.fileExists(atPath: "/usr/lib/\(architecture)-linux-gnu/lib\($0).a")
   }
 }
@@ -95,6 +95,7 @@ let package = Package(
     .package(url: "https://github.com/grpc/grpc-swift-protobuf", .upToNextMinor(from: "2.4.0")),
     .package(url: "https://github.com/apple/swift-http-types", .upToNextMinor(from: "1.8.0")),
     .package(url: "https://github.com/apple/swift-async-algorithms", .upToNextMinor(from: "1.1.0")),
+    .package(url: "https://github.com/swift-server/async-http-client", .upToNextMinor(from: "1.37.0")),
     // Without its reader of configurations.
     .package(
       url: "https://github.com/hummingbird-project/hummingbird",
@@ -144,6 +145,16 @@ let package = Package(
       swiftSettings: house
     ),
 
+    .systemLibrary(name: "CExpat", providers: [.apt(["libexpat1-dev"])]),
+    .target(
+      name: "ReeveCloud",
+      dependencies: [
+        "CExpat", .product(name: "AsyncHTTPClient", package: "async-http-client"),
+        .product(name: "NIOHTTP1", package: "swift-nio"), tls[0], tls[3],
+      ] + nio,
+      swiftSettings: house
+    ),
+
     .target(
       name: "ReeveEtcd",
       dependencies: ["ReeveModel", "ReeveReplication", "ReeveRuntime", "ReeveWire"] + grpc + protobuf,
@@ -175,7 +186,7 @@ let package = Package(
       dependencies: [
         "ReeveJobFile",
         "ReeveModel", "ReeveCore", "ReeveRuntime", "ReeveWire", "ReeveReplication", "ReeveEtcd",
-        "ReeveGateway", "ReeveAPI", "ReeveOutput", "ReeveProcess",
+        "ReeveGateway", "ReeveAPI", "ReeveOutput", "ReeveProcess", "ReeveCloud",
         collections[0], log, metrics,
       ] + grpc + protobuf
         + nio,
@@ -190,7 +201,7 @@ let package = Package(
     .target(
       name: "ReeveAgent",
       dependencies: [
-        "ReeveModel", "ReeveCore", "ReeveRuntime", "ReeveWire", "ReeveNode", log, metrics,
+        "ReeveModel", "ReeveCore", "ReeveRuntime", "ReeveWire", "ReeveNode", "ReeveCloud", log, metrics,
       ] + grpc + nio,
       swiftSettings: house
     ),

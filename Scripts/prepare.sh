@@ -31,6 +31,7 @@ prepare_build() {
   need /usr/include/zstd.h libzstd-dev
   need /usr/include/zlib.h zlib1g-dev
   need /usr/include/yaml.h libyaml-dev
+  need /usr/include/expat.h libexpat1-dev
   need /usr/include/jansson.h libjansson-dev
   # Agents pack checkpoints with it.
   need zstd zstd
