@@ -100,6 +100,7 @@ package struct SnapshotNode: Hashable, Sendable {
   package var rack: RackNumber
   package var isLost: Bool
   package var lostBefore: AttemptID
+  package var movedBefore: AttemptID
   package var isReturning: Bool
   package var isForgotten: Bool
   package var drain: Drain?
@@ -111,6 +112,7 @@ package struct SnapshotNode: Hashable, Sendable {
     rack: RackNumber,
     isLost: Bool,
     lostBefore: AttemptID,
+    movedBefore: AttemptID,
     isReturning: Bool,
     isForgotten: Bool,
     drain: Drain?,
@@ -120,6 +122,7 @@ package struct SnapshotNode: Hashable, Sendable {
     self.rack = rack
     self.isLost = isLost
     self.lostBefore = lostBefore
+    self.movedBefore = movedBefore
     self.isReturning = isReturning
     self.isForgotten = isForgotten
     self.drain = drain

@@ -130,6 +130,7 @@ extension RandomValues {
           rack: $0.rack(),
           isLost: $0.bool(),
           lostBefore: $0.attempt(),
+          movedBefore: $0.attempt(),
           isReturning: $0.bool(),
           isForgotten: $0.bool(),
           drain: $0.some { $0.drain() },

@@ -143,6 +143,7 @@ extension Reeve_V1_SnapshotNode {
     kept = node.isKept
     lost = node.isLost
     lostBefore = node.lostBefore.rawValue
+    movedBefore = node.movedBefore.rawValue
     returning = node.isReturning
     forgotten = node.isForgotten
     if let drain = node.drain { self.drain = Reeve_V1_Drain(drain) }
@@ -156,6 +157,7 @@ extension SnapshotNode {
       rack: RackNumber(wire.placed.rack),
       isLost: wire.lost,
       lostBefore: AttemptID(wire.lostBefore),
+      movedBefore: AttemptID(wire.movedBefore),
       isReturning: wire.returning,
       isForgotten: wire.forgotten,
       drain: wire.hasDrain ? try part("drain") { () throws(WireError) in try Drain(wire: wire.drain) } : nil,

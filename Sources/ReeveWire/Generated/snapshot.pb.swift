@@ -362,6 +362,9 @@ package nonisolated struct Reeve_V1_SnapshotNode: Sendable {
   /// it stays in its rack even if its agent names another
   package var kept: Bool = false
 
+  /// the first attempt after its last move to another rack
+  package var movedBefore: UInt64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1149,7 +1152,7 @@ nonisolated extension Reeve_V1_SnapshotUnacknowledged: SwiftProtobuf.Message, Sw
 
 nonisolated extension Reeve_V1_SnapshotNode: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotNode"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placed\0\u{1}lost\0\u{1}forgotten\0\u{3}lost_before\0\u{1}returning\0\u{1}drain\0\u{1}kept\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placed\0\u{1}lost\0\u{1}forgotten\0\u{3}lost_before\0\u{1}returning\0\u{1}drain\0\u{1}kept\0\u{3}moved_before\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1164,6 +1167,7 @@ nonisolated extension Reeve_V1_SnapshotNode: SwiftProtobuf.Message, SwiftProtobu
       case 5: try { try decoder.decodeSingularBoolField(value: &self.returning) }()
       case 6: try { try decoder.decodeSingularMessageField(value: &self._drain) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.kept) }()
+      case 8: try { try decoder.decodeSingularFixed64Field(value: &self.movedBefore) }()
       default: break
       }
     }
@@ -1195,6 +1199,9 @@ nonisolated extension Reeve_V1_SnapshotNode: SwiftProtobuf.Message, SwiftProtobu
     if self.kept != false {
       try visitor.visitSingularBoolField(value: self.kept, fieldNumber: 7)
     }
+    if self.movedBefore != 0 {
+      try visitor.visitSingularFixed64Field(value: self.movedBefore, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1206,6 +1213,7 @@ nonisolated extension Reeve_V1_SnapshotNode: SwiftProtobuf.Message, SwiftProtobu
     if lhs.returning != rhs.returning {return false}
     if lhs._drain != rhs._drain {return false}
     if lhs.kept != rhs.kept {return false}
+    if lhs.movedBefore != rhs.movedBefore {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -90,6 +90,35 @@ import Testing
     #expect(master.losses(3) == 0)
   }
 
+  @Test(arguments: [true, false])
+  mutating func `a launch that the old rack has forgotten waits for the moved node`(hasArrived: Bool) {
+    move()
+    master.connect("a", on: 3, incarnation: 9)
+    #expect(master.state(3) == .assigned)
+    // A report about another node decides nothing.
+    up(2, on: 2)
+    #expect(master.state(3) == .assigned)
+    let starts = (hasArrived ? [1, 2, 3] : [1, 2]).map { master.start($0) }
+    master.report(on: 2) { $0.started = starts }
+    up(1, on: 2)
+    #expect(master.state(3) == (hasArrived ? .running : .queued))
+    #expect(master.core.state.awaited.isEmpty)
+    #expect(master.core.violations() == [] && master.replayed == master.core.state)
+  }
+
+  @Test mutating func `a launch that the old rack has forgotten can wait for a moved node that is lost`() {
+    var spec = JobSpec.of(1)
+    spec.templates[0].onNodeLoss = .wait
+    master.submit(spec)
+    master.offer(.cores(1), on: 1)
+    move()
+    master.report(on: 2) { $0.nodes = [NodeStatus(number: 1, name: "n1", state: .lost)] }
+    master.connect("a", on: 3, incarnation: 9)
+    #expect([3, 4].map { master.state($0) } == [.queued, .assigned])
+    up(1, on: 2)
+    #expect(master.state(4) == .queued)
+  }
+
   @Test mutating func `if the node is lost during the move, its tasks are queued again`() {
     move()
     master.report(on: 2) { $0.nodes = [NodeStatus(number: 1, name: "n1", state: .lost)] }

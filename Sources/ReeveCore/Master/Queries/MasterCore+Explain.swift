@@ -89,6 +89,9 @@ extension MasterCore {
     } else if cluster.state.active[view.number].map({ isUnheard($0.rack) }) ?? false {
       let sentence = "The rack scheduler has restarted and is waiting for its nodes to connect."
       return Explanation(task: view, code: .awaitsNode, sentence: sentence)
+    } else if cluster.state.active[view.number].map({ $0.attempt < movingBefore }) ?? false {
+      let sentence = "The task may have started on a node that is still connecting to another rack."
+      return Explanation(task: view, code: .awaitsNode, sentence: sentence)
     }
     let node = view.node.isEmpty ? "a lost node" : "the lost node \(view.node.quoted)"
     return Explanation(

@@ -319,6 +319,7 @@ extension MasterCore {
     var unstarted: [TaskAttempt] = []
     var started: [LostAttempt] = []
     var awaited: [LostAttempt] = []
+    let movingBefore = movingBefore
     for (task, attempt) in missing.sorted(by: { $0.key < $1.key }) where cluster.state.awaited[task] == nil {
       // The rest of the registration may have ended the attempt.
       guard let known = cluster.state.current(task, attempt) else { continue }
@@ -327,8 +328,8 @@ extension MasterCore {
         awaited.append(LostAttempt(name, on: known.node))
       } else if known.hasStarted {
         started.append(LostAttempt(name, on: known.node))
-      } else if !unheard.isEmpty {
-        // The attempt may have started on a node that the rack scheduler hasn't heard yet.
+      } else if !unheard.isEmpty || attempt < movingBefore {
+        // The attempt may have started on a node that no rack scheduler has heard yet.
         awaited.append(LostAttempt(name, on: NodeNumber(0)))
       } else if cluster.state.registry.mayBeOnLostNode(attempt, of: rack),
         cluster.state.templates[known.template.index].onNodeLoss == .wait

@@ -59,6 +59,7 @@ extension ClusterState {
           rack: node.rack,
           isLost: node.isLost,
           lostBefore: node.lostBefore,
+          movedBefore: node.movedBefore,
           isReturning: node.isReturning,
           isForgotten: node.isForgotten,
           drain: registry.drains[NodeNumber(UInt32(i) + 1)],

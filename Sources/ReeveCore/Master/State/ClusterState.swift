@@ -254,6 +254,7 @@ extension ClusterState {
     registry.place(node, in: rack)
     lastGeneration = max(lastGeneration, node.since)
     guard isMoved else { return }
+    registry.noteMove(of: node.number, before: firstFreeAttempt)
     for (task, attempt) in active where attempt.node == node.number {
       moveHold(of: task, from: attempt.rack, to: rack)
     }

@@ -69,6 +69,8 @@ package struct NodeRegistry: Equatable, Sendable {
     package var isLost = false
     /// For a lost node: attempts from this one on can't be on it.
     package var lostBefore = AttemptID.none
+    /// For a node that has changed its rack: a former rack may have sent it attempts below this one.
+    package var movedBefore = AttemptID.none
     /// The node was lost but has registered again. Its rack expects it and may already send it launches.
     package var isReturning = false
     /// The node was removed from the list. Its number isn't reused.
@@ -133,14 +135,19 @@ package struct NodeRegistry: Equatable, Sendable {
     nodes[node.index - 1].lostBefore = lost ? attempt : .none
   }
 
-  /// Whether an attempt may be on a lost node of its rack. Only for attempts without a reported start.
+  mutating func noteMove(of node: NodeNumber, before attempt: AttemptID) {
+    nodes[node.index - 1].movedBefore = attempt
+  }
+
+  /// Whether an attempt of a rack may be on a lost node. Only for attempts without a reported start.
   package func mayBeOnLostNode(_ attempt: AttemptID, of rack: RackNumber) -> Bool {
     attempt < lostBefore(in: rack)
   }
 
-  /// Attempts from this one on can't be on a lost node of the rack.
+  /// The rack's attempts from this one on can't be on a lost node, including nodes that have left the rack.
   func lostBefore(in rack: RackNumber) -> AttemptID {
-    nodes.lazy.filter { $0.rack == rack && $0.isLost && !$0.isForgotten }.map(\.lostBefore).max() ?? .none
+    nodes.lazy.filter { $0.isLost && !$0.isForgotten }
+      .map { max($0.rack == rack ? $0.lostBefore : .none, $0.movedBefore) }.max() ?? .none
   }
 
   package mutating func forget(_ node: NodeNumber) {

@@ -106,6 +106,7 @@ package struct Restoration: Sendable {
       registry.place(node.node, in: node.rack)
       registry.mark(node.node.number, lost: node.isLost, before: node.lostBefore)
       if node.isReturning { registry.place(node.node, in: node.rack) }
+      registry.noteMove(of: node.node.number, before: node.movedBefore)
       registry.drain(node.node.number, node.drain)
       registry.keep(node.node.number, node.isKept)
       if node.isForgotten { registry.forget(node.node.number) }

@@ -117,6 +117,7 @@ extension MasterCore {
   ) {
     // Looked up once for each rack. Many attempts may be on any of its nodes.
     var openRacks: [RackNumber: (isUnheard: Bool, lostBefore: AttemptID)] = [:]
+    let movingBefore = movingBefore
     var over: [LostAttempt] = []
     for (task, node) in cluster.state.awaited where nodes.contains(node) {
       guard let known = cluster.state.active[task] else { continue }
@@ -125,7 +126,7 @@ extension MasterCore {
           openRacks[known.rack] ?? (isUnheard(known.rack), cluster.state.registry.lostBefore(in: known.rack))
         openRacks[known.rack] = rack
         let waits = cluster.state.templates[known.template.index].onNodeLoss == .wait
-        if rack.isUnheard || waits && known.attempt < rack.lostBefore { continue }
+        if rack.isUnheard || known.attempt < movingBefore || waits && known.attempt < rack.lostBefore { continue }
       }
       over.append(LostAttempt(TaskAttempt(attempt: known.attempt, task: task), on: node))
     }
@@ -138,6 +139,7 @@ extension MasterCore {
     guard node != NodeNumber(0) else {
       guard let rack = cluster.state.active[attempt.name.task]?.rack else { return false }
       return cluster.state.registry.mayBeOnLostNode(attempt.name.attempt, of: rack) || isUnheard(rack)
+        || attempt.name.attempt < movingBefore
     }
     return cluster.state.registry.has(node) && !cluster.isUp(node)
   }
@@ -149,6 +151,17 @@ extension MasterCore {
       node.state == .unknown && cluster.state.registry.has(node.number)
         && cluster.state.registry[node.number].rack == rack
     }
+  }
+
+  /// Attempts below this one may be on a node that has changed its rack and hasn't reported there.
+  ///
+  /// The former rack doesn't report them, although the journal still assigns them to it.
+  var movingBefore: AttemptID {
+    let nodes = cluster.state.registry.nodes
+    return nodes.indices.lazy.filter {
+      nodes[$0].movedBefore != .none && !nodes[$0].isLost && !nodes[$0].isForgotten
+        && !cluster.isUp(NodeNumber(UInt32($0) + 1))
+    }.map { nodes[$0].movedBefore }.max() ?? .none
   }
 
   private mutating func requeue(_ attempts: [TaskAttempt], lost: Bool, into effects: inout [MasterEffect]) {
