@@ -5,7 +5,8 @@ import PackageDescription
 let house: [SwiftSetting] = [
   .enableUpcomingFeature("ExistentialAny"),
   .enableUpcomingFeature("InternalImportsByDefault"),
-  .enableUpcomingFeature("MemberImportVisibility"),
+  // In debug builds, the owner of some C types depends on the order in which modules are loaded.
+  .enableUpcomingFeature("MemberImportVisibility", .when(configuration: .release)),
   .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
   .enableUpcomingFeature("InferIsolatedConformances"),
 ]

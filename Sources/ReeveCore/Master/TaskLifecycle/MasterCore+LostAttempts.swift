@@ -126,7 +126,9 @@ extension MasterCore {
           openRacks[known.rack] ?? (isUnheard(known.rack), cluster.state.registry.lostBefore(in: known.rack))
         openRacks[known.rack] = rack
         let waits = cluster.state.templates[known.template.index].onNodeLoss == .wait
-        if rack.isUnheard || known.attempt < movingBefore || waits && known.attempt < rack.lostBefore { continue }
+        if rack.isUnheard || known.attempt < movingBefore || waits && known.attempt < rack.lostBefore {
+          continue
+        }
       }
       over.append(LostAttempt(TaskAttempt(attempt: known.attempt, task: task), on: node))
     }
