@@ -27,12 +27,14 @@ package final class Supervisor: Sendable {
   /// - Parameters:
   ///   - directory: the node's directory, which must exist.
   ///   - executable: the path of `reeve-spawn`.
+  ///   - isOwned: whether a new supervisor stops its tasks and exits when this process is gone.
   ///   - onEvents: receives events in order, always on the same thread. Each call has all events of one read.
   /// - Returns: the connection and the supervisor's state at that moment. Events report all later changes.
   /// - Throws: if no supervisor can be started, or none answers in time.
   package static func connect(
     directory: String,
     executable: String,
+    isOwned: Bool = false,
     onEvents: @escaping @Sendable ([SupervisorEvent]) -> Void
   ) throws -> (Supervisor, SupervisorState) {
     let deadline = ContinuousClock.now + timeout
@@ -55,7 +57,7 @@ package final class Supervisor: Sendable {
         // The supervisor was killed. If its guard is alive, it starts another one.
         tries += 1
       } else {
-        try SupervisorSocket.start(executable, directory: directory, until: deadline)
+        try SupervisorSocket.start(executable, directory: directory, isOwned: isOwned, until: deadline)
       }
       guard ContinuousClock.now < deadline else { throw SupervisorError.noAnswer(directory: directory) }
       usleep(5_000)

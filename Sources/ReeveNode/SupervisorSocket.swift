@@ -41,10 +41,12 @@ enum SupervisorSocket {
   static func start(
     _ executable: String,
     directory: String,
+    isOwned: Bool,
     until deadline: ContinuousClock.Instant
   ) throws(SupervisorError) {
     let pid: pid_t
-    do { pid = try ProcessSpawn.start([executable, "--directory", directory]) } catch {
+    let owner = isOwned ? ["--owner", "\(getpid())"] : []
+    do { pid = try ProcessSpawn.start([executable, "--directory", directory] + owner) } catch {
       throw .cannotStart(executable: executable, reason: "\(error)")
     }
     // The started process exits when its daemon is ready.

@@ -28,10 +28,12 @@
 #include "victims.h"
 
 #define TERM_GRACE_MS 5000
+#define OWNER_CHECK_MS 200
 
 static struct {
   const char *directory;
   uint64_t linger_ms;
+  pid_t owner;
   bool foreground, fork_plainly;
 } options = {.linger_ms = 10000};
 
@@ -40,9 +42,10 @@ static uint64_t idle_since_ms, armed_for_ms = UINT64_MAX;
 
 static void usage(FILE *to) {
   fputs(
-      "usage: reeve-spawn --directory DIR [--linger SECONDS] [--foreground] [--fork]\n"
+      "usage: reeve-spawn --directory DIR [--linger SECONDS] [--owner PID] [--foreground] [--fork]\n"
       "  --directory DIR   keep spawn.sock, spawn.pid, spawn.log and exits in this directory\n"
       "  --linger SECONDS  exit after this time without an agent or task (default: 10)\n"
+      "  --owner PID       stop all tasks and exit when this agent is gone\n"
       "  --foreground      stay in the foreground, log to standard error\n"
       "  --fork            start tasks with fork(2), slower; for memory checkers\n",
       to);
@@ -52,7 +55,8 @@ static void parse(int count, char **arguments) {
   static const struct option known[] = {
       {"directory", required_argument, NULL, 'd'}, {"linger", required_argument, NULL, 'l'},
       {"foreground", no_argument, NULL, 'f'},      {"fork", no_argument, NULL, 'F'},
-      {"help", no_argument, NULL, 'h'},            {NULL, 0, NULL, 0},
+      {"help", no_argument, NULL, 'h'},            {"owner", required_argument, NULL, 'o'},
+      {NULL, 0, NULL, 0},
   };
   for (int option; (option = getopt_long(count, arguments, "", known, NULL)) != -1;) {
     char *end = NULL;
@@ -61,6 +65,11 @@ static void parse(int count, char **arguments) {
       case 'l':
         options.linger_ms = strtoull(optarg, &end, 10) * 1000;
         if (*end == 0 && end != optarg) break;
+        usage(stderr);
+        exit(2);
+      case 'o':
+        options.owner = (pid_t)strtol(optarg, &end, 10);
+        if (*end == 0 && options.owner > 0) break;
         usage(stderr);
         exit(2);
       case 'f': options.foreground = true; break;
@@ -146,6 +155,18 @@ static uint64_t linger_end(void) {
   return idle_since_ms == UINT64_MAX ? UINT64_MAX : idle_since_ms + options.linger_ms;
 }
 
+/// Shuts down if the owner is gone. Returns the time of the next check.
+///
+/// Without cgroups, a batch system doesn't find the supervisor and its tasks. They would outlive the allocation. An agent that
+/// restarts itself keeps its pid.
+static uint64_t check_owner(void) {
+  if (options.owner == 0 || agent_connected() || tasks_shutting_down() != 0) return UINT64_MAX;
+  if (kill(options.owner, 0) == 0) return boot_ms() + OWNER_CHECK_MS;
+  note("owner gone, stopping tasks pid=%d", (int)options.owner);
+  tasks_shut_down(TERM_GRACE_MS, REASON_SHUTDOWN);
+  return UINT64_MAX;
+}
+
 static void arm(uint64_t at_ms) {
   // A timer that rings early does no harm, and setting it in every turn costs a call.
   if (at_ms >= armed_for_ms) return;
@@ -169,6 +190,7 @@ static bool turn(void) {
   }
   agent_receive(readable);
   if (connecting) agent_accept(poll_set, listener);
+  uint64_t next_check = check_owner();
   tasks_carry_out_orders(&agent_out);
   tasks_tick(&agent_out);
   exits_flush();
@@ -180,6 +202,7 @@ static bool turn(void) {
   uint64_t end = linger_end(), tick = tasks_next_tick();
   if (end <= boot_ms()) return true;
   if (unsaid < tick) tick = unsaid;
+  if (next_check < tick) tick = next_check;
   arm(end < tick ? end : tick);
   return false;
 }
