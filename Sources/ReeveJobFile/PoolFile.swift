@@ -3,16 +3,13 @@ package import ReeveModel
 /// The keys of a pool in a file.
 package enum PoolKey: String, CaseIterable {
   case name, provider, cpus, memory, disk, resources, attributes, max, idle, finishWithin, joinWithin
-  case keepOutputs, price, package, packageSHA256, agentArguments, options
+  case time, keepOutputs, price, package, packageSHA256, agentArguments, options
 }
 
 /// Reads pools from YAML or JSON. Unknown keys are errors.
 package struct PoolFile {
   private let document: Document
   private let directory: String
-
-  /// These names are no paths. The model rejects them.
-  private static let futureProviders = ["aws", "slurm"]
 
   /// Reads a file with a list `pools`. Relative paths of providers start at the absolute path `directory`.
   /// - Returns: valid pools, in the order of the file.
@@ -29,7 +26,9 @@ package struct PoolFile {
 
   /// Makes the path of a script absolute.
   package static func provider(_ path: String, in directory: String) -> String {
-    guard !path.hasPrefix("/"), !path.isEmpty, !futureProviders.contains(path) else { return path }
+    guard !path.hasPrefix("/"), !path.isEmpty, !MachinePool.builtInProviders.contains(path) else {
+      return path
+    }
     return "/" + "\(directory)/\(path)".split(separator: "/").filter { $0 != "." }.joined(separator: "/")
   }
 
@@ -57,8 +56,6 @@ package struct PoolFile {
     var pool = MachinePool(name: "", provider: "", resources: .zero)
     for (word, value) in document.children(of: node) {
       guard let key = PoolKey(rawValue: document.string(word)) else {
-        // An unknown provider is the better error, because its pools have further keys.
-        if Self.futureProviders.contains(pool.provider) { continue }
         throw unknown(word, path + ".", among: PoolKey.allCases.map(\.rawValue))
       }
       do throws(Refusal) { try read(key, value, into: &pool) } catch {
@@ -92,6 +89,7 @@ package struct PoolFile {
     case .idle: pool.idle = try duration(node)
     case .finishWithin: pool.finishWithin = try duration(node)
     case .joinWithin: pool.joinWithin = try duration(node)
+    case .time: pool.lifetime = try duration(node)
     case .keepOutputs: pool.keepOutputs = try duration(node)
     case .price: pool.hourlyPrice = try number(node, use: "a number, such as 0.68") as Double
     case .package: pool.packageURL = try text(node)

@@ -79,6 +79,10 @@ package struct SubmittedJob: Hashable, Sendable {
   ///
   /// They come from the demand under which a framework accepted the offer.
   package var constraints: [AttributeConstraint]
+  /// Whether tasks with a time limit need a node with that much time left.
+  ///
+  /// It is only set in clusters whose nodes can end, because each time limit then makes a shape of its own.
+  package var needsTimeLeft: Bool
 
   package init(
     number: JobNumber,
@@ -87,7 +91,8 @@ package struct SubmittedJob: Hashable, Sendable {
     submitted: WallTime,
     spec: JobSpec,
     externalTargets: [ExternalTarget] = [],
-    constraints: [AttributeConstraint] = []
+    constraints: [AttributeConstraint] = [],
+    needsTimeLeft: Bool = false
   ) {
     self.number = number
     self.firstTask = firstTask
@@ -96,15 +101,16 @@ package struct SubmittedJob: Hashable, Sendable {
     self.spec = spec
     self.externalTargets = externalTargets
     self.constraints = constraints
+    self.needsTimeLeft = needsTimeLeft
   }
 
   /// The templates used to launch the tasks.
   package var templates: [TaskTemplate] {
-    guard !constraints.isEmpty else { return spec.templates.withMemorySteps }
+    guard !constraints.isEmpty || needsTimeLeft else { return spec.templates.withMemorySteps }
     return spec.templates.map { template in
       var template = template
       template.constraints = (template.constraints + constraints).normalised
-      return template
+      return needsTimeLeft ? template.needingTimeLeft : template
     }.withMemorySteps
   }
 }

@@ -38,7 +38,7 @@ import Testing
     ("pools: [{\(least), options: [a]}]", "pools[0].options", "invalid value"),
     ("pools: [{name: a, provider: /a, cpus: 1}]", "pools[0].memory", "has no memory"),
     ("pools: [{\(least)}, {\(least)}]", "pools[1].name", "twice"),
-    ("pools: [{name: a, provider: slurm, cpus: 1, memory: 1GiB, time: 1h}]", "pools[0].provider", "built-in"),
+    ("pools: [{name: a, provider: slurm, cpus: 1, memory: 1GiB, time: 1s}]", "pools[0].time", "out of range"),
   ])
   func `a mistake names its field`(text: String, field: String, message: String) throws {
     let refusal = try #require(throws: Refusal.self) { try read(text) }

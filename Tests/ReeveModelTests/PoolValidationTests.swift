@@ -15,7 +15,7 @@ import Testing
 
   @Test func `each invalid setting is rejected with its field`() {
     let changes: [(String, (inout MachinePool) -> Void)] = [
-      ("name", { $0.name = "Spot" }), ("provider", { $0.provider = "aws" }),
+      ("name", { $0.name = "Spot" }), ("time", { $0.lifetime = .seconds(9) }),
       ("provider", { $0.provider = "m.sh" }),
       ("cpus", { $0.resources.cpuMillis = 0 }), ("memory", { $0.resources.memory = 16 }),
       ("attributes", { $0.attributes = [.init(name: "pool", value: "x")] }),
@@ -33,6 +33,17 @@ import Testing
     #expect(field(of: .set([valid, valid])) == "pools[1].name")
     #expect(field(of: .limit(machines: nil, machineTime: nil)) == "machines")
     #expect(field(of: .limit(machines: 0, machineTime: .seconds(-1))) == "hours")
+  }
+
+  @Test func `time-left is met by nodes with at least that time, and by those that never end`() throws {
+    let constraint = try AttributeConstraint(parsing: "time-left=2h", field: "")
+    let nodes = [[], [NodeLifetime.attribute(.seconds(7_200))], [NodeLifetime.attribute(.seconds(7_199))]]
+    #expect(
+      nodes.map { constraint.isMet(by: NodeAttributes(node: "", rack: "", own: $0)) } == [true, true, false]
+    )
+    for text in ["time-left=soon", "time-left=1h,2h", "time-left!=1h"] {
+      #expect(throws: Refusal.self) { try AttributeConstraint(parsing: text, field: "") }
+    }
   }
 
   @Test func `only operators see the settings that may contain secrets`() {

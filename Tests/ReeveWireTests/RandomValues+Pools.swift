@@ -13,6 +13,7 @@ extension RandomValues {
     pool.units = nodeUnits()
     pool.machinesMax = Int(u32())
     (pool.idle, pool.finishWithin, pool.joinWithin) = (span(), span(), span())
+    pool.lifetime = some { TimeSpan(microseconds: max(1, $0.amount())) }
     pool.keepOutputs = some { $0.span() }
     pool.hourlyPrice = some { $0.price() }
     pool.agentArguments = list { $0.word() }
@@ -41,7 +42,16 @@ extension RandomValues {
   }
 
   private mutating func poolMachine() -> PoolMachine {
-    PoolMachine(pool: word(), id: word(), key: word(), node: word(), phase: phase(), since: wall())
+    var machine = PoolMachine(
+      pool: word(),
+      id: word(),
+      key: word(),
+      node: word(),
+      phase: phase(),
+      since: wall()
+    )
+    machine.isQueued = bool()
+    return machine
   }
 
   mutating func poolCommand(_ kind: Int) -> PoolCommand {

@@ -313,7 +313,8 @@ extension RandomValues {
       submitted: wall(),
       spec: jobSpec(),
       externalTargets: list { ExternalTarget(job: JobNumber($0.u32()), first: $0.u32(), count: $0.u32()) },
-      constraints: list { $0.constraint() }
+      constraints: list { $0.constraint() },
+      needsTimeLeft: bool()
     )
   }
 }

@@ -204,6 +204,16 @@ public nonisolated struct Reeve_Api_V1_PoolSpec: @unchecked Sendable {
     set {_uniqueStorage()._optionsJson = newValue}
   }
 
+  /// The time after which each machine ends. At least 10 seconds. Required for "slurm". Absent: unlimited.
+  public var lifetime: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_storage._lifetime ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_uniqueStorage()._lifetime = newValue}
+  }
+  /// Returns true if `lifetime` has been explicitly set.
+  public var hasLifetime: Bool {_storage._lifetime != nil}
+  /// Clears the value of `lifetime`. Subsequent reads from it will return its default value.
+  public mutating func clearLifetime() {_uniqueStorage()._lifetime = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -504,7 +514,7 @@ nonisolated extension Reeve_Api_V1_MachineState: SwiftProtobuf._ProtoNameProvidi
 
 nonisolated extension Reeve_Api_V1_PoolSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".PoolSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}provider\0\u{1}resources\0\u{3}custom_resources\0\u{1}attributes\0\u{3}max_machines\0\u{1}idle\0\u{3}finish_within\0\u{3}join_within\0\u{3}keep_outputs\0\u{3}hourly_price\0\u{3}package_url\0\u{3}package_sha256\0\u{3}agent_arguments\0\u{3}options_json\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}provider\0\u{1}resources\0\u{3}custom_resources\0\u{1}attributes\0\u{3}max_machines\0\u{1}idle\0\u{3}finish_within\0\u{3}join_within\0\u{3}keep_outputs\0\u{3}hourly_price\0\u{3}package_url\0\u{3}package_sha256\0\u{3}agent_arguments\0\u{3}options_json\0\u{1}lifetime\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -522,6 +532,7 @@ nonisolated extension Reeve_Api_V1_PoolSpec: SwiftProtobuf.Message, SwiftProtobu
     var _packageSha256: String = String()
     var _agentArguments: [String] = []
     var _optionsJson: String = String()
+    var _lifetime: SwiftProtobuf.Google_Protobuf_Duration? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -547,6 +558,7 @@ nonisolated extension Reeve_Api_V1_PoolSpec: SwiftProtobuf.Message, SwiftProtobu
       _packageSha256 = source._packageSha256
       _agentArguments = source._agentArguments
       _optionsJson = source._optionsJson
+      _lifetime = source._lifetime
     }
   }
 
@@ -580,6 +592,7 @@ nonisolated extension Reeve_Api_V1_PoolSpec: SwiftProtobuf.Message, SwiftProtobu
         case 13: try { try decoder.decodeSingularStringField(value: &_storage._packageSha256) }()
         case 14: try { try decoder.decodeRepeatedStringField(value: &_storage._agentArguments) }()
         case 15: try { try decoder.decodeSingularStringField(value: &_storage._optionsJson) }()
+        case 16: try { try decoder.decodeSingularMessageField(value: &_storage._lifetime) }()
         default: break
         }
       }
@@ -637,6 +650,9 @@ nonisolated extension Reeve_Api_V1_PoolSpec: SwiftProtobuf.Message, SwiftProtobu
       if !_storage._optionsJson.isEmpty {
         try visitor.visitSingularStringField(value: _storage._optionsJson, fieldNumber: 15)
       }
+      try { if let v = _storage._lifetime {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -661,6 +677,7 @@ nonisolated extension Reeve_Api_V1_PoolSpec: SwiftProtobuf.Message, SwiftProtobu
         if _storage._packageSha256 != rhs_storage._packageSha256 {return false}
         if _storage._agentArguments != rhs_storage._agentArguments {return false}
         if _storage._optionsJson != rhs_storage._optionsJson {return false}
+        if _storage._lifetime != rhs_storage._lifetime {return false}
         return true
       }
       if !storagesAreEqual {return false}

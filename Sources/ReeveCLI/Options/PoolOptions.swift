@@ -5,7 +5,7 @@ import ReeveModel
 /// Options for the settings of one pool.
 struct PoolOptions: ParsableArguments {
   @Option(
-    help: ArgumentHelp("Script on the master that starts and stops machines", valueName: "file"),
+    help: ArgumentHelp("aws, slurm, or a script on the master that starts machines", valueName: "provider"),
     completion: .file()
   )
   var provider: String?
@@ -59,6 +59,12 @@ struct PoolOptions: ParsableArguments {
   var joinWithin: TimeSpan?
 
   @Option(
+    help: ArgumentHelp("Time after which each machine ends, such as 12h for Slurm", valueName: "time"),
+    transform: TaskOptions.span
+  )
+  var time: TimeSpan?
+
+  @Option(
     help: ArgumentHelp(
       "Keep a machine with outputs for this time after their job",
       discussion: "The default is the cluster's --keep-finished.",
@@ -98,7 +104,7 @@ struct PoolOptions: ParsableArguments {
       ("--resource", resource.first), ("--attribute", attribute.first), ("--max", max), ("--idle", idle),
       ("--finish-within", finishWithin), ("--join-within", joinWithin), ("--keep-outputs", keepOutputs),
       ("--price", price), ("--package", package), ("--package-sha256", packageSHA256),
-      ("--agent-argument", agentArgument.first), ("--options", options),
+      ("--agent-argument", agentArgument.first), ("--options", options), ("--time", time),
     ]
     return given.filter { $0.1 != nil }.map(\.0)
   }
@@ -125,6 +131,7 @@ struct PoolOptions: ParsableArguments {
     if let idle { pool.idle = idle }
     if let finishWithin { pool.finishWithin = finishWithin }
     if let joinWithin { pool.joinWithin = joinWithin }
+    if let time { pool.lifetime = time }
     if let keepOutputs { pool.keepOutputs = keepOutputs }
     if let price { pool.hourlyPrice = price }
     if let package { pool.packageURL = package }

@@ -53,7 +53,8 @@ package struct AgentCore: Core {
       incarnation: incarnation,
       attributes: attributes,
       drivers: DriverTable(settings.drivers.names),
-      serial: UInt64(start) << 32
+      serial: UInt64(start) << 32,
+      timeLeft: settings.workEnd.map { TimeLeftReporter(workEnd: $0, at: now.boot) }
     )
     rack = RackSchedulerSession(obeyed: obeyed)
     attempts = AttemptTable(total: total, units: units)
@@ -131,6 +132,7 @@ package struct AgentCore: Core {
     }
     if !turn.forgotten.isEmpty { effects.append(.forget(turn.forgotten)) }
     turn = Turn()
+    reportTimeLeft(at: now.boot)
     report(at: now.boot, into: &effects)
     assert(violations().isEmpty, "\(violations())")
   }
@@ -138,7 +140,7 @@ package struct AgentCore: Core {
   package var nextDeadline: Instant? {
     [
       attempts.nextDeadline, checkpoints.nextDeadline, queue.nextDeadline,
-      rack.isSynchronized ? reportDue : nil,
+      rack.isSynchronized ? reportDue : nil, identity.timeLeft?.nextDeadline,
       files.staging.nextDeadline(after: settings.dataWait),
     ].compactMap(\.self).min()
   }

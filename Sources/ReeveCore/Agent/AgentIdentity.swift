@@ -13,11 +13,14 @@ struct AgentIdentity: Sendable {
   var serial: UInt64
   /// `nil`: the master hasn't numbered the node yet.
   var node: NodeNumber?
+  /// `nil`: the node never ends.
+  var timeLeft: TimeLeftReporter?
 
-  /// The attributes with those of the healthy drivers, as far as the limit allows.
+  /// The attributes with the remaining time and those of the healthy drivers, as far as the limit allows.
   var announced: [TaskTemplate.Variable] {
     var all = attributes
-    for added in drivers.attributes where all.count < Limits.attributes && !all.contains(added) {
+    let changing = (timeLeft.map { [$0.attribute] } ?? []) + drivers.attributes
+    for added in changing where all.count < Limits.attributes && !all.contains(added) {
       all.append(added)
     }
     return all.count == attributes.count ? attributes : all.normalisedAttributes

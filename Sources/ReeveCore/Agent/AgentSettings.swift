@@ -27,6 +27,8 @@ package struct AgentSettings: Hashable, Sendable {
   /// The number of consecutive passes that make the node healthy again.
   package var healthPasses: Int
   package var drivers: DriverSettings
+  /// The time by which tasks with a time limit must have ended. `nil`: the node never ends.
+  package var workEnd: Instant?
 
   package init(
     startsWait: TimeSpan = .milliseconds(5),

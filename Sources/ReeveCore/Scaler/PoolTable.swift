@@ -49,6 +49,11 @@ package struct PoolTable: Equatable, Sendable {
     machines.values.contains { $0.values.contains { $0.phase == phase && $0.node == node } }
   }
 
+  /// The machines of an order that are listed and haven't joined yet, sorted by ID.
+  func startingMachines(of order: MachineOrder) -> [PoolMachine] {
+    machines(of: order.pool).filter { $0.phase == .starting && $0.key == order.key }
+  }
+
   /// The number of machines of an order that are listed and haven't joined yet.
   func startingCount(of order: MachineOrder) -> Int {
     machines[order.pool]?.values.count { $0.phase == .starting && $0.key == order.key } ?? 0
@@ -65,14 +70,16 @@ package struct PoolTable: Equatable, Sendable {
   /// The number of machines that count towards the cluster's limit.
   package var size: Int { records.reduce(0) { $0 + size(of: $1.pool.name) } }
 
-  /// Whether a pool that may have machines could run a task.
-  func canRun(_ shape: Shape) -> Bool {
-    records.contains { !$0.isRemoved && $0.pool.machinesMax > 0 && $0.pool.canRun(shape) }
+  /// The pools that may have machines and could run a task.
+  func pools(thatCanRun shape: Shape) -> [MachinePool] {
+    records.filter { !$0.isRemoved && $0.pool.machinesMax > 0 && $0.pool.canRun(shape) }.map(\.pool)
   }
+
+  func canRun(_ shape: Shape) -> Bool { !pools(thatCanRun: shape).isEmpty }
 
   /// The time of all present and former machines since `limit.since`.
   func machineTime(at now: WallTime) -> TimeSpan {
-    machines.values.flatMap(\.values).reduce(formerTime) {
+    machines.values.flatMap(\.values).filter { !$0.isQueued }.reduce(formerTime) {
       $0.adding(from: max($1.since, limit.since), to: now)
     }
   }
@@ -99,6 +106,7 @@ package struct PoolTable: Equatable, Sendable {
   private mutating func remove(_ id: String, of pool: String, at wall: WallTime) {
     guard let machine = machines[pool]?.removeValue(forKey: id) else { return }
     if machines[pool]?.isEmpty == true { machines[pool] = nil }
+    guard !machine.isQueued else { return }
     formerTime = formerTime.adding(from: max(machine.since, limit.since), to: wall)
     guard let index = records.firstIndex(where: { $0.pool.name == pool }) else { return }
     records[index].count(machine, until: wall)
@@ -108,6 +116,7 @@ package struct PoolTable: Equatable, Sendable {
 extension PoolRecord {
   /// Adds the time and the cost of a machine to the totals.
   mutating func count(_ machine: PoolMachine, until end: WallTime) {
+    guard !machine.isQueued else { return }
     machineTime = machineTime.adding(from: machine.since, to: end)
     cost += TimeSpan.zero.adding(from: machine.since, to: end).seconds / 3_600 * (pool.hourlyPrice ?? 0)
   }

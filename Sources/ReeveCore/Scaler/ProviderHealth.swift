@@ -12,6 +12,11 @@ struct ProviderHealth: Sendable {
   var listing: [ListedMachine]?
   /// IDs of the machines that must still be passed to `stop`.
   var unstopped: Set<String> = []
+  /// Why machines are queued, and when others left the queue, by ID.
+  private(set) var queueReasons: [String: String] = [:]
+  var dequeued: [String: Instant] = [:]
+  /// The last time at which a task could have used the queued machines.
+  var neededAt: Instant?
   var listFailure: ProviderFailure?
   var stopFailure: ProviderFailure?
   /// Why the last order delivered too few nodes.
@@ -89,7 +94,9 @@ struct ProviderHealth: Sendable {
   mutating func noteList(_ result: Result<[ListedMachine], ProviderFailure>, at now: Instant) {
     (listingSince, listedAt, hasAnswered) = (nil, now, true)
     switch result {
-    case .success(let machines): (listing, listFailure) = (machines, nil)
+    case .success(let machines):
+      (listing, listFailure) = (machines, nil)
+      queueReasons = Dictionary(machines.filter { $0.state == .queued }.map { ($0.id, $0.reason) }) { $1 }
     case .failure(let failure): listFailure = failure
     }
   }

@@ -25,13 +25,14 @@ extension ScalerCore {
       let message = "the provider started \(max(0, count)) of \(Self.words(machines: order.count))"
       providers[pool]?.fail(ProviderFailure(.capacity, message), at: now)
       order.expected -= order.count - max(0, count)
+      order.count = max(0, count)
     case .success: providers[pool]?.noteStart(at: now)
     }
     order.isAccepted = true
     update(order, into: &effects)
   }
 
-  private mutating func update(_ order: MachineOrder, into effects: inout [ScalerEffect]) {
+  mutating func update(_ order: MachineOrder, into effects: inout [ScalerEffect]) {
     record(order.expected > 0 ? .orderSet(order) : .orderClosed(key: order.key), into: &effects)
   }
 
@@ -46,7 +47,7 @@ extension ScalerCore {
   }
 
   /// Removes the node of a machine, and then stops the machine.
-  private mutating func stop(_ machine: PoolMachine, into effects: inout [ScalerEffect]) {
+  mutating func stop(_ machine: PoolMachine, into effects: inout [ScalerEffect]) {
     removeNode(of: machine, into: &effects)
     move(machine, to: .stopping, into: &effects)
     providers[machine.pool]?.unstopped.insert(machine.id)
@@ -67,20 +68,22 @@ extension ScalerCore {
     let listed = Dictionary(listing.map { ($0.id, $0) }) { first, _ in first }
     for machine in table.machines(of: pool.name) {
       guard let entry = listed[machine.id], !entry.isStopping else {
-        end(machine, isListed: listed[machine.id] != nil, at: now, into: &effects)
+        end(machine, listedAs: listed[machine.id], at: now, into: &effects)
         continue
       }
       if machine.phase == .stopping, health.mayRepeatStop(at: now.boot) {
         providers[pool.name]?.unstopped.insert(machine.id)
-      } else if machine.phase == .starting, machine.node != entry.node {
+      } else if machine.phase == .starting {
         // Some providers know the host name only after a while.
-        var machine = machine
-        machine.node = entry.node
-        record(.machineSet(machine), into: &effects)
+        var changed = machine
+        changed.node = entry.node
+        note(isQueued: entry.state == .queued, of: &changed, at: now)
+        if changed != machine { record(.machineSet(changed), into: &effects) }
       }
     }
     for entry in listing where table.machine(entry.id, of: pool.name) == nil {
-      let machine = PoolMachine(
+      guard entry.state != .ended || nodes[entry.node] != nil else { continue }
+      var machine = PoolMachine(
         pool: pool.name,
         id: entry.id,
         key: entry.key,
@@ -88,12 +91,38 @@ extension ScalerCore {
         phase: entry.isStopping && nodes[entry.node] == nil ? .stopping : .starting,
         since: table.order(entry.key)?.ordered ?? now.wall
       )
+      machine.isQueued = entry.state == .queued
       record(.machineSet(machine), into: &effects)
     }
+    giveUpEnded(of: pool, in: listing, at: now.boot, into: &effects)
     removeOrphans(of: pool, at: now.boot, into: &effects)
     if !table.machines(of: pool.name).contains(where: { $0.phase == .stopping }) {
       providers[pool.name]?.stopFailure = nil
     }
+  }
+
+  /// Gives up machines that had ended when they were first listed. Their order would wait for them in vain.
+  private mutating func giveUpEnded(
+    of pool: MachinePool,
+    in listing: [ListedMachine],
+    at now: Instant,
+    into effects: inout [ScalerEffect]
+  ) {
+    for var order in table.orders(of: pool.name) where order.isAccepted {
+      let (entries, missing) = (
+        listing.filter { $0.key == order.key }, order.expected - table.startingCount(of: order)
+      )
+      guard missing > 0, entries.count >= order.count, let ended = entries.last(where: \.isStopping) else {
+        continue
+      }
+      order.expected -= missing
+      update(order, into: &effects)
+      giveUp(missing, of: pool.name, Self.words(ended: ended.id, because: ended.reason), at: now)
+    }
+  }
+
+  private static func words(ended id: String, because reason: String) -> String {
+    "machine \(id.quoted) ended before its node joined" + (reason.isEmpty ? "" : " (\(reason))")
   }
 
   /// Removes lost nodes of a pool whose machine came and went between two lists.
@@ -113,13 +142,14 @@ extension ScalerCore {
     }
   }
 
-  /// Handles a machine that its provider lists as stopping, or not at all.
+  /// Handles a machine that its provider lists as stopping or ended, or not at all.
   private mutating func end(
     _ machine: PoolMachine,
-    isListed: Bool,
+    listedAs entry: ListedMachine?,
     at now: Now,
     into effects: inout [ScalerEffect]
   ) {
+    let isListed = entry?.state == .stopping
     // A wrong list must not end tasks. A machine that is really gone loses its node, too.
     if machine.phase != .stopping, let node = nodes[machine.node], node.status.state != .lost {
       guard machine.phase == .starting, isTaken(machine.node) else { return }
@@ -131,13 +161,14 @@ extension ScalerCore {
     } else {
       record(.machineGone(pool: machine.pool, id: machine.id, at: now.wall), into: &effects)
       providers[machine.pool]?.unstopped.remove(machine.id)
+      providers[machine.pool]?.dequeued[machine.id] = nil
     }
     guard machine.phase == .starting, var order = table.order(machine.key),
       table.startingCount(of: order) < order.expected
     else { return }
     order.expected -= 1
     update(order, into: &effects)
-    giveUp(1, of: machine.pool, "machine \(machine.id.quoted) ended before its node joined", at: now.boot)
+    giveUp(1, of: machine.pool, Self.words(ended: machine.id, because: entry?.reason ?? ""), at: now.boot)
   }
 
   private mutating func giveUp(_ count: Int, of pool: String, _ message: String, at now: Instant) {
@@ -150,11 +181,12 @@ extension ScalerCore {
     table.hasMachine(ofNode: node, in: .running) || table.hasMachine(ofNode: node, in: .draining)
   }
 
-  mutating func noteJoins(of pool: MachinePool, at now: Instant, into effects: inout [ScalerEffect]) {
-    for machine in table.machines(of: pool.name)
+  mutating func noteJoins(of pool: MachinePool, at now: Now, into effects: inout [ScalerEffect]) {
+    for var machine in table.machines(of: pool.name)
     where machine.phase == .starting && nodes[machine.node] != nil && !isTaken(machine.node) {
+      note(isQueued: false, of: &machine, at: now)
       move(machine, to: .running, into: &effects)
-      providers[pool.name]?.noteJoin(at: now)
+      providers[pool.name]?.noteJoin(at: now.boot)
       guard var order = table.order(machine.key) else { continue }
       order.expected -= 1
       update(order, into: &effects)
@@ -167,18 +199,20 @@ extension ScalerCore {
   /// the scaler can't know in advance which machines will use it.
   mutating func closeOrders(of record: PoolRecord, at now: Instant, into effects: inout [ScalerEffect]) {
     let pool = record.pool
-    for order in table.orders(of: pool.name) {
+    for var order in table.orders(of: pool.name) {
       let since = timers.orders[order.key] ?? now
       timers.orders[order.key] = since
       guard record.isRemoved || now - since >= pool.joinWithin else { continue }
-      if table.startingCount(of: order) < order.expected {
-        providers[pool.name]?.expectLateMachines(from: now)
-      }
-      self.record(.orderClosed(key: order.key), into: &effects)
+      let delayed = record.isRemoved ? [] : delayedMachines(of: order, in: pool, at: now)
+      let (starting, late) = (table.startingMachines(of: order), order.expected - delayed.count)
+      guard late > 0 else { continue }
+      if starting.count < order.expected { providers[pool.name]?.expectLateMachines(from: now) }
+      order.expected = delayed.count
+      update(order, into: &effects)
+      for machine in starting where !delayed.contains(machine) { stop(machine, into: &effects) }
       guard !record.isRemoved else { continue }
-      let message =
-        "\(Self.words(machines: order.expected)) didn't join within \(Quantity.text(pool.joinWithin))"
-      giveUp(order.expected, of: pool.name, message, at: now)
+      let message = "\(Self.words(machines: late)) didn't join within \(Quantity.text(pool.joinWithin))"
+      giveUp(late, of: pool.name, message, at: now)
     }
     for machine in table.machines(of: pool.name)
     where machine.phase == .starting && table.order(machine.key) == nil {
@@ -187,7 +221,12 @@ extension ScalerCore {
   }
 
   /// Drains idle nodes, and stops their machines when no task can start there any more.
-  mutating func shrink(_ record: PoolRecord, at now: Instant, into effects: inout [ScalerEffect]) {
+  mutating func shrink(
+    _ record: PoolRecord,
+    for demands: [MachineDemand],
+    at now: Instant,
+    into effects: inout [ScalerEffect]
+  ) {
     let (pool, machines) = (record.pool, table.machines(of: record.pool.name))
     // Machines beyond the maximum don't wait for the idle time.
     var excess = machines.count { $0.phase == .running } - (record.isRemoved ? 0 : pool.machinesMax)
@@ -202,7 +241,8 @@ extension ScalerCore {
       if machine.phase == .draining, !isFree || !node.isDrained {
         move(machine, to: .running, into: &effects)
         if node.isDrained { effects.append(.resume(node: machine.node)) }
-      } else if isFree, machine.phase == .draining || excess > 0 || isOverdue(machine.node, in: pool, at: now)
+      } else if isFree,
+        machine.phase == .draining || excess > 0 || isOverdue(node, in: pool, demands, at: now)
       {
         if machine.phase == .running { excess -= 1 }
         if node.isFenced {
@@ -216,10 +256,18 @@ extension ScalerCore {
   }
 
   /// Whether a node has been idle for the pool's time, or absent for so long that it won't return.
-  private func isOverdue(_ node: String, in pool: MachinePool, at now: Instant) -> Bool {
-    if let since = timers.absent[node], now - since >= pool.joinWithin { return true }
+  /// A node that is too old for the waiting tasks makes room for a new one at once.
+  private func isOverdue(
+    _ node: ObservedNode,
+    in pool: MachinePool,
+    _ demands: [MachineDemand],
+    at now: Instant
+  ) -> Bool {
+    if let since = timers.absent[node.status.name], now - since >= pool.joinWithin { return true }
     // Each new node gets one interval, so that it can take a task even without any idle time.
-    return timers.idle[node].map { now - $0 >= max(pool.idle, Self.interval) } ?? false
+    guard let since = timers.idle[node.status.name], now - since >= Self.interval else { return false }
+    return now - since >= pool.idle
+      || demands.contains { isTooOld(node, for: $0.shape) && pool.canRun($0.shape) }
   }
 
   static func words(machines count: Int) -> String { count == 1 ? "1 machine" : "\(count) machines" }

@@ -5,7 +5,7 @@ extension ScalerCore {
   /// The sentence about why a pool orders nothing now. `nil`: it can order.
   func obstacle(of record: PoolRecord, at now: Now) -> String? {
     let (pool, name) = (record.pool, record.pool.name.quoted)
-    if record.isRemoved { return "Pool \(name) is being removed. Its machines stop when they are idle." }
+    if record.isRemoved { return removalSentence(of: pool.name, at: now.boot) }
     if let health = providers[pool.name] {
       if let failure = health.listFailure {
         return "Pool \(name) can't list its machines: \(failure.message)."
@@ -25,6 +25,18 @@ extension ScalerCore {
     }
     guard let most = table.limit.machineTime, table.machineTime(at: now.wall) >= most else { return nil }
     return "The cluster has used up its limit of \(Quantity.text(most)) of machine time. \(change)"
+  }
+
+  /// Says why a removed pool is still listed.
+  private func removalSentence(of pool: String, at now: Instant) -> String {
+    let (start, health) = ("Pool \(pool.quoted) is being removed.", providers[pool] ?? ProviderHealth())
+    if table.size(of: pool) > 0 {
+      let failure = health.listFailure.map { " It can't list them: \($0.message)." } ?? ""
+      return "\(start) Its machines stop when they are idle.\(failure)"
+    }
+    guard now < health.lateUntil else { return "\(start) It waits for the last answer of its provider." }
+    let wait = Self.text(health.lateUntil - now + .microseconds(999_999))
+    return "\(start) It stays for another \(wait), to stop machines that an unfinished order may still start."
   }
 
   private static func sentence(about failure: ProviderFailure, of name: String) -> String {
@@ -56,7 +68,10 @@ extension ScalerCore {
         let age = Self.text(TimeSpan.zero.adding(from: first.ordered, to: now.wall))
         let verb = count == 1 ? "was" : "were"
         sentences.append("\(Self.words(machines: count)) of pool \(name) \(verb) ordered \(age) ago.")
-      } else if let node = idleNodes(of: record.pool.name).first(where: { !$0.canRun(shape) }) {
+        if let queue = queueSentence(of: record.pool.name) { sentences.append(queue) }
+      } else if let node = idleNodes(of: record.pool.name).first(where: {
+        !$0.canRun(shape) && !isTooOld($0, for: shape)
+      }) {
         sentences.append(
           "Node \(node.status.name.quoted) lacks resources or attributes that its pool \(name) lists. "
             + "Compare `reeve nodes -o wide` with the pool's settings."
@@ -102,7 +117,8 @@ extension ScalerCore {
   private func problems(of record: PoolRecord, _ health: ProviderHealth, at now: Now) -> [String] {
     let name = record.pool.name.quoted
     var sentences = obstacle(of: record, at: now).map { [$0] } ?? []
-    if let failure = health.orderFailure, health.retryAt <= now.boot {
+    if let queue = queueSentence(of: record.pool.name) { sentences.append(queue) }
+    if let failure = health.orderFailure, health.retryAt <= now.boot, !record.isRemoved {
       sentences.append("\(Self.sentence(about: failure, of: name)) It gets another order when tasks wait.")
     }
     if let failure = health.stopFailure {

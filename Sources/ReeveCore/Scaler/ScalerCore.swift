@@ -60,9 +60,10 @@ package struct ScalerCore: Core {
       let pool = record.pool
       if providers[pool.name] == nil { providers[pool.name] = ProviderHealth() }
       // Shrinking comes before the joins, because the observation has no files of machines that are new.
-      shrink(record, at: now.boot, into: &effects)
+      shrink(record, for: observation.demands, at: now.boot, into: &effects)
       compareListing(of: pool, at: now, into: &effects)
-      noteJoins(of: pool, at: now.boot, into: &effects)
+      noteJoins(of: pool, at: now, into: &effects)
+      cancelQueued(of: pool, for: observation.demands, at: now, into: &effects)
       closeOrders(of: record, at: now.boot, into: &effects)
     }
     grow(for: observation, at: now, into: &effects)
@@ -94,7 +95,7 @@ package struct ScalerCore: Core {
       let idle = idleNodes(of: pool.name)
       let count = plan.extend(by: pool, atMost: min(room, pool.machinesMax - table.size(of: pool.name))) {
         shape in
-        pool.canRun(shape) && idle.allSatisfy { $0.canRun(shape) }
+        pool.canRun(shape) && idle.allSatisfy { $0.canRun(shape) || isTooOld($0, for: shape) }
       }
       room -= count
       // A busy provider gets the order in a moment, so the next pool doesn't.
@@ -152,7 +153,10 @@ package struct ScalerCore: Core {
       effects.append(.call(ProviderCall(.stop(health.unstopped.sorted()), of: pool)))
       (health.isStopping, health.unstopped) = (true, [])
     }
-    let isChanging = !orders.isEmpty || table.machines(of: pool.name).contains { $0.phase == .stopping }
+    // Machines can be queued for hours, and frequent lists would burden a batch system.
+    let isChanging =
+      orders.contains { table.startingMachines(of: $0).count(where: \.isQueued) < $0.expected }
+      || table.machines(of: pool.name).contains { $0.phase == .stopping }
     if health.listingSince == nil, health.nextList(isChanging: isChanging, at: now) <= now {
       health.listingSince = now
       effects.append(.call(ProviderCall(.list, of: pool)))
@@ -170,13 +174,16 @@ struct ScalerTimers: Sendable {
   private(set) var absent: [String: Instant] = [:]
   /// Since when some node hasn't reported. `nil`: all have.
   private(set) var unheardSince: Instant?
+  /// The attribute `time-left` that each node had when this leader first saw it, by name.
+  private(set) var firstTimeLeft: [String: TaskTemplate.Variable] = [:]
 
   mutating func note(_ nodes: [ObservedNode], at now: Instant) {
-    let (wasIdle, wasAbsent) = (idle, absent)
-    (idle, absent) = ([:], [:])
+    let (wasIdle, wasAbsent, first) = (idle, absent, firstTimeLeft)
+    (idle, absent, firstTimeLeft) = ([:], [:], [:])
     for node in nodes {
       let name = node.status.name
       let state = node.status.state
+      firstTimeLeft[name] = first[name] ?? node.status.attributes.first { $0.name == NodeLifetime.attribute }
       if node.attempts.isEmpty, state != .unknown { idle[name] = node.wasUsed ? now : wasIdle[name] ?? now }
       if state == .lost || state == .unknown { absent[name] = wasAbsent[name] ?? now }
     }

@@ -1,7 +1,7 @@
 /// A kind of machine that a provider can start when tasks wait.
 package struct MachinePool: Hashable, Sendable {
   package var name: String
-  /// The absolute path of the provider's script on the masters.
+  /// The name of a built-in provider, or the absolute path of a script on the masters.
   package var provider: String
   /// The resources of each machine.
   package var resources: Resources
@@ -16,6 +16,8 @@ package struct MachinePool: Hashable, Sendable {
   package var finishWithin = TimeSpan.seconds(300)
   /// A machine is given up if its node hasn't joined after this time, or has been lost for this time.
   package var joinWithin = TimeSpan.seconds(600)
+  /// The time after which each machine ends, such as the time limit of a pilot job. `nil`: unlimited.
+  package var lifetime: TimeSpan?
   /// The time after the end of a job for which its outputs keep a machine running. `nil`: as long as the
   /// cluster keeps files.
   package var keepOutputs: TimeSpan?
@@ -39,9 +41,17 @@ package struct MachinePool: Hashable, Sendable {
   /// The name of the attribute by which tasks can choose a pool.
   package static let attribute = "pool"
 
-  /// All attributes that the agent of a machine must report, sorted by name.
+  /// The providers that are no scripts.
+  package static let builtInProviders = ["aws", "slurm"]
+
+  /// The longest wait of a machine in its provider's queue. Its invitation must last that long.
+  package static let queueTimeMax = TimeSpan.seconds(7 * 86_400)
+
+  /// All attributes that the agent of a new machine must report, sorted by name.
   package var nodeAttributes: [TaskTemplate.Variable] {
-    (attributes + [TaskTemplate.Variable(name: Self.attribute, value: name)]).sorted { $0.name < $1.name }
+    var all = attributes + [TaskTemplate.Variable(name: Self.attribute, value: name)]
+    if let lifetime { all.append(NodeLifetime.attribute(NodeLifetime.workTime(of: lifetime))) }
+    return all.sorted { $0.name < $1.name }
   }
 
   /// Whether an empty machine could run a task. The names of its node and rack aren't known in advance.

@@ -34,7 +34,7 @@ package struct MachineOrder: Hashable, Sendable {
   /// Unique across the life of the cluster.
   package var key: String
   package var pool: String
-  /// The number of machines that the provider is asked for.
+  /// The number of machines that the provider is asked for. After its answer: the number that it has started.
   package var count: Int
   /// The number of nodes that are still expected.
   package var expected: Int
@@ -70,8 +70,11 @@ package struct PoolMachine: Hashable, Sendable {
   package var key: String
   package var node: String
   package var phase: MachinePhase
-  /// The time of its order. If that isn't known, the time at which it was first listed.
+  /// The time of its order, or at which it left the provider's queue. If neither is known, the time at which it
+  /// was first listed.
   package var since: WallTime
+  /// Whether it waits in the provider's queue. This time counts neither as machine time nor for `joinWithin`.
+  package var isQueued = false
 
   package init(pool: String, id: String, key: String, node: String, phase: MachinePhase, since: WallTime) {
     self.pool = pool

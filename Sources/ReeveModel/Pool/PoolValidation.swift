@@ -25,6 +25,7 @@ extension MachinePool {
     try Self.validate(idle, from: .zero, field: path + "idle")
     try Self.validate(finishWithin, from: .seconds(1), field: path + "finishWithin")
     try Self.validate(joinWithin, from: .seconds(1), field: path + "joinWithin")
+    if let lifetime { try Self.validate(lifetime, from: .seconds(10), field: path + "time") }
     if let keepOutputs { try Self.validate(keepOutputs, from: .zero, field: path + "keepOutputs") }
     if let hourlyPrice, !Limits.hourlyPrice.contains(hourlyPrice) {
       throw Refusal(
@@ -66,20 +67,13 @@ extension MachinePool {
   }
 
   private func validateProvider(field: String) throws(Refusal) {
-    guard provider != "aws", provider != "slurm" else {
-      throw Refusal(
-        .invalid,
-        field: field,
-        "this version has no built-in provider \(provider.quoted)",
-        hint: "use the path of a script, such as ./machines.sh"
-      )
-    }
+    guard !Self.builtInProviders.contains(provider) else { return }
     guard !provider.hasPrefix("/") || !Self.isLine(provider) else { return }
     throw Refusal(
       .invalid,
       field: field,
       "invalid provider \(provider.quoted)",
-      hint: "use the absolute path of a script on the master"
+      hint: "use \(Self.builtInProviders.joined(separator: ", ")), or the absolute path of a script"
     )
   }
 
@@ -109,6 +103,14 @@ extension MachinePool {
         field: path + "attributes",
         "the attribute \"pool\" is reserved for the name of the pool",
         hint: "choose another name"
+      )
+    }
+    guard !attributes.contains(where: { $0.name == NodeLifetime.attribute }) else {
+      throw Refusal(
+        .invalid,
+        field: path + "attributes",
+        "the attribute \"time-left\" is reserved for the remaining time of a node",
+        hint: "set the pool's time instead"
       )
     }
     try nodeAttributes.validateAttributes(field: path + "attributes")

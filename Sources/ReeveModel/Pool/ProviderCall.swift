@@ -39,20 +39,35 @@ package enum ProviderReply: Hashable, Sendable {
 
 /// A machine as its provider lists it.
 package struct ListedMachine: Hashable, Sendable {
+  package enum ListedState: Sendable {
+    /// It waits in the queue of a batch system.
+    case queued
+    /// It is starting or running.
+    case active
+    case stopping
+    /// It is gone. A provider lists it so that a machine that ends at once isn't missed.
+    case ended
+  }
+
   /// Unique within the pool.
   package var id: String
   /// The key of the call that started it.
   package var key: String
   /// The name under which its agent joins.
   package var node: String
-  package var isStopping: Bool
+  package var state: ListedState
+  /// Why it is queued or has ended, as one line without a final period. Empty: unknown.
+  package var reason = ""
 
   package init(id: String, key: String, node: String, isStopping: Bool = false) {
     self.id = id
     self.key = key
     self.node = node
-    self.isStopping = isStopping
+    state = isStopping ? .stopping : .active
   }
+
+  /// Whether it is stopping or gone.
+  package var isStopping: Bool { state == .stopping || state == .ended }
 }
 
 /// The reason why a pool delivers no machines.

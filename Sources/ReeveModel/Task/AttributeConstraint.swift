@@ -19,7 +19,10 @@ package struct AttributeConstraint: Hashable, Comparable, Sendable {
   }
 
   /// Whether one of the node's values is among the required ones, or none is among the forbidden ones.
-  package func isMet(by node: NodeAttributes) -> Bool { node.has(attribute, where: lists) != isNegated }
+  /// ``NodeLifetime`` has the rule for `time-left`.
+  package func isMet(by node: NodeAttributes) -> Bool {
+    isAboutTimeLeft ? isTimeLeft(on: node) : node.has(attribute, where: lists) != isNegated
+  }
 
   private func lists(_ value: String) -> Bool {
     let index = values.partitioningIndex { $0 >= value }
@@ -61,6 +64,7 @@ package struct AttributeConstraint: Hashable, Comparable, Sendable {
       )
     }
     for value in values { try validateAttributeValue(value, of: attribute, field: field) }
+    if isAboutTimeLeft { try validateTimeLeft(field: field) }
   }
 }
 

@@ -38,6 +38,7 @@ package struct PoolRow: Row {
       Field("idle", .thousandths(pool.idle.milliseconds)),
       Field("finishWithin", .thousandths(pool.finishWithin.milliseconds)),
       Field("joinWithin", .thousandths(pool.joinWithin.milliseconds)),
+      Field("time", pool.lifetime.map { .thousandths($0.milliseconds) } ?? .null),
       Field("keepOutputs", pool.keepOutputs.map { .thousandths($0.milliseconds) } ?? .null),
       Field("price", pool.hourlyPrice.map { .millionths(rounding: $0) } ?? .null),
       Field("package", .word(pool.packageURL)),

@@ -198,6 +198,7 @@ extension Reeve_V1_JobSubmitted {
     spec = Reeve_V1_JobSpec(submitted.spec)
     outerTargets = submitted.externalTargets.map { Reeve_V1_OuterTarget($0) }
     constraints = submitted.constraints.map { Reeve_V1_AttributeConstraint($0) }
+    needsTimeLeft = submitted.needsTimeLeft
   }
 }
 
@@ -226,7 +227,8 @@ extension SubmittedJob {
       externalTargets: wire.outerTargets.map {
         ExternalTarget(job: JobNumber($0.job), first: $0.first, count: $0.count)
       },
-      constraints: wire.constraints.map { AttributeConstraint(wire: $0) }
+      constraints: wire.constraints.map { AttributeConstraint(wire: $0) },
+      needsTimeLeft: wire.needsTimeLeft
     )
   }
 }

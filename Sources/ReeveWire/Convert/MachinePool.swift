@@ -11,6 +11,7 @@ extension Reeve_V1_MachinePool {
     idleMicros = pool.idle.microseconds
     finishWithinMicros = pool.finishWithin.microseconds
     joinWithinMicros = pool.joinWithin.microseconds
+    lifetimeMicros = pool.lifetime?.microseconds ?? 0
     if let time = pool.keepOutputs { keepOutputsMicros = time.microseconds }
     if let price = pool.hourlyPrice { hourlyPrice = price }
     agentArguments = pool.agentArguments
@@ -28,6 +29,7 @@ extension MachinePool {
     idle = try TimeSpan("idle_micros", wire: wire.idleMicros)
     finishWithin = try TimeSpan("finish_within_micros", wire: wire.finishWithinMicros)
     joinWithin = try TimeSpan("join_within_micros", wire: wire.joinWithinMicros)
+    lifetime = try TimeSpan.limit("lifetime_micros", wire: wire.lifetimeMicros)
     if wire.hasKeepOutputsMicros {
       keepOutputs = try TimeSpan("keep_outputs_micros", wire: wire.keepOutputsMicros)
     }

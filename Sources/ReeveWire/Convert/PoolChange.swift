@@ -124,6 +124,7 @@ extension Reeve_V1_PoolMachine {
     (pool, id, key, node) = (machine.pool, machine.id, machine.key, machine.node)
     phase = machine.phase.rawValue
     sinceMicros = machine.since.microseconds
+    queued = machine.isQueued
   }
 }
 
@@ -137,6 +138,7 @@ extension PoolMachine {
       phase: try MachinePhase(wire: wire.phase),
       since: try WallTime("since_micros", wire: wire.sinceMicros)
     )
+    isQueued = wire.queued
   }
 }
 

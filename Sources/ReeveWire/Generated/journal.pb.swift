@@ -571,6 +571,9 @@ package nonisolated struct Reeve_V1_JobSubmitted: Sendable {
   /// of all of its tasks, beside their own
   package var constraints: [Reeve_V1_AttributeConstraint] = []
 
+  /// the time limits of its tasks are constraints on "time-left"
+  package var needsTimeLeft: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1946,7 +1949,7 @@ nonisolated extension Reeve_V1_TermBegan: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_V1_JobSubmitted: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobSubmitted"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{3}first_task\0\u{3}first_template\0\u{3}wall_micros\0\u{1}spec\0\u{3}outer_targets\0\u{1}constraints\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{3}first_task\0\u{3}first_template\0\u{3}wall_micros\0\u{1}spec\0\u{3}outer_targets\0\u{1}constraints\0\u{3}needs_time_left\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1961,6 +1964,7 @@ nonisolated extension Reeve_V1_JobSubmitted: SwiftProtobuf.Message, SwiftProtobu
       case 5: try { try decoder.decodeSingularMessageField(value: &self._spec) }()
       case 6: try { try decoder.decodeRepeatedMessageField(value: &self.outerTargets) }()
       case 7: try { try decoder.decodeRepeatedMessageField(value: &self.constraints) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.needsTimeLeft) }()
       default: break
       }
     }
@@ -1992,6 +1996,9 @@ nonisolated extension Reeve_V1_JobSubmitted: SwiftProtobuf.Message, SwiftProtobu
     if !self.constraints.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.constraints, fieldNumber: 7)
     }
+    if self.needsTimeLeft != false {
+      try visitor.visitSingularBoolField(value: self.needsTimeLeft, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2003,6 +2010,7 @@ nonisolated extension Reeve_V1_JobSubmitted: SwiftProtobuf.Message, SwiftProtobu
     if lhs._spec != rhs._spec {return false}
     if lhs.outerTargets != rhs.outerTargets {return false}
     if lhs.constraints != rhs.constraints {return false}
+    if lhs.needsTimeLeft != rhs.needsTimeLeft {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

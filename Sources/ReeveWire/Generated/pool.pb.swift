@@ -119,6 +119,12 @@ package nonisolated struct Reeve_V1_MachinePool: @unchecked Sendable {
     set {_uniqueStorage()._agentArguments = newValue}
   }
 
+  /// 0: machines don't end by themselves
+  package var lifetimeMicros: Int64 {
+    get {_storage._lifetimeMicros}
+    set {_uniqueStorage()._lifetimeMicros = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -394,6 +400,9 @@ package nonisolated struct Reeve_V1_PoolMachine: Sendable {
 
   package var sinceMicros: Int64 = 0
 
+  /// it waits in the provider's queue
+  package var queued: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -581,7 +590,7 @@ fileprivate nonisolated let _protobuf_package = "reeve.internal.v1"
 
 nonisolated extension Reeve_V1_MachinePool: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".MachinePool"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}provider\0\u{1}resources\0\u{1}attributes\0\u{1}units\0\u{3}machines_max\0\u{3}idle_micros\0\u{3}finish_within_micros\0\u{3}join_within_micros\0\u{3}keep_outputs_micros\0\u{3}hourly_price\0\u{1}options\0\u{3}package_url\0\u{3}package_sha256\0\u{3}agent_arguments\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}provider\0\u{1}resources\0\u{1}attributes\0\u{1}units\0\u{3}machines_max\0\u{3}idle_micros\0\u{3}finish_within_micros\0\u{3}join_within_micros\0\u{3}keep_outputs_micros\0\u{3}hourly_price\0\u{1}options\0\u{3}package_url\0\u{3}package_sha256\0\u{3}agent_arguments\0\u{3}lifetime_micros\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -599,6 +608,7 @@ nonisolated extension Reeve_V1_MachinePool: SwiftProtobuf.Message, SwiftProtobuf
     var _packageURL: String = String()
     var _packageSha256: String = String()
     var _agentArguments: [String] = []
+    var _lifetimeMicros: Int64 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -624,6 +634,7 @@ nonisolated extension Reeve_V1_MachinePool: SwiftProtobuf.Message, SwiftProtobuf
       _packageURL = source._packageURL
       _packageSha256 = source._packageSha256
       _agentArguments = source._agentArguments
+      _lifetimeMicros = source._lifetimeMicros
     }
   }
 
@@ -657,6 +668,7 @@ nonisolated extension Reeve_V1_MachinePool: SwiftProtobuf.Message, SwiftProtobuf
         case 13: try { try decoder.decodeSingularStringField(value: &_storage._packageURL) }()
         case 14: try { try decoder.decodeSingularStringField(value: &_storage._packageSha256) }()
         case 15: try { try decoder.decodeRepeatedStringField(value: &_storage._agentArguments) }()
+        case 16: try { try decoder.decodeSingularInt64Field(value: &_storage._lifetimeMicros) }()
         default: break
         }
       }
@@ -714,6 +726,9 @@ nonisolated extension Reeve_V1_MachinePool: SwiftProtobuf.Message, SwiftProtobuf
       if !_storage._agentArguments.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._agentArguments, fieldNumber: 15)
       }
+      if _storage._lifetimeMicros != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._lifetimeMicros, fieldNumber: 16)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -738,6 +753,7 @@ nonisolated extension Reeve_V1_MachinePool: SwiftProtobuf.Message, SwiftProtobuf
         if _storage._packageURL != rhs_storage._packageURL {return false}
         if _storage._packageSha256 != rhs_storage._packageSha256 {return false}
         if _storage._agentArguments != rhs_storage._agentArguments {return false}
+        if _storage._lifetimeMicros != rhs_storage._lifetimeMicros {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1200,7 +1216,7 @@ nonisolated extension Reeve_V1_MachineOrder: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_V1_PoolMachine: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PoolMachine"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pool\0\u{1}id\0\u{1}key\0\u{1}node\0\u{1}phase\0\u{3}since_micros\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pool\0\u{1}id\0\u{1}key\0\u{1}node\0\u{1}phase\0\u{3}since_micros\0\u{1}queued\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1214,6 +1230,7 @@ nonisolated extension Reeve_V1_PoolMachine: SwiftProtobuf.Message, SwiftProtobuf
       case 4: try { try decoder.decodeSingularStringField(value: &self.node) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.phase) }()
       case 6: try { try decoder.decodeSingularInt64Field(value: &self.sinceMicros) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.queued) }()
       default: break
       }
     }
@@ -1238,6 +1255,9 @@ nonisolated extension Reeve_V1_PoolMachine: SwiftProtobuf.Message, SwiftProtobuf
     if self.sinceMicros != 0 {
       try visitor.visitSingularInt64Field(value: self.sinceMicros, fieldNumber: 6)
     }
+    if self.queued != false {
+      try visitor.visitSingularBoolField(value: self.queued, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1248,6 +1268,7 @@ nonisolated extension Reeve_V1_PoolMachine: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.node != rhs.node {return false}
     if lhs.phase != rhs.phase {return false}
     if lhs.sinceMicros != rhs.sinceMicros {return false}
+    if lhs.queued != rhs.queued {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

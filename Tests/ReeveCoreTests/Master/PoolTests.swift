@@ -98,6 +98,16 @@ import Testing
     #expect(operations == [.start(count: 2, key: "1-1")])
   }
 
+  @Test mutating func `the demand of a framework orders machines, within the limit of its role`() {
+    var change = RoleChange(name: "r")
+    change.limit = .amounts(Resources(cpuMillis: 12_000, memory: .max, disk: .max))
+    master.order(.role(change))
+    master.subscribe("f", on: SessionNumber(11), role: "r")
+    master.demand(100, of: .cores(1), on: SessionNumber(11))
+    wait()
+    #expect(operations == [.start(count: 3, key: "1-1")])
+  }
+
   @Test mutating func `a job is accepted if a pool could run it`() {
     #expect(refusal(of: .of(1, id: "large", cores: 5))?.code == .exceedsLargestNode)
     _ = master.place("n1")
@@ -107,6 +117,33 @@ import Testing
     #expect(
       refusal(of: .of(1, id: "large", cores: 5))?.message.hasSuffix("no pool has such machines") == true
     )
+  }
+
+  @Test mutating func `a container is rejected with the attribute that its pool lacks`() {
+    var spec = JobSpec.of(1)
+    spec.templates[0].container = ContainerSpec(image: "python:3.13")
+    #expect(refusal(of: spec)?.message.hasSuffix("pool \"a\" lacks the attribute images=registry") == true)
+  }
+
+  @Test mutating func `a time limit must fit the time of a pool, unless the task names its own need`() throws
+  {
+    var (pool, spec) = (MachinePool.named("a"), JobSpec.of(1))
+    pool.lifetime = .seconds(3_600)
+    master.order(.pools(.set([pool])))
+    spec.templates[0].timeLimit = .seconds(3_600)
+    let message = "the task needs 1h, but no node has that much time left, and new machines have 55m"
+    #expect(refusal(of: spec)?.message == message)
+    spec.templates[0].constraints = [AttributeConstraint("time-left", in: ["10m"])]
+    #expect(refusal(of: spec) == nil)
+    spec = .of(1, id: "short")
+    spec.templates[0].timeLimit = .seconds(3_300)
+    #expect(refusal(of: spec) == nil)
+    #expect(
+      master.core.state.templates.map(\.constraints.words) == ["\"time-left=10m\"", "\"time-left=55m\""]
+    )
+    var restoration = Restoration()
+    for part in master.core.state.parts() { try restoration.take(part) }
+    #expect(try restoration.finish().state == master.core.state)
   }
 
   @Test mutating func `an idle machine is stopped, and its node leaves and can't return`() {

@@ -50,6 +50,12 @@ struct ScalerStory {
     }
   }
 
+  /// Lets a long time pass without turns, and runs one.
+  mutating func skip(_ time: TimeSpan) {
+    seconds += time.microseconds / 1_000_000
+    wait()
+  }
+
   /// Lets tasks wait, and runs a turn.
   mutating func demand(_ count: Int, of shape: Shape = Shape(.cores(1)), seconds: Int64 = 300) {
     observation.demands = count == 0 ? [] : [MachineDemand(shape, count: count, time: .seconds(seconds))]

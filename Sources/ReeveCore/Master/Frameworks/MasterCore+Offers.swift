@@ -13,11 +13,11 @@ extension MasterCore {
     forgetUndemanded(from: framework, into: &effects)
   }
 
-  /// Refuses shapes that fit on no node, and racks that don't exist.
+  /// Refuses shapes that fit on no node and in no pool, and racks that don't exist.
   private func check(_ shapes: [ShapeDemand]) throws(Refusal) {
     var nodes = NodeFeasibility(of: cluster)
     for (i, shape) in shapes.enumerated() {
-      if let refusal = nodes.neverFits(shape.shape, field: "shapes[\(i)]") { throw refusal }
+      if let refusal = neverFits(shape.shape, field: "shapes[\(i)]", &nodes) { throw refusal }
       if let unknown = shape.racks.first(where: { cluster.state.registry.rack(named: $0) == nil }) {
         throw Refusal(
           .notFound,

@@ -8,7 +8,7 @@ extension MasterCore {
     var observation = ScalerObservation()
     observation.nodes = membership.observer.observe(cluster, at: now.wall)
     noteNeededFiles(on: &observation.nodes, at: now.wall)
-    if !leadership.isDiskLow { observation.demands = backlogDemands() + queueDemands() }
+    if !leadership.isDiskLow { observation.demands = backlogDemands() + queueDemands() + frameworkDemands() }
     var decided: [ScalerEffect] = []
     membership.scaler.handle(.observed(observation), at: now, into: &decided)
     membership.scaler.decide(at: now, into: &decided)
@@ -95,6 +95,27 @@ extension MasterCore {
         time: .microseconds(Int64(sum.seconds / Double(sum.count) * 1e6))
       )
     }
+  }
+
+  /// The demands of connected frameworks, within the limits of their roles. Their run times are unknown.
+  ///
+  /// A demand whose last offer was declined doesn't count, because a new machine would be declined, too.
+  private func frameworkDemands() -> [MachineDemand] {
+    var (demands, quotas) = ([MachineDemand](), [String: Resources]())
+    for number in cluster.state.frameworks.live where number != .batch {
+      let role = cluster.state.frameworks.role(of: number)
+      var quota =
+        quotas[role.name] ?? role.limit - frameworks.use(ofRole: role.name, in: cluster.state.frameworks)
+      for demand in frameworks[number].demands where demand.declines == 0 && demands.count < Self.demandsMax {
+        let shape = cluster.shapes[demand.shape]
+        let count = min(demand.open, shape.resources.count(in: quota))
+        guard count > 0, cluster.state.pools.table.canRun(shape) else { continue }
+        quota -= shape.resources * count
+        demands.append(MachineDemand(shape, count: count, time: NodeObserver.unknownRunTime))
+      }
+      quotas[role.name] = quota
+    }
+    return demands
   }
 
   /// The number and the total run time of a lane's tasks, estimated from its first ranges.

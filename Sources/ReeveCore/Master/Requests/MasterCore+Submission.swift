@@ -84,7 +84,8 @@ extension MasterCore {
       submitted: wall,
       spec: spec,
       externalTargets: try externalTargets(of: spec),
-      constraints: constraints
+      constraints: constraints,
+      needsTimeLeft: needsTimeLeft(spec)
     )
   }
 
@@ -185,7 +186,8 @@ extension MasterCore {
   private func neverFits(_ spec: JobSpec) -> Refusal? {
     guard !spec.mayWaitForNodes else { return nil }
     var nodes = NodeFeasibility(of: cluster)
-    for (t, template) in spec.templates.enumerated() {
+    let templates = needsTimeLeft(spec) ? spec.templates.map(\.needingTimeLeft) : spec.templates
+    for (t, template) in templates.enumerated() {
       let task = spec.taskTemplates.firstIndex(of: UInt32(t)) ?? 0
       guard var refusal = neverFits(template, field: "tasks[\(task)]", &nodes) else { continue }
       refusal.hint += "; to wait for such a node, use --allow-pending"
@@ -198,35 +200,16 @@ extension MasterCore {
   private func neverFits(_ template: TaskTemplate, field: String, _ nodes: inout NodeFeasibility) -> Refusal?
   {
     if let refusal = neverFits(template.shape, field: field, &nodes) {
-      guard let container = template.container, nodes.isHeard else { return refusal }
-      return nodes.lacksDriver(for: container.constraint, field: "\(field).\(container.constraintKey)")
-        ?? refusal
+      guard let container = template.container else { return refusal }
+      let field = "\(field).\(container.constraintKey)"
+      if let lack = poolLacks(container.constraint, of: template.shape, field: field) { return lack }
+      return (nodes.isHeard ? nodes.lacksDriver(for: container.constraint, field: field) : nil) ?? refusal
     }
     guard let most = template.memoryMax else { return nil }
     var shape = template.shape
     shape.resources.memory = most
     var refusal = neverFits(shape, field: field, &nodes)
     refusal?.field = "\(field).memory.max"
-    return refusal
-  }
-
-  /// Checks a shape against the nodes and the pools. If there are no nodes, the pools alone decide.
-  private func neverFits(_ shape: Shape, field: String, _ nodes: inout NodeFeasibility) -> Refusal? {
-    guard !cluster.state.pools.table.isEmpty else { return nodes.neverFits(shape, field: field) }
-    if cluster.state.pools.table.canRun(shape) { return nil }
-    guard cluster.state.registry.racks.contains(where: { $0.nodeCount > 0 }) else {
-      let units = shape.placement.units.map { ", \($0.words)" }.joined()
-      let constraints = shape.constraints.isEmpty ? "" : " on a node with \(shape.constraints.words)"
-      let isMet = cluster.state.pools.table.canRun(Shape(.zero, shape.constraints))
-      return Refusal(
-        isMet ? .exceedsLargestNode : .noMatchingNode,
-        field: field,
-        "the cluster has no nodes, and no pool offers \(shape.resources.words)\(units)\(constraints)",
-        hint: "list the pools with `reeve pools`"
-      )
-    }
-    var refusal = nodes.neverFits(shape, field: field)
-    refusal?.message += ", and no pool has such machines"
     return refusal
   }
 }

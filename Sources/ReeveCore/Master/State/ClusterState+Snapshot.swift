@@ -121,7 +121,8 @@ extension ClusterState {
         submitted: job.submitted,
         spec: job.spec,
         externalTargets: job.externalTargets,
-        constraints: job.constraints
+        constraints: job.constraints,
+        needsTimeLeft: job.needsTimeLeft
       ),
       ended: job.ended,
       closed: jobs.open(job.number)?.closed ?? .none,

@@ -19,6 +19,8 @@ package struct Job: Equatable, Sendable {
   package let externalTargets: [ExternalTarget]
   /// Constraints for all tasks of the job, in addition to their own.
   let constraints: [AttributeConstraint]
+  /// Whether the time limits of its tasks are constraints.
+  let needsTimeLeft: Bool
   package var ended = WallTime.none
   package private(set) var counts = TaskCounts()
   package private(set) var states: TaskStates
@@ -57,7 +59,7 @@ package struct Job: Equatable, Sendable {
     firstTemplate = job.firstTemplate
     submitted = job.submitted
     externalTargets = job.externalTargets
-    constraints = job.constraints
+    (constraints, needsTimeLeft) = (job.constraints, job.needsTimeLeft)
     graph = Dependents(of: job.spec)
     // Invalid references were rejected at submission.
     references =

@@ -21,6 +21,7 @@ extension MachinePool {
       finishWithin = try TimeSpan(spec.finishWithin, field: "\(field).finish_within")
     }
     if spec.hasJoinWithin { joinWithin = try TimeSpan(spec.joinWithin, field: "\(field).join_within") }
+    if spec.hasLifetime { lifetime = try TimeSpan(spec.lifetime, field: "\(field).lifetime") }
     if spec.hasKeepOutputs { keepOutputs = try TimeSpan(spec.keepOutputs, field: "\(field).keep_outputs") }
     if spec.hasHourlyPrice { hourlyPrice = spec.hourlyPrice }
     (packageURL, packageSHA256) = (spec.packageURL, spec.packageSha256)
@@ -37,6 +38,7 @@ extension Reeve_Api_V1_PoolSpec {
     idle = Google_Protobuf_Duration(pool.idle)
     finishWithin = Google_Protobuf_Duration(pool.finishWithin)
     joinWithin = Google_Protobuf_Duration(pool.joinWithin)
+    if let time = pool.lifetime { lifetime = Google_Protobuf_Duration(time) }
     if let time = pool.keepOutputs { keepOutputs = Google_Protobuf_Duration(time) }
     if let price = pool.hourlyPrice { hourlyPrice = price }
     (packageURL, packageSha256) = (pool.packageURL, pool.packageSHA256)

@@ -14,7 +14,7 @@ _sym_db = _symbol_database.Default()
 from reeve_scheduler._internal import job_pb2 as reeve__scheduler_dot___internal_dot_job__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n$reeve_scheduler/_internal/pool.proto\x12\x18reeve_scheduler.internal\x1a#reeve_scheduler/_internal/job.proto\"\xef\x03\n\x0bMachinePool\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x10\n\x08provider\x18\x02 \x01(\t\x12\x36\n\tresources\x18\x03 \x01(\x0b\x32#.reeve_scheduler.internal.Resources\x12\x36\n\nattributes\x18\x04 \x03(\x0b\x32\".reeve_scheduler.internal.Variable\x12.\n\x05units\x18\x05 \x03(\x0b\x32\x1f.reeve_scheduler.internal.Units\x12\x14\n\x0cmachines_max\x18\x06 \x01(\r\x12\x13\n\x0bidle_micros\x18\x07 \x01(\x03\x12\x1c\n\x14\x66inish_within_micros\x18\x08 \x01(\x03\x12\x1a\n\x12join_within_micros\x18\t \x01(\x03\x12 \n\x13keep_outputs_micros\x18\n \x01(\x03H\x00\x88\x01\x01\x12\x19\n\x0chourly_price\x18\x0b \x01(\x01H\x01\x88\x01\x01\x12\x0f\n\x07options\x18\x0c \x01(\t\x12\x13\n\x0bpackage_url\x18\r \x01(\t\x12\x16\n\x0epackage_sha256\x18\x0e \x01(\t\x12\x17\n\x0f\x61gent_arguments\x18\x0f \x03(\tB\x16\n\x14_keep_outputs_microsB\x0f\n\r_hourly_price\"K\n\tPoolLimit\x12\x10\n\x08machines\x18\x01 \x01(\r\x12\x16\n\x0emachine_micros\x18\x02 \x01(\x03\x12\x14\n\x0csince_micros\x18\x03 \x01(\x03\"\x98\x01\n\tPoolOrder\x12\x35\n\x03set\x18\x01 \x01(\x0b\x32&.reeve_scheduler.internal.MachinePoolsH\x00\x12\x10\n\x06remove\x18\x02 \x01(\tH\x00\x12\x39\n\x05limit\x18\x03 \x01(\x0b\x32(.reeve_scheduler.internal.PoolLimitOrderH\x00\x42\x07\n\x05order\"D\n\x0cMachinePools\x12\x34\n\x05pools\x18\x01 \x03(\x0b\x32%.reeve_scheduler.internal.MachinePool\"d\n\x0ePoolLimitOrder\x12\x15\n\x08machines\x18\x01 \x01(\rH\x00\x88\x01\x01\x12\x1b\n\x0emachine_micros\x18\x02 \x01(\x03H\x01\x88\x01\x01\x42\x0b\n\t_machinesB\x11\n\x0f_machine_micros\"\xb4\x03\n\nPoolChange\x12\x38\n\x08pool_set\x18\x01 \x01(\x0b\x32$.reeve_scheduler.internal.PoolRecordH\x00\x12\x16\n\x0cpool_deleted\x18\x02 \x01(\tH\x00\x12\x38\n\tlimit_set\x18\x03 \x01(\x0b\x32#.reeve_scheduler.internal.PoolLimitH\x00\x12;\n\torder_set\x18\x04 \x01(\x0b\x32&.reeve_scheduler.internal.MachineOrderH\x00\x12\x16\n\x0corder_closed\x18\x05 \x01(\tH\x00\x12<\n\x0bmachine_set\x18\x06 \x01(\x0b\x32%.reeve_scheduler.internal.PoolMachineH\x00\x12=\n\x0cmachine_gone\x18\x07 \x01(\x0b\x32%.reeve_scheduler.internal.MachineGoneH\x00\x12>\n\x0e\x66iles_released\x18\x08 \x01(\x0b\x32$.reeve_scheduler.internal.JobNumbersH\x00\x42\x08\n\x06\x63hange\"x\n\nPoolRecord\x12\x33\n\x04pool\x18\x01 \x01(\x0b\x32%.reeve_scheduler.internal.MachinePool\x12\x0f\n\x07removed\x18\x02 \x01(\x08\x12\x16\n\x0emachine_micros\x18\x03 \x01(\x03\x12\x0c\n\x04\x63ost\x18\x04 \x01(\x01\"t\n\x0cMachineOrder\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\x0c\n\x04pool\x18\x02 \x01(\t\x12\r\n\x05\x63ount\x18\x03 \x01(\r\x12\x10\n\x08\x65xpected\x18\x04 \x01(\r\x12\x16\n\x0eordered_micros\x18\x05 \x01(\x03\x12\x10\n\x08\x61\x63\x63\x65pted\x18\x06 \x01(\x08\"g\n\x0bPoolMachine\x12\x0c\n\x04pool\x18\x01 \x01(\t\x12\n\n\x02id\x18\x02 \x01(\t\x12\x0b\n\x03key\x18\x03 \x01(\t\x12\x0c\n\x04node\x18\x04 \x01(\t\x12\r\n\x05phase\x18\x05 \x01(\t\x12\x14\n\x0csince_micros\x18\x06 \x01(\x03\"<\n\x0bMachineGone\x12\x0c\n\x04pool\x18\x01 \x01(\t\x12\n\n\x02id\x18\x02 \x01(\t\x12\x13\n\x0bwall_micros\x18\x03 \x01(\x03\"\x1a\n\nJobNumbers\x12\x0c\n\x04jobs\x18\x01 \x03(\r\"B\n\x0cNodeJobFiles\x12\x0c\n\x04node\x18\x01 \x01(\r\x12\x0f\n\x07outputs\x18\x02 \x03(\r\x12\x13\n\x0b\x63heckpoints\x18\x03 \x03(\r\"\xb7\x02\n\x0cPoolSnapshot\x12\x33\n\x05pools\x18\x01 \x03(\x0b\x32$.reeve_scheduler.internal.PoolRecord\x12\x32\n\x05limit\x18\x02 \x01(\x0b\x32#.reeve_scheduler.internal.PoolLimit\x12\x16\n\x0emachine_micros\x18\x03 \x01(\x03\x12\x36\n\x06orders\x18\x04 \x03(\x0b\x32&.reeve_scheduler.internal.MachineOrder\x12\x37\n\x08machines\x18\x05 \x03(\x0b\x32%.reeve_scheduler.internal.PoolMachine\x12\x35\n\x05\x66iles\x18\x06 \x03(\x0b\x32&.reeve_scheduler.internal.NodeJobFiles\"\x8a\x01\n\tPoolsView\x12\x31\n\x05pools\x18\x01 \x03(\x0b\x32\".reeve_scheduler.internal.PoolView\x12\x32\n\x05limit\x18\x02 \x01(\x0b\x32#.reeve_scheduler.internal.PoolLimit\x12\x16\n\x0emachine_micros\x18\x03 \x01(\x03\"\xbc\x02\n\x08PoolView\x12\x33\n\x04pool\x18\x01 \x01(\x0b\x32%.reeve_scheduler.internal.MachinePool\x12\x0f\n\x07removed\x18\x02 \x01(\x08\x12\x0f\n\x07ordered\x18\x03 \x01(\r\x12\x37\n\x08machines\x18\x04 \x03(\x0b\x32%.reeve_scheduler.internal.MachineView\x12\x16\n\x0emachine_micros\x18\x05 \x01(\x03\x12\x11\n\x04\x63ost\x18\x06 \x01(\x01H\x00\x88\x01\x01\x12\x15\n\rfailure_cause\x18\x07 \x01(\t\x12\x17\n\x0f\x66\x61ilure_message\x18\x08 \x01(\t\x12\x14\n\x0cretry_micros\x18\t \x01(\x03\x12\x14\n\x0cnever_joined\x18\n \x01(\r\x12\x10\n\x08sentence\x18\x0b \x01(\tB\x07\n\x05_cost\"b\n\x0bMachineView\x12\n\n\x02id\x18\x01 \x01(\t\x12\x0c\n\x04node\x18\x02 \x01(\t\x12\r\n\x05phase\x18\x03 \x01(\t\x12\x14\n\x0csince_micros\x18\x04 \x01(\x03\x12\x14\n\x0ckept_because\x18\x05 \x01(\tb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n$reeve_scheduler/_internal/pool.proto\x12\x18reeve_scheduler.internal\x1a#reeve_scheduler/_internal/job.proto\"\x88\x04\n\x0bMachinePool\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x10\n\x08provider\x18\x02 \x01(\t\x12\x36\n\tresources\x18\x03 \x01(\x0b\x32#.reeve_scheduler.internal.Resources\x12\x36\n\nattributes\x18\x04 \x03(\x0b\x32\".reeve_scheduler.internal.Variable\x12.\n\x05units\x18\x05 \x03(\x0b\x32\x1f.reeve_scheduler.internal.Units\x12\x14\n\x0cmachines_max\x18\x06 \x01(\r\x12\x13\n\x0bidle_micros\x18\x07 \x01(\x03\x12\x1c\n\x14\x66inish_within_micros\x18\x08 \x01(\x03\x12\x1a\n\x12join_within_micros\x18\t \x01(\x03\x12 \n\x13keep_outputs_micros\x18\n \x01(\x03H\x00\x88\x01\x01\x12\x19\n\x0chourly_price\x18\x0b \x01(\x01H\x01\x88\x01\x01\x12\x0f\n\x07options\x18\x0c \x01(\t\x12\x13\n\x0bpackage_url\x18\r \x01(\t\x12\x16\n\x0epackage_sha256\x18\x0e \x01(\t\x12\x17\n\x0f\x61gent_arguments\x18\x0f \x03(\t\x12\x17\n\x0flifetime_micros\x18\x10 \x01(\x03\x42\x16\n\x14_keep_outputs_microsB\x0f\n\r_hourly_price\"K\n\tPoolLimit\x12\x10\n\x08machines\x18\x01 \x01(\r\x12\x16\n\x0emachine_micros\x18\x02 \x01(\x03\x12\x14\n\x0csince_micros\x18\x03 \x01(\x03\"\x98\x01\n\tPoolOrder\x12\x35\n\x03set\x18\x01 \x01(\x0b\x32&.reeve_scheduler.internal.MachinePoolsH\x00\x12\x10\n\x06remove\x18\x02 \x01(\tH\x00\x12\x39\n\x05limit\x18\x03 \x01(\x0b\x32(.reeve_scheduler.internal.PoolLimitOrderH\x00\x42\x07\n\x05order\"D\n\x0cMachinePools\x12\x34\n\x05pools\x18\x01 \x03(\x0b\x32%.reeve_scheduler.internal.MachinePool\"d\n\x0ePoolLimitOrder\x12\x15\n\x08machines\x18\x01 \x01(\rH\x00\x88\x01\x01\x12\x1b\n\x0emachine_micros\x18\x02 \x01(\x03H\x01\x88\x01\x01\x42\x0b\n\t_machinesB\x11\n\x0f_machine_micros\"\xb4\x03\n\nPoolChange\x12\x38\n\x08pool_set\x18\x01 \x01(\x0b\x32$.reeve_scheduler.internal.PoolRecordH\x00\x12\x16\n\x0cpool_deleted\x18\x02 \x01(\tH\x00\x12\x38\n\tlimit_set\x18\x03 \x01(\x0b\x32#.reeve_scheduler.internal.PoolLimitH\x00\x12;\n\torder_set\x18\x04 \x01(\x0b\x32&.reeve_scheduler.internal.MachineOrderH\x00\x12\x16\n\x0corder_closed\x18\x05 \x01(\tH\x00\x12<\n\x0bmachine_set\x18\x06 \x01(\x0b\x32%.reeve_scheduler.internal.PoolMachineH\x00\x12=\n\x0cmachine_gone\x18\x07 \x01(\x0b\x32%.reeve_scheduler.internal.MachineGoneH\x00\x12>\n\x0e\x66iles_released\x18\x08 \x01(\x0b\x32$.reeve_scheduler.internal.JobNumbersH\x00\x42\x08\n\x06\x63hange\"x\n\nPoolRecord\x12\x33\n\x04pool\x18\x01 \x01(\x0b\x32%.reeve_scheduler.internal.MachinePool\x12\x0f\n\x07removed\x18\x02 \x01(\x08\x12\x16\n\x0emachine_micros\x18\x03 \x01(\x03\x12\x0c\n\x04\x63ost\x18\x04 \x01(\x01\"t\n\x0cMachineOrder\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\x0c\n\x04pool\x18\x02 \x01(\t\x12\r\n\x05\x63ount\x18\x03 \x01(\r\x12\x10\n\x08\x65xpected\x18\x04 \x01(\r\x12\x16\n\x0eordered_micros\x18\x05 \x01(\x03\x12\x10\n\x08\x61\x63\x63\x65pted\x18\x06 \x01(\x08\"w\n\x0bPoolMachine\x12\x0c\n\x04pool\x18\x01 \x01(\t\x12\n\n\x02id\x18\x02 \x01(\t\x12\x0b\n\x03key\x18\x03 \x01(\t\x12\x0c\n\x04node\x18\x04 \x01(\t\x12\r\n\x05phase\x18\x05 \x01(\t\x12\x14\n\x0csince_micros\x18\x06 \x01(\x03\x12\x0e\n\x06queued\x18\x07 \x01(\x08\"<\n\x0bMachineGone\x12\x0c\n\x04pool\x18\x01 \x01(\t\x12\n\n\x02id\x18\x02 \x01(\t\x12\x13\n\x0bwall_micros\x18\x03 \x01(\x03\"\x1a\n\nJobNumbers\x12\x0c\n\x04jobs\x18\x01 \x03(\r\"B\n\x0cNodeJobFiles\x12\x0c\n\x04node\x18\x01 \x01(\r\x12\x0f\n\x07outputs\x18\x02 \x03(\r\x12\x13\n\x0b\x63heckpoints\x18\x03 \x03(\r\"\xb7\x02\n\x0cPoolSnapshot\x12\x33\n\x05pools\x18\x01 \x03(\x0b\x32$.reeve_scheduler.internal.PoolRecord\x12\x32\n\x05limit\x18\x02 \x01(\x0b\x32#.reeve_scheduler.internal.PoolLimit\x12\x16\n\x0emachine_micros\x18\x03 \x01(\x03\x12\x36\n\x06orders\x18\x04 \x03(\x0b\x32&.reeve_scheduler.internal.MachineOrder\x12\x37\n\x08machines\x18\x05 \x03(\x0b\x32%.reeve_scheduler.internal.PoolMachine\x12\x35\n\x05\x66iles\x18\x06 \x03(\x0b\x32&.reeve_scheduler.internal.NodeJobFiles\"\x8a\x01\n\tPoolsView\x12\x31\n\x05pools\x18\x01 \x03(\x0b\x32\".reeve_scheduler.internal.PoolView\x12\x32\n\x05limit\x18\x02 \x01(\x0b\x32#.reeve_scheduler.internal.PoolLimit\x12\x16\n\x0emachine_micros\x18\x03 \x01(\x03\"\xbc\x02\n\x08PoolView\x12\x33\n\x04pool\x18\x01 \x01(\x0b\x32%.reeve_scheduler.internal.MachinePool\x12\x0f\n\x07removed\x18\x02 \x01(\x08\x12\x0f\n\x07ordered\x18\x03 \x01(\r\x12\x37\n\x08machines\x18\x04 \x03(\x0b\x32%.reeve_scheduler.internal.MachineView\x12\x16\n\x0emachine_micros\x18\x05 \x01(\x03\x12\x11\n\x04\x63ost\x18\x06 \x01(\x01H\x00\x88\x01\x01\x12\x15\n\rfailure_cause\x18\x07 \x01(\t\x12\x17\n\x0f\x66\x61ilure_message\x18\x08 \x01(\t\x12\x14\n\x0cretry_micros\x18\t \x01(\x03\x12\x14\n\x0cnever_joined\x18\n \x01(\r\x12\x10\n\x08sentence\x18\x0b \x01(\tB\x07\n\x05_cost\"b\n\x0bMachineView\x12\n\n\x02id\x18\x01 \x01(\t\x12\x0c\n\x04node\x18\x02 \x01(\t\x12\r\n\x05phase\x18\x03 \x01(\t\x12\x14\n\x0csince_micros\x18\x04 \x01(\x03\x12\x14\n\x0ckept_because\x18\x05 \x01(\tb\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'reeve_scheduler._internal.pool_pb2', globals())
@@ -22,35 +22,35 @@ if _descriptor._USE_C_DESCRIPTORS == False:
 
   DESCRIPTOR._options = None
   _MACHINEPOOL._serialized_start=104
-  _MACHINEPOOL._serialized_end=599
-  _POOLLIMIT._serialized_start=601
-  _POOLLIMIT._serialized_end=676
-  _POOLORDER._serialized_start=679
-  _POOLORDER._serialized_end=831
-  _MACHINEPOOLS._serialized_start=833
-  _MACHINEPOOLS._serialized_end=901
-  _POOLLIMITORDER._serialized_start=903
-  _POOLLIMITORDER._serialized_end=1003
-  _POOLCHANGE._serialized_start=1006
-  _POOLCHANGE._serialized_end=1442
-  _POOLRECORD._serialized_start=1444
-  _POOLRECORD._serialized_end=1564
-  _MACHINEORDER._serialized_start=1566
-  _MACHINEORDER._serialized_end=1682
-  _POOLMACHINE._serialized_start=1684
-  _POOLMACHINE._serialized_end=1787
-  _MACHINEGONE._serialized_start=1789
-  _MACHINEGONE._serialized_end=1849
-  _JOBNUMBERS._serialized_start=1851
-  _JOBNUMBERS._serialized_end=1877
-  _NODEJOBFILES._serialized_start=1879
-  _NODEJOBFILES._serialized_end=1945
-  _POOLSNAPSHOT._serialized_start=1948
-  _POOLSNAPSHOT._serialized_end=2259
-  _POOLSVIEW._serialized_start=2262
-  _POOLSVIEW._serialized_end=2400
-  _POOLVIEW._serialized_start=2403
-  _POOLVIEW._serialized_end=2719
-  _MACHINEVIEW._serialized_start=2721
-  _MACHINEVIEW._serialized_end=2819
+  _MACHINEPOOL._serialized_end=624
+  _POOLLIMIT._serialized_start=626
+  _POOLLIMIT._serialized_end=701
+  _POOLORDER._serialized_start=704
+  _POOLORDER._serialized_end=856
+  _MACHINEPOOLS._serialized_start=858
+  _MACHINEPOOLS._serialized_end=926
+  _POOLLIMITORDER._serialized_start=928
+  _POOLLIMITORDER._serialized_end=1028
+  _POOLCHANGE._serialized_start=1031
+  _POOLCHANGE._serialized_end=1467
+  _POOLRECORD._serialized_start=1469
+  _POOLRECORD._serialized_end=1589
+  _MACHINEORDER._serialized_start=1591
+  _MACHINEORDER._serialized_end=1707
+  _POOLMACHINE._serialized_start=1709
+  _POOLMACHINE._serialized_end=1828
+  _MACHINEGONE._serialized_start=1830
+  _MACHINEGONE._serialized_end=1890
+  _JOBNUMBERS._serialized_start=1892
+  _JOBNUMBERS._serialized_end=1918
+  _NODEJOBFILES._serialized_start=1920
+  _NODEJOBFILES._serialized_end=1986
+  _POOLSNAPSHOT._serialized_start=1989
+  _POOLSNAPSHOT._serialized_end=2300
+  _POOLSVIEW._serialized_start=2303
+  _POOLSVIEW._serialized_end=2441
+  _POOLVIEW._serialized_start=2444
+  _POOLVIEW._serialized_end=2760
+  _MACHINEVIEW._serialized_start=2762
+  _MACHINEVIEW._serialized_end=2860
 # @@protoc_insertion_point(module_scope)

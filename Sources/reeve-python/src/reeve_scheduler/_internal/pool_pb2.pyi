@@ -39,7 +39,7 @@ class MachineOrder(_message.Message):
     def __init__(self, key: _Optional[str] = ..., pool: _Optional[str] = ..., count: _Optional[int] = ..., expected: _Optional[int] = ..., ordered_micros: _Optional[int] = ..., accepted: bool = ...) -> None: ...
 
 class MachinePool(_message.Message):
-    __slots__ = ["agent_arguments", "attributes", "finish_within_micros", "hourly_price", "idle_micros", "join_within_micros", "keep_outputs_micros", "machines_max", "name", "options", "package_sha256", "package_url", "provider", "resources", "units"]
+    __slots__ = ["agent_arguments", "attributes", "finish_within_micros", "hourly_price", "idle_micros", "join_within_micros", "keep_outputs_micros", "lifetime_micros", "machines_max", "name", "options", "package_sha256", "package_url", "provider", "resources", "units"]
     AGENT_ARGUMENTS_FIELD_NUMBER: _ClassVar[int]
     ATTRIBUTES_FIELD_NUMBER: _ClassVar[int]
     FINISH_WITHIN_MICROS_FIELD_NUMBER: _ClassVar[int]
@@ -47,6 +47,7 @@ class MachinePool(_message.Message):
     IDLE_MICROS_FIELD_NUMBER: _ClassVar[int]
     JOIN_WITHIN_MICROS_FIELD_NUMBER: _ClassVar[int]
     KEEP_OUTPUTS_MICROS_FIELD_NUMBER: _ClassVar[int]
+    LIFETIME_MICROS_FIELD_NUMBER: _ClassVar[int]
     MACHINES_MAX_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     OPTIONS_FIELD_NUMBER: _ClassVar[int]
@@ -62,6 +63,7 @@ class MachinePool(_message.Message):
     idle_micros: int
     join_within_micros: int
     keep_outputs_micros: int
+    lifetime_micros: int
     machines_max: int
     name: str
     options: str
@@ -70,7 +72,7 @@ class MachinePool(_message.Message):
     provider: str
     resources: _job_pb2.Resources
     units: _containers.RepeatedCompositeFieldContainer[_job_pb2.Units]
-    def __init__(self, name: _Optional[str] = ..., provider: _Optional[str] = ..., resources: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., attributes: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., units: _Optional[_Iterable[_Union[_job_pb2.Units, _Mapping]]] = ..., machines_max: _Optional[int] = ..., idle_micros: _Optional[int] = ..., finish_within_micros: _Optional[int] = ..., join_within_micros: _Optional[int] = ..., keep_outputs_micros: _Optional[int] = ..., hourly_price: _Optional[float] = ..., options: _Optional[str] = ..., package_url: _Optional[str] = ..., package_sha256: _Optional[str] = ..., agent_arguments: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., provider: _Optional[str] = ..., resources: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., attributes: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., units: _Optional[_Iterable[_Union[_job_pb2.Units, _Mapping]]] = ..., machines_max: _Optional[int] = ..., idle_micros: _Optional[int] = ..., finish_within_micros: _Optional[int] = ..., join_within_micros: _Optional[int] = ..., keep_outputs_micros: _Optional[int] = ..., hourly_price: _Optional[float] = ..., options: _Optional[str] = ..., package_url: _Optional[str] = ..., package_sha256: _Optional[str] = ..., agent_arguments: _Optional[_Iterable[str]] = ..., lifetime_micros: _Optional[int] = ...) -> None: ...
 
 class MachinePools(_message.Message):
     __slots__ = ["pools"]
@@ -141,20 +143,22 @@ class PoolLimitOrder(_message.Message):
     def __init__(self, machines: _Optional[int] = ..., machine_micros: _Optional[int] = ...) -> None: ...
 
 class PoolMachine(_message.Message):
-    __slots__ = ["id", "key", "node", "phase", "pool", "since_micros"]
+    __slots__ = ["id", "key", "node", "phase", "pool", "queued", "since_micros"]
     ID_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
     NODE_FIELD_NUMBER: _ClassVar[int]
     PHASE_FIELD_NUMBER: _ClassVar[int]
     POOL_FIELD_NUMBER: _ClassVar[int]
+    QUEUED_FIELD_NUMBER: _ClassVar[int]
     SINCE_MICROS_FIELD_NUMBER: _ClassVar[int]
     id: str
     key: str
     node: str
     phase: str
     pool: str
+    queued: bool
     since_micros: int
-    def __init__(self, pool: _Optional[str] = ..., id: _Optional[str] = ..., key: _Optional[str] = ..., node: _Optional[str] = ..., phase: _Optional[str] = ..., since_micros: _Optional[int] = ...) -> None: ...
+    def __init__(self, pool: _Optional[str] = ..., id: _Optional[str] = ..., key: _Optional[str] = ..., node: _Optional[str] = ..., phase: _Optional[str] = ..., since_micros: _Optional[int] = ..., queued: bool = ...) -> None: ...
 
 class PoolOrder(_message.Message):
     __slots__ = ["limit", "remove", "set"]

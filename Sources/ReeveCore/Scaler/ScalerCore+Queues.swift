@@ -1,0 +1,61 @@
+import ReeveModel
+
+// Machines that wait in the queue of a batch system, and nodes whose time runs out.
+extension ScalerCore {
+  /// Notes that a machine has entered or left its provider's queue. Its time counts from then on.
+  mutating func note(isQueued: Bool, of machine: inout PoolMachine, at now: Now) {
+    guard machine.isQueued != isQueued else { return }
+    (machine.isQueued, machine.since) = (isQueued, now.wall)
+    providers[machine.pool]?.dequeued[machine.id] = isQueued ? nil : now.boot
+  }
+
+  /// The machines of an order that are queued, or that have left the queue less than `joinWithin` ago.
+  func delayedMachines(of order: MachineOrder, in pool: MachinePool, at now: Instant) -> [PoolMachine] {
+    table.startingMachines(of: order).filter { machine in
+      machine.isQueued
+        || providers[pool.name]?.dequeued[machine.id].map { now - $0 < pool.joinWithin } == true
+    }
+  }
+
+  /// Cancels the queued machines that no task has needed for `idle`, that exceed the pool's maximum, or whose
+  /// invitation expires. The newest ones go first.
+  mutating func cancelQueued(
+    of pool: MachinePool,
+    for demands: [MachineDemand],
+    at now: Now,
+    into effects: inout [ScalerEffect]
+  ) {
+    let machines = table.machines(of: pool.name).filter { $0.phase == .starting || $0.hasNode }
+    let isNeeded = !machines.contains(where: \.isQueued) || demands.contains { pool.canRun($0.shape) }
+    let since = isNeeded ? now.boot : providers[pool.name]?.neededAt ?? now.boot
+    providers[pool.name]?.neededAt = since
+    let isUnneeded = now.boot - since >= max(pool.idle, Self.interval)
+    var excess = machines.count - pool.machinesMax
+    for machine in machines.reversed() where machine.isQueued {
+      guard var order = table.order(machine.key) else { continue }
+      let hasExpired = TimeSpan.zero.adding(from: order.ordered, to: now.wall) >= MachinePool.queueTimeMax
+      guard isUnneeded || excess > 0 || hasExpired else { continue }
+      stop(machine, into: &effects)
+      (order.expected, excess) = (order.expected - 1, excess - 1)
+      update(order, into: &effects)
+    }
+  }
+
+  /// The sentence about a pool's queued machines. `nil`: it has none.
+  func queueSentence(of pool: String) -> String? {
+    let queued = table.machines(of: pool).filter { $0.isQueued && $0.phase == .starting }
+    guard !queued.isEmpty else { return nil }
+    let reasons = Set(queued.compactMap { providers[pool]?.queueReasons[$0.id] }).subtracting([""]).sorted()
+    let which = "\(Self.words(machines: queued.count)) of pool \(pool.quoted)"
+    return "\(which) \(queued.count == 1 ? "waits" : "wait") in the provider's queue"
+      + (reasons.isEmpty ? "." : ": \(reasons.prefix(3).joined(separator: ", ")).")
+  }
+
+  /// Whether a node could run a task when it was first observed, but has too little time left by now.
+  func isTooOld(_ node: ObservedNode, for shape: Shape) -> Bool {
+    guard let first = timers.firstTimeLeft[node.status.name], !node.canRun(shape) else { return false }
+    var young = node
+    young.status.attributes = node.status.attributes.map { $0.name == first.name ? first : $0 }
+    return young.canRun(shape)
+  }
+}

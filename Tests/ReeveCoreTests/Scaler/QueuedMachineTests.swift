@@ -1,0 +1,108 @@
+import ReeveCore
+import ReeveModel
+import ReeveTestSupport
+import Testing
+
+@Suite("Scaler: machines of batch systems") struct QueuedMachineTests {
+  private var scaler = ScalerStory(.named("a"))
+
+  /// Orders the machines "x" and "y", which wait in the queue.
+  init() {
+    scaler.demand(8)
+    list(.queued, .queued)
+    scaler.reply(.started(pool: "a", key: "1-1", .success(2)))
+    scaler.wait(2)
+  }
+
+  private mutating func list(_ states: ListedMachine.ListedState..., key: String = "1-1") {
+    scaler.listings["a"] = .success(
+      zip(["x", "y"], states).map { id, state in
+        var machine = ListedMachine(id: id, key: key, node: id)
+        (machine.state, machine.reason) = (state, state == .queued ? "Priority" : "FAILED")
+        return machine
+      }
+    )
+  }
+
+  @Test mutating func `queued machines outlast joinWithin and a take-over, and use no hours`() {
+    scaler.wait(1_000)
+    #expect(scaler.effects == [])
+    scaler.takeOver()
+    scaler.wait(1_000)
+    #expect(scaler.effects == [] && scaler.view?.machineTime == .zero)
+    #expect(scaler.view?.sentence == "2 machines of pool \"a\" wait in the provider's queue: Priority.")
+  }
+
+  @Test mutating func `joinWithin starts for each machine when it leaves the queue`() {
+    scaler.wait(1_000)
+    list(.active, .queued)
+    scaler.wait(599)
+    #expect(scaler.calls == [])
+    scaler.wait(31)
+    #expect(scaler.calls == ["a: stop x"] && scaler.phases == [.stopping, .starting])
+    scaler.join("y")
+    scaler.wait(10)
+    #expect(scaler.phases == [.stopping, .running] && scaler.core.table.orders == [])
+  }
+
+  @Test mutating func `queued machines are cancelled when no task has needed them for the idle time`() {
+    scaler.demand(0)
+    scaler.wait(58)
+    #expect(scaler.calls == [])
+    scaler.wait()
+    #expect(scaler.calls == ["a: stop x y"] && scaler.view?.failure == nil && scaler.core.table.orders == [])
+  }
+
+  @Test mutating func `a lower maximum cancels queued machines`() {
+    scaler.change(.poolSet(PoolRecord(.named("a", max: 1))))
+    #expect(scaler.calls == ["a: stop y"] && scaler.core.table.orders.map(\.expected) == [1])
+  }
+
+  @Test mutating func `machines are replaced before their invitation expires`() {
+    scaler.skip(MachinePool.queueTimeMax)
+    #expect(scaler.calls == ["a: start 2 as 1-2", "a: stop x y"])
+  }
+
+  @Test(arguments: [ListedMachine.ListedState.stopping, .ended])
+  mutating func `a machine that has ended before the first list fails at once`(
+    state: ListedMachine.ListedState
+  ) {
+    scaler = ScalerStory(.named("a"))
+    scaler.demand(8)
+    list(state, .queued)
+    scaler.reply(.started(pool: "a", key: "1-1", .success(2)))
+    scaler.wait(10)
+    let failure = ProviderFailure(.notJoined, "machine \"x\" ended before its node joined (FAILED)")
+    #expect(scaler.view?.failure == failure && scaler.view?.neverJoined == 1)
+    #expect(scaler.core.table.orders.map(\.expected) == [1])
+    #expect(scaler.core.table.size == (state == .ended ? 1 : 2))
+  }
+
+  @Test mutating func `a removed pool says why it is still listed`() {
+    scaler = ScalerStory(.named("a"))
+    scaler.demand(1)
+    scaler.reply(.started(pool: "a", key: "1-1", .failure(ProviderFailure(.failed, "timeout"))))
+    var record = PoolRecord(.named("a"))
+    record.isRemoved = true
+    scaler.change(.poolSet(record))
+    #expect(scaler.view?.sentence.hasPrefix("Pool \"a\" is being removed. It stays for another 1m,") == true)
+    scaler.wait(60)
+    #expect(scaler.view == nil)
+  }
+
+  /// A node that never had enough time shows that the pool's settings are wrong. A new one wouldn't help.
+  @Test(arguments: [true, false])
+  mutating func `an idle node that has become too old is replaced at once`(hadEnough: Bool) {
+    var pool = MachinePool.named("a")
+    pool.lifetime = .seconds(3_600)
+    scaler = ScalerStory(pool)
+    scaler.startMachine()
+    for seconds: Int64 in [hadEnough ? 3_000 : 1_001, 1_000] {
+      scaler.observation.nodes[0].status.attributes = [NodeLifetime.attribute(.seconds(seconds))]
+      scaler.wait()
+    }
+    scaler.demand(1, of: Shape(.cores(1), [AttributeConstraint("time-left", in: ["30m"])]))
+    #expect(scaler.phases == [hadEnough ? .draining : .running])
+    #expect(scaler.calls == (hadEnough ? ["a: start 1 as 1-2"] : []))
+  }
+}
