@@ -150,7 +150,7 @@ let package = Package(
     .target(
       name: "ReeveCloud",
       dependencies: [
-        "CExpat", .product(name: "AsyncHTTPClient", package: "async-http-client"),
+        "CExpat", "ReeveProcess", .product(name: "AsyncHTTPClient", package: "async-http-client"),
         .product(name: "NIOHTTP1", package: "swift-nio"), tls[0], tls[3],
       ] + nio,
       swiftSettings: house
@@ -247,7 +247,7 @@ let package = Package(
       dependencies: [
         "ReeveModel", "ReeveCore", "ReeveJobFile", "ReeveMaster", "ReeveRack", "ReeveAgent", "ReeveRuntime",
         "ReeveClient", "ReeveOutput", "ReeveReplication", "ReeveEtcd", "ReeveGateway", "ReeveProcess",
-        "CGlibc", arguments, log,
+        "ReeveCloud", "CGlibc", arguments, log,
       ],
       swiftSettings: house
     ),
@@ -328,6 +328,11 @@ let package = Package(
     .testTarget(
       name: "ReeveNodeTests",
       dependencies: ["ReeveModel", "ReeveNode", "ReeveTestSupport"],
+      swiftSettings: tests
+    ),
+    .testTarget(
+      name: "ReeveCloudTests",
+      dependencies: ["ReeveCloud", "ReeveTestSupport"],
       swiftSettings: tests
     ),
     .testTarget(
