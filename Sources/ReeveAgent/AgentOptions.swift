@@ -1,3 +1,4 @@
+import ReeveCloud
 package import ReeveCore
 package import ReeveModel
 package import ReeveRuntime
@@ -81,8 +82,14 @@ package struct AgentOptions: Sendable {
   package var shares: [Share]
   /// The maximum size of data fetched from other nodes, in bytes.
   package var cacheBytes: Int64
-  /// The directory for checkpoints that all agents share. `nil`: agents keep copies for each other.
+  /// The directory or the S3 URL for checkpoints that all agents share. `nil`: they are in `storage`, or agents
+  /// keep copies for each other.
   package var checkpoints: String?
+  /// The S3 URL under which the cluster keeps its files. `nil`: they stay on the nodes.
+  package var storage: String?
+  /// The S3 URLs of the prefixes that tasks may name as inputs.
+  package var allowedInputs: [String] = []
+  let s3 = S3Client()
 
   package struct Share: Sendable {
     package var set: String
@@ -120,6 +127,15 @@ package struct AgentOptions: Sendable {
     self.rights = rights
     self.drivers = drivers
     self.keptOutput = keptOutput
+  }
+}
+
+extension AgentOptions {
+  var objectInputs: ObjectInputRule {
+    func prefixes(_ urls: [String?]) -> [String] {
+      urls.compactMap { url in url.flatMap { try? S3Location($0) }?.appending("").description }
+    }
+    return ObjectInputRule(allowed: prefixes(allowedInputs), reserved: prefixes([storage, checkpoints]))
   }
 }
 

@@ -63,6 +63,7 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
     case .kill(let attempt, let reason, let grace): tasks.kill(attempt, reason, grace: grace)
     case .forget(let attempts): tasks.forget(attempts)
     case .fetch(let item, let address): tasks.fetch(item, from: address)
+    case .findObjects(let attempt, let names): tasks.findObjects(names, for: attempt)
     case .dropData(let names): tasks.drop(names)
     case .driver(let effect): tasks.perform(effect)
     case .disconnect(let session, let reason):

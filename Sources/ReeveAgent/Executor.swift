@@ -23,6 +23,8 @@ protocol Executor: Sendable {
   func forget(_ attempts: [AttemptID])
   /// Fetches a file into the node's store.
   func fetch(_ item: DataItem, from address: String)
+  /// Asks S3 for the objects that the inputs of a launch name, and informs the core afterwards.
+  func findObjects(_ names: [DataName], for attempt: AttemptID)
   /// Deletes files from the node's store.
   func drop(_ data: [DataName])
   /// Fetches or removes an image, or stores the table of images.

@@ -109,11 +109,17 @@ extension ProcessExecutor {
     if case .code = process.exit, process.hasSavedItself(by: end.reason) {
       save(attempt, tag, rule)
     }
-    guard let saved = live.checkpoints[attempt]?.saved else { return }
-    let tenths = max(0, end.ended.microseconds - saved.microseconds) / 100_000
-    let words = "A checkpoint from \(Quantity.text(.milliseconds(tenths * 100))) before the end is saved."
+    var words: [String] = []
+    if let saved = live.checkpoints[attempt]?.saved {
+      let tenths = max(0, end.ended.microseconds - saved.microseconds) / 100_000
+      words.append("A checkpoint from \(Quantity.text(.milliseconds(tenths * 100))) before the end is saved.")
+    }
+    if let failure = live.checkpoints.saveFailure(of: attempt) {
+      words.append("The last checkpoint couldn't be saved: \(failure).")
+    }
+    guard !words.isEmpty else { return }
     end.detail = TaskEnd.Detail(
-      message: [end.detail?.message, words].compactMap(\.self).joined(separator: " ")
+      message: ([end.detail?.message].compactMap(\.self) + words).joined(separator: " ")
     )
   }
 

@@ -195,6 +195,8 @@ final class ProcessExecutor: Executor {
 
   func fetch(_ item: DataItem, from address: String) { data.fetch(item, from: address) }
 
+  func findObjects(_ names: [DataName], for attempt: AttemptID) { data.objects.find(names, for: attempt) }
+
   func drop(_ names: [DataName]) { data.store.drop(names) }
 
   func perform(_ effect: DriverEffect) { drivers.images.perform(effect) }

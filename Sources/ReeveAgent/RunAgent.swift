@@ -153,6 +153,7 @@ extension TaskData {
       directory: options.data,
       of: Set(recovered.tags.keys).union(found.ended.map { AttemptID($0.attempt) }),
       credentials: options.membership.credentials,
+      s3: options.s3,
       log: log,
       post: post
     )
@@ -228,7 +229,11 @@ extension AgentOptions {
       ends: [],
       data: node.data.store.held,
       images: node.drivers.images.stored,
-      settings: AgentSettings(cacheBytes: cacheBytes, drivers: node.drivers.settings),
+      settings: AgentSettings(
+        cacheBytes: cacheBytes,
+        drivers: node.drivers.settings,
+        objectInputs: objectInputs
+      ),
       at: now
     )
   }

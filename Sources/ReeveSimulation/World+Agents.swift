@@ -277,6 +277,7 @@ extension World {
     case .kill(let attempt, let reason, let grace): kill(attempt, reason, grace, on: i)
     case .forget(let attempts): forget(attempts, on: i)
     case .fetch(let item, let address): fetch(item, from: address, to: i)
+    case .findObjects: preconditionFailure("simulated jobs have no inputs in S3")
     case .dropData(let names): for name in names { agents[i].machine.data[name] = nil }
     case .disconnect(let session, let why):
       guard session == agents[i].rackSession, let id = agents[i].rack else { return }

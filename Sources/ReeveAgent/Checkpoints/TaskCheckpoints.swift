@@ -18,6 +18,8 @@ final class TaskCheckpoints: Sendable {
     /// The state of the directory when it was last saved or restored.
     var stamp: DirectoryStamp?
     var status = CheckpointStatus()
+    /// The reason why the last save failed. `nil`: it didn't.
+    var saveFailure: DataError?
     /// Whether the processes of the attempt are running.
     var isRunning = true
     /// Whether the task has succeeded, so that its checkpoints can be deleted.
@@ -167,6 +169,8 @@ final class TaskCheckpoints: Sendable {
     }
   }
 
+  func saveFailure(of attempt: AttemptID) -> DataError? { rows.withLock { $0[attempt]?.saveFailure } }
+
   // MARK: Steps on the attempt's queue
 
   /// Creates the directory, and unpacks the newest intact checkpoint of the task into it.
@@ -222,12 +226,14 @@ final class TaskCheckpoints: Sendable {
         rows[attempt]?.status.saved = WallTime(Date())
         rows[attempt]?.status.bytes = stamp.bytes
         rows[attempt]?.status.problem = ""
+        rows[attempt]?.saveFailure = nil
         rows[attempt]?.uncopied = checkpoint
       }
       return ""
     } catch {
       let problem = "the last checkpoint couldn't be saved: \(error)"
       note(attempt, problem)
+      rows.withLock { $0[attempt]?.saveFailure = error }
       return problem
     }
   }

@@ -1,4 +1,5 @@
 import Dispatch
+import ReeveRuntime
 
 /// Runs tasks that read and write whole files on separate threads. Otherwise they would block the few threads
 /// that serve streams.
@@ -10,5 +11,18 @@ final class FileThreads: TaskExecutor {
   func enqueue(_ job: consuming ExecutorJob) {
     let job = UnownedJob(job)
     queue.async { job.runSynchronously(on: self.asUnownedTaskExecutor()) }
+  }
+
+  /// Runs `body` on these threads, and blocks the calling thread until it has ended.
+  static func wait<Value: Sendable>(for body: @escaping @concurrent @Sendable () async throws -> Value) throws
+    -> Value
+  {
+    let (result, done) = (LatestValue<Result<Value, any Error>>(), MonotonicSemaphore())
+    Task(executorPreference: shared) {
+      do { result.value = .success(try await body()) } catch { result.value = .failure(error) }
+      done.signal()
+    }
+    done.wait()
+    return try (result.value ?? .failure(CancellationError())).get()
   }
 }

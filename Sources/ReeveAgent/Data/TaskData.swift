@@ -1,6 +1,7 @@
 import Dispatch
 import Foundation
 import Logging
+import ReeveCloud
 import ReeveCore
 import ReeveNode
 import ReeveModel
@@ -17,6 +18,7 @@ final class TaskData: Sendable {
   let queue = DispatchQueue(label: "reeve.data", attributes: .concurrent)
   /// Outputs that tasks have set for their dependents.
   let outputs: PendingOutputs
+  let objects: ObjectFetcher
   private let manifests: Manifests
   private let fetcher: DataFetcher
   private let post: @Sendable (AgentEvent) -> Void
@@ -26,6 +28,7 @@ final class TaskData: Sendable {
   ///   - directory: The node's directory.
   ///   - attempts: The attempts that the supervisor knows.
   ///   - credentials: The node's credentials, for calls to other agents.
+  ///   - s3: The client for inputs in S3.
   ///   - log: The agent's log.
   ///   - post: Posts an event to the core.
   /// - Throws: An error of the file system.
@@ -34,6 +37,7 @@ final class TaskData: Sendable {
     directory: String,
     of attempts: Set<AttemptID>,
     credentials: Credentials,
+    s3: S3Client,
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) throws {
@@ -44,6 +48,7 @@ final class TaskData: Sendable {
       of: attempts
     )
     fetcher = DataFetcher(store: store, credentials: credentials, log: log, post: post)
+    objects = ObjectFetcher(s3: s3, store: store, log: log, post: post)
     self.post = post
   }
 
@@ -51,7 +56,9 @@ final class TaskData: Sendable {
     !template.inputs.isEmpty || !template.outputs.isEmpty
   }
 
-  func fetch(_ item: DataItem, from address: String) { fetcher.fetch(item, from: address) }
+  func fetch(_ item: DataItem, from address: String) {
+    if item.name.isObject { objects.fetch(item) } else { fetcher.fetch(item, from: address) }
+  }
 
   /// Links the inputs into a sandbox, and writes the manifest.
   /// - Returns: Whether the task can start. `false`: an input is missing or has changed, and the core was

@@ -1,5 +1,6 @@
 import Foundation
 import Logging
+import ReeveCloud
 import ReeveCore
 import ReeveNode
 import ReeveModel
@@ -10,7 +11,7 @@ struct RunningTasks: Sendable {
   let running: LockedDictionary<AttemptID, AttemptMetadata>
   let uses: UsageSampler
   let checkpoints: TaskCheckpoints
-  /// The copies on other nodes. `nil`: all nodes share one directory for checkpoints.
+  /// The copies on other nodes. `nil`: all nodes share one store for checkpoints.
   let copies: CheckpointCopies?
   let desk: TaskRequestHandler
   let resizing: ResizeRequests
@@ -55,16 +56,8 @@ struct RunningTasks: Sendable {
       ? nil : MemoryLimiter(offered: options.membership.resources.memory, supervisor, self.running)
     self.inputs = inputs
     uses = UsageSampler(supervisor, directory: options.data, post: post)
-    let store = try options.checkpointDirectory()
-    copies =
-      options.checkpoints == nil
-      ? CheckpointCopies(
-        store,
-        incoming: TaskCheckpoints.copies(in: options.data),
-        membership: options.membership,
-        fence: fence,
-        log: log
-      ) : nil
+    let store: any CheckpointStore
+    (store, copies) = try options.checkpointStore(fence: fence, log: log)
     checkpoints = TaskCheckpoints(
       store,
       copiedTo: copies,
@@ -114,16 +107,28 @@ struct RunningTasks: Sendable {
 }
 
 extension AgentOptions {
-  /// Opens the directory for checkpoints. A shared one must exist, because it is missing if its file system
+  /// Opens the store for checkpoints. A shared directory must exist, because it is missing if its file system
   /// isn't mounted.
-  fileprivate func checkpointDirectory() throws -> CheckpointDirectory {
-    if let checkpoints { return try CheckpointDirectory(checkpoints) }
+  fileprivate func checkpointStore(
+    fence: FencingRecord,
+    log: Logger
+  ) throws -> (any CheckpointStore, CheckpointCopies?) {
+    let incoming = TaskCheckpoints.copies(in: data)
+    if let url = checkpoints ?? storage, DataName.isObject(url) {
+      return (
+        CheckpointBucket(s3: s3, root: try S3Location(url), fence: fence, scratch: incoming, log: log), nil
+      )
+    }
+    if let checkpoints { return (try CheckpointDirectory(checkpoints), nil) }
     let own = "\(data)/checkpoints"
     try FileManager.default.createDirectory(
       atPath: own,
       withIntermediateDirectories: true,
       attributes: [.posixPermissions: 0o700]
     )
-    return try CheckpointDirectory(own)
+    let store = try CheckpointDirectory(own)
+    return (
+      store, CheckpointCopies(store, incoming: incoming, membership: membership, fence: fence, log: log)
+    )
   }
 }

@@ -44,6 +44,7 @@ final class VirtualExecutor: Sendable {
     func tell(_ messages: [TaskMessage]) {}
     func forget(_ attempts: [AttemptID]) {}
     func fetch(_ item: DataItem, from address: String) {}
+    func findObjects(_ names: [DataName], for attempt: AttemptID) {}
     func drop(_ data: [DataName]) {}
     func perform(_ effect: DriverEffect) {}
   }

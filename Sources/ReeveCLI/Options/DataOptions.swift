@@ -18,15 +18,6 @@ struct DataOptions: ParsableArguments {
   )
   var cache: Int64?
 
-  @Option(
-    help: ArgumentHelp(
-      "Keep checkpoints in this directory, which all nodes share",
-      discussion: "Without this option, two nodes keep a copy of each checkpoint.",
-      valueName: "dir"
-    )
-  )
-  var checkpoints: String?
-
   func validate() throws { _ = try shares() }
 
   func shares() throws -> [AgentOptions.Share] {

@@ -240,7 +240,11 @@ struct TaskOptions: ParsableArguments {
 
   @Option(
     name: .customLong("input"),
-    help: ArgumentHelp("Put a file of another job into the sandbox (repeatable)", valueName: "job:path")
+    help: ArgumentHelp(
+      "Put a file of another job into the sandbox (repeatable)",
+      discussion: "You can also name s3://BUCKET/KEY or s3://BUCKET/PREFIX/.",
+      valueName: "job:path"
+    )
   )
   var inputs: [String] = []
 

@@ -126,12 +126,14 @@ struct LocalCluster: Sendable {
         yields: true
       )
     }
-    let agent = geteuid() == 0 ? agent + ["--allow-root"] : agent
+    var agent = geteuid() == 0 ? agent + ["--allow-root"] : agent
+    if !agent.contains("--checkpoints"), !agent.contains("--storage") {
+      agent += ["--checkpoints", directory.checkpoints]
+    }
     for node in 0..<nodes {
       let own =
         [
-          "--rack", "rack-\(node % racks)", "--data", directory.path, "--checkpoints", directory.checkpoints,
-          "--supervisor", Executable.supervisor,
+          "--rack", "rack-\(node % racks)", "--data", directory.path, "--supervisor", Executable.supervisor,
         ] + attributes[node].flatMap { ["--attribute", "\($0.name)=\($0.value)"] } + agent
       roles.add("node-\(node)", role("agent", "node-\(node)", masters) + offer + units[node] + own)
     }

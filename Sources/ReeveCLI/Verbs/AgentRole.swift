@@ -62,7 +62,7 @@ struct AgentRole: Verb {
         hint: "give virtual nodes the cluster's token with --token-file"
       )
     }
-    if virtual.count != nil, let name = (health.names + limits.names + drivers.names).first {
+    if virtual.count != nil, let name = (health.names + limits.names + drivers.names + buckets.names).first {
       throw UsageError.conflict(name, "--virtual", hint: "leave out \(name): virtual nodes run no processes")
     }
   }
@@ -101,6 +101,7 @@ struct AgentRole: Verb {
   var supervisor: String?
 
   @OptionGroup var ownData: DataOptions
+  @OptionGroup var buckets: BucketOptions
   @OptionGroup var limits: LimitOptions
   @OptionGroup var drivers: NodeDriverOptions
   @Flag(help: "Also run the tasks of root, if the agent runs as root") var allowRoot = false
@@ -145,7 +146,7 @@ struct AgentRole: Verb {
     let identity = try await AgentCredentials(node: name, in: directory, invitation: invitation, locator)
     let renewal = Task { await identity.joined?.keepRenewed() }
     defer { renewal.cancel() }
-    let options = AgentOptions(
+    var options = AgentOptions(
       AgentMembership(
         node: name,
         rack: rack.first,
@@ -160,14 +161,15 @@ struct AgentRole: Verb {
       supervisor: supervisor ?? Executable.supervisor,
       shares: try ownData.shares(),
       cacheBytes: ownData.cache ?? DataOptions.defaultCache,
-      checkpoints: ownData.checkpoints,
+      checkpoints: buckets.checkpoints,
       health: health.options,
       limits: limits.limits ?? .soft,
       rights: TaskRights(runAs: limits.runAs, allowsRoot: allowRoot, hasOwnTmp: limits.privateTmp),
       drivers: try drivers.options(),
       keptOutput: limits.keepOutput ?? LimitOptions.usualOutput
     )
-    try await metrics.tell { try await runAgent(options) }
+    options.allowedInputs = buckets.allowInput
+    try await metrics.tell { [options] in try await runAgent(options) }
   }
 
   @concurrent private func play(_ attributes: [[TaskTemplate.Variable]]) async throws {

@@ -88,6 +88,7 @@ struct Up: Verb {
   @OptionGroup var web: WebOptions
   @OptionGroup var local: LocalAccessOption
   @OptionGroup var locality: LocalityOptions
+  @OptionGroup var buckets: BucketOptions
   @OptionGroup var limits: LimitOptions
   @OptionGroup var drivers: NodeDriverOptions
   @OptionGroup var health: NodeHealthOptions
@@ -105,7 +106,8 @@ struct Up: Verb {
     guard nodes == nil || virtual.count == nil else {
       throw UsageError.conflict("--nodes", "--virtual")
     }
-    let ofRealNodes = health.names + limits.names + drivers.names + (stopTasks ? ["--stop-tasks"] : [])
+    let ofRealNodes =
+      health.names + limits.names + drivers.names + buckets.names + (stopTasks ? ["--stop-tasks"] : [])
     if virtual.count != nil, let name = ofRealNodes.first {
       throw UsageError.conflict(name, "--virtual", hint: "leave out \(name): virtual nodes run no processes")
     }
@@ -149,7 +151,7 @@ struct Up: Verb {
       racks: racks,
       share: try share(of: directory),
       attributes: attributesOfNodes,
-      agent: try health.arguments + limits.arguments + drivers.arguments(),
+      agent: try health.arguments + limits.arguments + drivers.arguments() + buckets.arguments,
       units: unitsOfNodes,
       masters: masters,
       addresses: addresses,

@@ -98,6 +98,7 @@ package struct AgentCore: Core {
     case .fetched(let item): fetched(item)
     case .fetchFailed(let item, let address, let problem, let isBusy):
       files.staging.failed(item.name, at: address, problem, isBusy: isBusy, at: now.boot)
+    case .objectsFound(let attempt, let result): found(result, for: attempt, at: now)
     case .dataLost(let names): lost(names, at: now.boot)
     case .inputsLost(let spawn): prepareAgain(spawn, at: now)
     case .checkpointAsked(let attempt): checkpoints.ask(attempt, at: now.boot)

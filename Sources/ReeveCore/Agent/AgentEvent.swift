@@ -22,6 +22,8 @@ package enum AgentEvent: Sendable {
   case fetched(DataItem)
   /// A file couldn't be fetched from an address. `isBusy`: the agent there is serving others.
   case fetchFailed(DataItem, from: String, String, isBusy: Bool = false)
+  /// S3 has answered `findObjects`, or has failed to.
+  indirect case objectsFound(AttemptID, ObjectSearchResult)
   /// Files of the store are missing or damaged.
   case dataLost([DataName])
   /// A launch didn't start, because inputs were missing when its sandbox was prepared. This event comes after
@@ -70,6 +72,8 @@ package enum AgentEffect: Equatable, Sendable {
   case forget([AttemptID])
   /// Fetches a file into the store. An incomplete file is continued.
   case fetch(DataItem, from: String)
+  /// Asks S3 for the current objects that the inputs of a launch name.
+  case findObjects(AttemptID, [DataName])
   /// Deletes files from the store.
   case dropData([DataName])
   indirect case driver(DriverEffect)
@@ -91,6 +95,8 @@ package enum AgentEffect: Equatable, Sendable {
     package var outputs: [ReferredOutput]
     /// Files of the store to link into the sandbox.
     package var inputs: [DataName] = []
+    /// The sizes of the inputs in S3, by their names with versions. `nil`: S3 hasn't been asked.
+    package var objects: [DataName: Int64]?
     /// The custom resources that the attempt got.
     package var units: [CustomResourceAmount]
     /// The driver that runs the attempt, and its image. `nil`: the command runs directly on the node.

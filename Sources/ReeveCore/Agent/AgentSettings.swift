@@ -29,6 +29,7 @@ package struct AgentSettings: Hashable, Sendable {
   package var drivers: DriverSettings
   /// The time by which tasks with a time limit must have ended. `nil`: the node never ends.
   package var workEnd: Instant?
+  package var objectInputs: ObjectInputRule
 
   package init(
     startsWait: TimeSpan = .milliseconds(5),
@@ -42,7 +43,8 @@ package struct AgentSettings: Hashable, Sendable {
     dataFiguresInterval: TimeSpan = .seconds(1),
     healthFailures: Int = 2,
     healthPasses: Int = 2,
-    drivers: DriverSettings = DriverSettings()
+    drivers: DriverSettings = DriverSettings(),
+    objectInputs: ObjectInputRule = ObjectInputRule()
   ) {
     self.startsWait = startsWait
     self.startsInterval = startsInterval
@@ -56,6 +58,7 @@ package struct AgentSettings: Hashable, Sendable {
     self.healthFailures = healthFailures
     self.healthPasses = healthPasses
     self.drivers = drivers
+    self.objectInputs = objectInputs
   }
 
   package static let defaultCacheBytes: Int64 = 10 << 30

@@ -26,8 +26,12 @@ package struct DataName: Hashable, Comparable, Sendable, CustomStringConvertible
 
   package var isImage: Bool { path.isEmpty }
 
-  /// Parses `SET:PATH` or a path of the job itself. A path that contains a colon needs a `:` in front.
+  /// Parses `SET:PATH`, an S3 URL or a path of the job itself. A path that contains a colon needs a `:` in front.
   package init(parsing text: String, of job: JobID, field: String = "") throws(Refusal) {
+    guard !Self.isObject(text) else {
+      try self.init(object: text, field: field)
+      return
+    }
     let utf8 = text.utf8
     guard let colon = utf8.firstIndex(of: UInt8(ascii: ":")) else {
       try self.init(set: job.text, path: text, field: field)
@@ -39,6 +43,7 @@ package struct DataName: Hashable, Comparable, Sendable, CustomStringConvertible
 
   /// The set of an input. The text may still contain placeholders.
   package static func set(of text: String, in job: JobID) -> String {
+    if isObject(text) { return set(ofObject: text) }
     guard let colon = text.utf8.firstIndex(of: UInt8(ascii: ":")), colon != text.utf8.startIndex else {
       return job.text
     }
@@ -54,10 +59,14 @@ package struct DataName: Hashable, Comparable, Sendable, CustomStringConvertible
         hint: "use SET:PATH, such as \"scenes:tile-3.dat\""
       )
     }
-    try self.init(parsing: text, of: JobID(""))
+    if Self.isObject(text) {
+      try self.init(object: text, allowsVersion: true, field: "")
+    } else {
+      try self.init(parsing: text, of: JobID(""))
+    }
   }
 
-  package var description: String { "\(set):\(path)" }
+  package var description: String { isObject ? "\(set)/\(key)" : "\(set):\(path)" }
 
   package static func < (a: DataName, b: DataName) -> Bool { (a.set, a.path) < (b.set, b.path) }
 

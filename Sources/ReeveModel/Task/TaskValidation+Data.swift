@@ -7,7 +7,7 @@ extension TaskTemplate {
     var paths: [String: String] = [:]
     for text in inputs {
       let name = try DataName(parsing: text, of: Self.anyJob, field: field)
-      if let other = paths.updateValue(text, forKey: name.path) {
+      if !name.isPrefix, let other = paths.updateValue(text, forKey: name.path) {
         throw Refusal(
           .duplicate,
           field: field,
@@ -27,13 +27,21 @@ extension TaskTemplate {
     }
   }
 
-  private static let messagesFile = ".messages"
+  static let messagesFile = ".messages"
 
   func validateOutputs(field: String) throws(Refusal) {
     try refuseMany(outputs, field: field)
     var seen: Set<String> = []
     for text in outputs {
       let name = try DataName(parsing: text, of: Self.anyJob, field: field)
+      guard !name.isObject else {
+        throw Refusal(
+          .invalid,
+          field: field,
+          "the output \(text.quoted) is an S3 URL, but outputs are paths in the sandbox",
+          hint: "name the file, and start the cluster with --storage to keep it in S3"
+        )
+      }
       guard text.utf8.firstIndex(of: UInt8(ascii: ":")) ?? text.utf8.startIndex == text.utf8.startIndex else {
         throw Refusal(
           .invalid,

@@ -10,11 +10,9 @@ package struct CheckpointDirectory: CheckpointStore {
   /// Marks the directory. If this file is missing, the file system isn't mounted, and the directory only
   /// looks empty.
   private static let mark = ".reeve-checkpoints"
-  private static let ending = ".tar.zst"
+  private static let ending = Checkpoint.fileEnding
   /// Extension of incomplete files. They may remain if an agent dies.
   private static let partEnding = ending + ".part"
-  /// Number of checkpoints to keep per task.
-  private static let kept = 2
 
   /// - Throws: if the directory is missing or read-only.
   package init(_ root: String) throws {
@@ -22,7 +20,7 @@ package struct CheckpointDirectory: CheckpointStore {
     try Files.makeEmptyFile("\(root)/\(Self.mark)")
   }
 
-  private func directory(of task: String) -> String { "\(root)/\(KeptAttempt.directoryName(task))" }
+  private func directory(of task: String) -> String { "\(root)/\(Checkpoint.directoryName(of: task))" }
 
   private func path(
     _ checkpoint: Checkpoint,
@@ -78,7 +76,7 @@ package struct CheckpointDirectory: CheckpointStore {
       throw DataError(.system, "can't rename \(part): \(String(cString: strerror(errno)))")
     }
     try sync(directory)
-    try remove(Self.ending, of: task, after: Self.kept) { $0 <= checkpoint }
+    try remove(Self.ending, of: task, after: Checkpoint.keptPerTask) { $0 <= checkpoint }
   }
 
   /// Removes the matching checkpoints of a task, except the newest `kept` ones.

@@ -28,6 +28,24 @@ package struct Checkpoint: Hashable, Comparable, Sendable, CustomStringConvertib
   }
 }
 
+// The layout that all stores have in common.
+extension Checkpoint {
+  /// The previous checkpoint is kept in case the last one is damaged.
+  package static let keptPerTask = 2
+  static let fileEnding = ".tar.zst"
+
+  package var fileName: String { "\(self)\(Self.fileEnding)" }
+
+  /// `nil`: the file is no checkpoint.
+  package init?(fileName: some StringProtocol) {
+    guard fileName.hasSuffix(Self.fileEnding) else { return nil }
+    self.init(fileName.dropLast(Self.fileEnding.count))
+  }
+
+  /// The name of the directory for a task's checkpoints.
+  package static func directoryName(of task: String) -> String { KeptAttempt.directoryName(task) }
+}
+
 /// Stores the checkpoints of tasks. Their next attempts can continue from them on any node.
 ///
 /// Tasks are named `JOB/TASK`.

@@ -113,6 +113,20 @@ package final class DataStore: Sendable {
     Glibc.unlink(staged.path)
   }
 
+  /// Moves a file from `part(of:)` into the store, as a copy whose checksum wasn't known before.
+  package func keepCopy(at path: String, as name: DataName) throws(DataError) -> DataItem {
+    let file = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC)
+    defer { if file >= 0 { close(file) } }
+    guard file >= 0, fchmod(file, 0o444) == 0, let stamp = FileStamp(file: file) else {
+      throw DataError(.system, "can't open \(path): \(String(cString: strerror(errno)))")
+    }
+    var sum = RunningChecksum()
+    let size = try sum.add(all: file, called: path)
+    let item = DataItem(name: name, size: size, checksum: try sum.value())
+    try install(Row(held: HeldData(item, isCopy: true), stamp: stamp, path: path))
+    return item
+  }
+
   /// Adds and removes files of a shared directory. The store's own files take precedence.
   func share(_ rows: [Row], insteadOf gone: [DataName]) {
     state.withLock { state in
@@ -157,7 +171,8 @@ package final class DataStore: Sendable {
     min(FileStamp(path: part(of: item))?.size ?? 0, item.size)
   }
 
-  func part(of item: DataItem) -> String {
+  /// Returns the path for a file while it is incomplete.
+  package func part(of item: DataItem) -> String {
     "\(directory)/incoming/\(Self.fileName(of: item.name))-\(item.checksum)"
   }
 

@@ -19,6 +19,15 @@ extension AgentCore {
     } catch {
       return abandon(spawn, .dataMissing, error.message, at: now)
     }
+    if spawn.inputs.contains(where: \.isObject) {
+      guard let objects = spawn.objects else {
+        let names = spawn.inputs.filter(\.isObject)
+        // Nothing is pinned yet.
+        spawn.inputs = []
+        return findObjects(names, for: spawn, at: now)
+      }
+      spawn.inputs = spawn.inputs.filter { !$0.isObject } + objects.keys.sorted()
+    }
     let missing = files.cache.pin(spawn.inputs)
     if missing.isEmpty {
       spawnPrepared(spawn)
@@ -103,7 +112,8 @@ extension AgentCore {
   /// Removes a launch that waits for its inputs or its image.
   /// - Returns: its task. `nil`: there is no such launch.
   mutating func unprepare(_ attempt: AttemptID) -> TaskNumber? {
-    guard let spawn = files.staging.remove(attempt) ?? files.imageStaging.remove(attempt) else { return nil }
+    let waiting = files.staging.remove(attempt) ?? files.imageStaging.remove(attempt)
+    guard let spawn = waiting ?? files.findingObjects.removeValue(forKey: attempt) else { return nil }
     unpin(spawn)
     _ = attempts.end(attempt)
     return spawn.task
@@ -112,7 +122,8 @@ extension AgentCore {
   /// Removes all launches that wait for their inputs or images. Their fetches continue, so that the files are
   /// here when the launches return.
   mutating func unprepareAll() -> [TaskAttempt] {
-    (files.staging.attempts + files.imageStaging.attempts).compactMap { attempt in
+    (files.staging.attempts + files.imageStaging.attempts + files.findingObjects.keys.sorted()).compactMap {
+      attempt in
       unprepare(attempt).map { TaskAttempt(attempt: attempt, task: $0) }
     }
   }

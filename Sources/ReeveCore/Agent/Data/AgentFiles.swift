@@ -4,6 +4,8 @@ import ReeveModel
 struct AgentFiles: Sendable {
   var cache: DataCache
   var staging = InputStaging()
+  /// Launches that wait for the answer of S3 about their inputs.
+  var findingObjects: [AttemptID: AgentEffect.Spawn] = [:]
   var images: ImageCache
   var imageStaging = ImageStaging()
   /// The figures last reported to the rack scheduler, and when.

@@ -50,6 +50,9 @@ package struct InputStaging: Sendable {
 
   private mutating func want(_ name: DataName, for attempt: AttemptID, at now: Instant) {
     fetches[name, default: Fetch(missingSince: now, askAt: now)].attempts.append(attempt)
+    // Objects always come from S3.
+    guard let size = waiting[attempt]?.spawn.objects?[name] else { return }
+    located(DataLocation(DataItem(name: name, size: size, checksum: .zero), at: [name.url]))
   }
 
   /// Removes a launch that won't start.
@@ -123,6 +126,8 @@ package struct InputStaging: Sendable {
     if !isBusy { fetch.failures += 1 }
     fetch.next += 1
     fetch.problem = "\(address): \(problem)"
+    // The client of S3 has already retried.
+    if name.isObject { (fetch.failures, fetch.problem) = (Self.failuresMax, problem) }
     if fetch.next >= fetch.location?.addresses.count ?? 0 {
       fetch.location = nil
       fetch.missingSince = now
@@ -159,10 +164,11 @@ package struct InputStaging: Sendable {
     for (name, fetch) in fetches where fetch.isWanted {
       guard fetch.failures >= Self.failuresMax || now >= fetch.missingSince + wait else { continue }
       let reason = fetch.failures > 0 ? FailureReason.dataUnavailable : .dataMissing
-      let message =
+      var message =
         fetch.failures > 0
         ? "The input \(name) couldn't be fetched. The last try was from \(fetch.problem)."
         : name.isUpload ? Self.missingUpload : "The input \(name) isn't on any node that is up."
+      if name.isObject { message = "An input couldn't be fetched: \(fetch.problem)." }
       for attempt in fetch.attempts {
         if let spawn = remove(attempt) {
           found.append(GivenUp(spawn: spawn, reason: reason, message: message))

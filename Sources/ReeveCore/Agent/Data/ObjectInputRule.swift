@@ -1,0 +1,31 @@
+package import ReeveModel
+
+/// The parts of buckets that a node gives to tasks as inputs.
+///
+/// The agent reads objects with its own credentials. So the operator must list the prefixes that all users may read.
+package struct ObjectInputRule: Hashable, Sendable {
+  private let allowed: [String]
+  private let reserved: [String]
+
+  /// - Parameters:
+  ///   - allowed: URLs of prefixes, each with a final slash.
+  ///   - reserved: Prefixes with the outputs and checkpoints of all users. They take precedence.
+  package init(allowed: [String] = [], reserved: [String] = []) {
+    (self.allowed, self.reserved) = (allowed, reserved)
+  }
+
+  /// The reason why a task doesn't get an input. `nil`: it does.
+  package func problem(with input: DataName) -> String? {
+    // Keys are compared as bytes, as S3 does. A combining mark would otherwise hide the slash before it.
+    let url = input.url.utf8
+    let overlap = reserved.first { url.starts(with: $0.utf8) || input.isPrefix && $0.utf8.starts(with: url) }
+    if let overlap {
+      return "The input \(input.url) overlaps \(overlap), where Reeve keeps the files of all users. "
+        + "Use another prefix, or name the output of a job as JOB:PATH."
+    }
+    guard !allowed.contains(where: { url.starts(with: $0.utf8) }) else { return nil }
+    let others = allowed.isEmpty ? "" : " It allows \(allowed.joined(separator: ", "))."
+    return "The node doesn't allow the input \(input.url).\(others) "
+      + "Start `reeve agent` or `reeve up` with `--allow-input \(input.set)`, or with a prefix in this bucket."
+  }
+}
