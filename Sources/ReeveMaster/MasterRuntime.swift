@@ -36,6 +36,7 @@ final class MasterRuntime: Sendable {
   let history: FileHistory
   let commitTimes = CommitTimes()
   let recentCommands = RecentCommands()
+  let awsCache = AWSCache()
   /// The address of this master, and all masters. `nil`: it doesn't listen yet.
   let entrance = LatestValue<(own: Address, group: MasterGroup)>()
   private let offers = Metric.offers.counter

@@ -44,7 +44,10 @@ struct LeaderAPI: ClusterAPI {
   {
     try command.checkRecord()
     if case .pools(.set(let pools)) = command {
-      for (i, pool) in pools.enumerated() { try ScriptProvider.check(pool, at: "pools[\(i)].") }
+      let known: [PoolView] = if case .pools(let view) = await answer(.pools) { view.pools } else { [] }
+      for (i, pool) in pools.enumerated() {
+        try pool.checkProvider(replacing: known.first { $0.pool.name == pool.name }, at: "pools[\(i)].")
+      }
     }
     let count = try await runtime.ask(runtime.commands) { .ordered($0, command, what, by: user) }.value.get()
     if command == .deleteFiles { try await runtime.deleteFiles(of: what.map { JobID($0.job) }) }

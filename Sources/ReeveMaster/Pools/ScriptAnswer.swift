@@ -115,7 +115,7 @@ struct ScriptAnswer {
   }
 
   /// Makes a text safe for terminals, and fit for the middle of a sentence.
-  private static func line(_ text: String) -> String {
+  static func line(_ text: String) -> String {
     let words = text.unicodeScalars.prefix(16 * messageLength).split { !$0.isPrintable }
     let line = words.map { String(String.UnicodeScalarView($0)) }.joined(separator: " ")
     guard line.count <= messageLength else { return line.prefix(messageLength) + "…" }

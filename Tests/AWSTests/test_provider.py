@@ -1,0 +1,281 @@
+"""Tests of the provider `aws`. Each gets a cluster of its own, and all share the region. Pools have unique names."""
+
+import fcntl
+import json
+import os
+import signal
+import sys
+import time
+import traceback
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from cloud import OWN_IMAGE, Cloud, Cluster, wait_for  # It configures moto, so it comes first.
+
+import access
+from instances import GROUP
+
+SMALL = {"types": ["c6i.large"]}
+CHOICE = {"types": ["c6i.4xlarge", "c5.4xlarge"]}
+
+
+def equal(found, expected):
+    assert found == expected, f"{found!r} instead of {expected!r}"
+
+
+def contains(text, part):
+    assert part in text, f"{part!r} isn't in {text!r}"
+
+
+def test_a_machine_comes_and_goes_in_time(cloud, cluster):
+    options = {**SMALL, "subnets": cloud.subnets[0], "securityGroups": [cloud.group], "instanceProfile": "reeve-node"}
+    options |= {"tags": {"team": "a&b <c>"}, "setup": "echo \"it's ready\" >/run/setup"}
+    cluster.set_pools(cluster.pool("timed", options, idle="2s", disk="1GiB"))
+    times = cluster.directory / "shared/times"
+    submitted = time.time()
+    cluster.submit("first", script=f"cat /run/setup >{times}; date +%s.%N >>{times}")
+    wait_for("the task", lambda: times.exists() and times.read_text().count("\n") == 2)
+    setup, started = times.read_text().splitlines()
+    equal(setup, "it's ready")
+    (launch,), (machine,) = cloud.ec2.launches_of("timed"), cloud.machines("timed")
+    equal(cluster.json("ps", "first")[0]["node"], machine.id)
+    cluster.wait_until_empty("timed")
+    assert machine.has_booted, "the user data hasn't returned"
+
+    boot = machine.agent_starts[0][0] - launch.time
+    delay, lingering = float(started) - submitted - boot, machine.halted - float(started) - 2
+    print(f"the task ran {boot:.1f} s of boot + {delay:.1f} s after its submission (limit: boot + 5 s)")
+    print(f"the machine ended idle + {lingering:.1f} s after its task (limit: idle + 10 s)")
+    # Each process that waits for a CPU lengthens all times.
+    load = max(1, os.getloadavg()[0] / len(os.sched_getaffinity(0)))
+    assert delay <= 5 * load and 0 <= lingering <= 10 * load, f"too slow, with a load of {load:.1f}"
+
+    equal(launch.action, "RunInstances")
+    equal((launch.tags["team"], launch.tags["Name"]), ("a&b <c>", "reeve-timed"))
+    expected = {"SubnetId": cloud.subnets[0], "SecurityGroupIds": [cloud.group], "InstanceMarketOptions": None}
+    equal({name: launch.settings.get(name) for name in expected}, expected)
+    check_safe_settings(launch, "/dev/xvda", 8 + 1 + 20)
+
+
+def check_safe_settings(launch, device, size):
+    equal(launch.settings["MetadataOptions"]["HttpTokens"], "required")
+    equal(launch.settings["InstanceInitiatedShutdownBehavior"], "terminate")
+    volume = {"VolumeSize": size, "VolumeType": "gp3", "DeleteOnTermination": True}
+    equal(launch.settings["BlockDeviceMappings"], [{"DeviceName": device, "Ebs": volume}])
+
+
+def test_500_tasks_survive_two_interruptions(cloud, cluster):
+    """The first 250 tasks end at once. The others save a state, wait for a lock, and note the state that they end with."""
+    cloud.ec2.faults["spot"].late_templates = 1
+    cloud.ec2.faults["spot"].flickers = True
+    options = {**CHOICE, "subnets": cloud.subnets}
+    cluster.set_pools(cluster.pool("spot", options, cpus=8, max=4, attributes={"lifecycle": "spot"}))
+    shared = cluster.directory / "shared"
+    script = f"""
+        cd "$REEVE_CHECKPOINT"
+        if [ ! -e state ]; then echo $REEVE_NODE >state; echo %{{index}} >>{shared}/begun; fi
+        [ %{{index}} -le 250 ] || flock --shared {shared}/gate true
+        read -r first <state
+        echo %{{index}} $first $REEVE_NODE >>{shared}/ended
+    """
+
+    def notes(name):
+        return [line.split() for line in (shared / name).read_text().splitlines()] if (shared / name).exists() else []
+
+    with open(shared / "gate", "w") as gate:
+        fcntl.flock(gate, fcntl.LOCK_EX)
+        cluster.submit("big", "--array", "1-500", "--checkpoint", "state", "--retries", "0", script=script)
+        wait_for("32 tasks in the middle", lambda: sum(int(index) > 250 for index, in notes("begun")) == 32)
+        victims = {machine.id: machine for machine in cloud.living("spot")[:2]}
+        moved = {task["index"] for task in cluster.json("ps", "big") if task["node"] in victims and task["state"] == "running"}
+        equal(len(moved), 16)
+        for machine in victims.values():
+            machine.announce_interruption()
+
+        def have_left():
+            return not any(task["node"] in victims and task["state"] == "running" for task in cluster.json("ps", "big"))
+
+        wait_for("the end of the interrupted attempts", have_left)
+        for id in victims:
+            cloud.ec2.end(id)
+        wait_for("two new machines", lambda: len(cloud.living("spot")) == 4)
+    cluster.reeve("wait", "big")
+
+    for name in ["begun", "ended"]:
+        equal(sorted(int(words[0]) for words in notes(name)), list(range(1, 501)))
+    equal({int(index) for index, first, last in notes("ended") if first != last}, moved)
+    equal({task["index"]: task["attempts"] for task in cluster.json("ps", "big") if task["attempts"] != 1}, dict.fromkeys(moved, 2))
+    cluster.reeve("pools", "set", "spot", "--idle", "1s")
+    cluster.wait_until_empty("spot")
+    equal((cluster.json("nodes"), cluster.status("spot")["error"], len(cloud.machines("spot"))), ([], None, 6))
+
+    launch = cloud.ec2.launches_of("spot")[0]
+    equal(launch.request["TargetCapacitySpecification"], {"TotalTargetCapacity": 4, "DefaultTargetCapacityType": "spot"})
+    choices = [(each["InstanceType"], each["SubnetId"]) for each in launch.request["LaunchTemplateConfigs"][0]["Overrides"]]
+    equal(choices, [(type, subnet) for type in CHOICE["types"] for subnet in cloud.subnets])
+    check_safe_settings(launch, "/dev/xvda", 8 + 20)
+    equal(templates_of(cloud, "spot"), [])
+
+
+def templates_of(cloud, pool):
+    return [id for id in cloud.ec2.backend.launch_templates if cloud.ec2.backend.tags[id].get("reeve:pool") == pool]
+
+
+def test_each_failure_has_its_reason_and_the_next_pool_gets_the_order(cloud, cluster):
+    reasons = {
+        "wrong": ({**SMALL, "profile": "wrong"}, "denied", "the credentials were rejected"),
+        "expired": ({**SMALL, "profile": "expired"}, "denied", "the session token has expired"),
+        "no-run": ({**SMALL, "profile": "no-run"}, "denied", "aws doesn't allow ec2:RunInstances"),
+        "no-pass": ({**SMALL, "instanceProfile": "reeve-master"}, "denied", "aws doesn't allow iam:PassRole"),
+        "no-type": ({"types": ["c4.large"], "region": "eu-north-1"}, "invalid", "aws doesn't offer c4.large in eu-north-1"),
+        "no-image": ({**SMALL, "image": "ami-00000000"}, "invalid", "aws has no image ami-00000000"),
+        "no-template": ({"template": "missing"}, "invalid", "The launch template missing does not exist"),
+        "tiny": ({"types": ["t3.nano"]}, "invalid", "t3.nano has 512MiB of memory"),
+        "mixed": ({"types": ["c6i.large", "c6g.large"]}, "invalid", "c6g.large can't run the pool's image"),
+        "throttled": (SMALL, "busy", "aws limits the rate"),
+        "dies": (SMALL, "not-joined", "ended before its node joined (Client.VolumeLimitExceeded)"),
+        "quota": (SMALL, "quota", "no more vCPUs for c6i.large in eu-west-1"),
+        "spot-quota": ({**CHOICE, "spot": True}, "quota", "no more vCPUs for c6i.4xlarge or c5.4xlarge (spot)"),
+        "full": ({"types": ["c6i.4xlarge"]}, "capacity", "aws has no capacity for c6i.4xlarge in eu-west-1"),
+        "full-fleet": (CHOICE, "capacity", "aws has no capacity for c6i.4xlarge or c5.4xlarge"),
+    }
+    faults = cloud.ec2.faults
+    faults["quota"].error, faults["spot-quota"].error = "VcpuLimitExceeded", "MaxSpotInstanceCountExceeded"
+    faults["full"].capacity = faults["full-fleet"].capacity = 0
+    faults["dies"].dies_of = "Client.VolumeLimitExceeded"
+    faults["throttled"].throttled, faults["spare"].throttled = 1000, 2
+    cluster.reeve("pools", "limit", "--machines", "50")
+    broken = [cluster.pool(name, options, attributes={"state": "broken"}) for name, (options, *_) in reasons.items()]
+    spare = cluster.pool("spare", {**SMALL, "image": OWN_IMAGE, "volume": "40GB", "spot": True})
+    cluster.set_pools(*broken, spare)
+    cluster.submit("falls-over")
+    cluster.reeve("wait", "falls-over")
+
+    cluster.submit("waits", "--constraint", "state=broken")
+    wait_for("all failures", lambda: sum(bool(pool["error"]) for pool in cluster.json("pools")) == len(reasons))
+    pools, table = {pool["name"]: pool for pool in cluster.json("pools")}, cluster.reeve("pools")
+    explanation = cluster.reeve("explain", "waits")
+    for name, (_, error, reason) in reasons.items():
+        equal((name, pools[name]["error"]), (name, error))
+        for text in [pools[name]["reason"], table, explanation]:
+            contains(" ".join(text.split()), reason)
+        equal(templates_of(cloud, name), [])
+    assert access.ACCOUNT not in table
+
+    (launch,), (machine,) = cloud.ec2.launches_of("spare"), cloud.machines("spare")
+    assert machine.has_booted, "the user data hasn't returned"
+    equal(launch.settings["InstanceMarketOptions"]["SpotOptions"]["SpotInstanceType"], "one-time")
+    check_safe_settings(launch, "/dev/sda1", 38)
+    spare["options"]["region"] = "eu-north-1"
+    moved = cluster.attempt("pools", "set", "-f", "-", input=json.dumps({"pools": [spare]}))
+    contains(moved.stderr, "still has machines")
+
+
+def test_templates_and_partial_starts(cloud, cluster):
+    data = {"ImageId": OWN_IMAGE, "InstanceType": "c6i.large"}
+    template = cloud.ec2.backend.create_launch_template("mine", "", data, {})
+    cloud.ec2.faults["by-name"].capacity = cloud.ec2.faults["by-id"].capacity = 1
+    by_name = cluster.pool("by-name", {"template": "mine"})
+    by_id = cluster.pool("by-id", {"template": template.id, "templateVersion": 1, "subnets": cloud.subnets})
+    cluster.set_pools(by_name, by_id)
+    cluster.submit("three", "--array", "1-3", "--cpus", "2", script="sleep 1000")
+    wait_for("two nodes", lambda: [pool["running"] for pool in cluster.json("pools")] == [1, 1])
+    contains(cluster.status("by-name")["reason"], "started 1 of 3 machines")
+    contains(cluster.status("by-id")["reason"], "started 1 of 2 machines")
+    for pool, action in [("by-name", "RunInstances"), ("by-id", "CreateFleet")]:
+        (launch,) = cloud.ec2.launches_of(pool)
+        equal((launch.action, launch.settings["MetadataOptions"]["HttpTokens"]), (action, "required"))
+    assert template.id in cloud.ec2.backend.launch_templates
+
+
+def test_wrong_options_are_rejected(cloud, cluster):
+    for options, settings, *parts in [
+        ({**SMALL, "subnet": "subnet-00000000"}, {}, 'unknown option "subnet"', 'did you mean "subnets"?'),
+        ({}, {}, "the pool has no instance type"),
+        ({"types": ["c6i 4xlarge"]}, {}, 'invalid value "c6i 4xlarge" for the option types'),
+        ({"types": ["c5.large", "c5.large"]}, {}, "is given twice"),
+        ({**SMALL, "securityGroups": "default"}, {}, "sg-0123456789abcdef0"),
+        ({**SMALL, "region": "eu-west-1a"}, {}, "eu-west-1"),
+        ({**SMALL, "spot": "yes"}, {}, "true or false"),
+        ({**SMALL, "volume": 100}, {}, "has no unit"),
+        ({**SMALL, "volume": "50GiB"}, {"disk": "50GiB"}, "more than the pool's disk"),
+        ({**SMALL, "tags": {"reeve:pool": "other"}}, {}, "is reserved"),
+        ({"template": "mine", "image": OWN_IMAGE}, {}, "image can't be combined with a template"),
+        (SMALL, {"package": "", "packageSHA256": ""}, "the default image doesn't contain Reeve"),
+    ]:
+        ended = cluster.attempt("pools", "set", "-f", "-", input=json.dumps({"pools": [cluster.pool("bad", options, **settings)]}))
+        assert ended.returncode != 0, options
+        for part in parts:
+            contains(ended.stderr, part)
+    equal(cluster.json("pools"), [])
+
+
+def slow_test_a_new_leader_starts_nothing_twice(cloud, cluster):
+    """The master dies after EC2 has started the instances, and before it has deleted its template."""
+    faults = cloud.ec2.faults["repeated"]
+
+    def kill_master():
+        faults.before_answer = None
+        pids = [pid for file in Path(f"/proc/{cluster.server.pid}/task").glob("*/children") for pid in file.read_text().split()]
+        (master,) = [pid for pid in pids if "master" in Path(f"/proc/{pid}/cmdline").read_text().split("\0")]
+        os.kill(int(master), signal.SIGKILL)
+
+    faults.before_answer = kill_master
+    cluster.set_pools(cluster.pool("repeated", CHOICE))
+    cluster.submit("two", "--array", "1-2", "--cpus", "2")
+    wait_for("the launch", lambda: not faults.before_answer)
+    cluster.reeve("wait", "two")
+    wait_for("the deletion of both templates", lambda: not templates_of(cloud, "repeated"))
+    equal((len(cloud.machines("repeated")), cluster.status("repeated")["error"]), (2, None))
+
+
+def slow_test_systemd_restarts_an_agent_and_its_task_continues(cloud, cluster):
+    if not GROUP:
+        return print("the restart of an agent was NOT TESTED, because it needs systemd")
+    cluster.set_pools(cluster.pool("restarted", SMALL))
+    shared = cluster.directory / "shared"
+    with open(shared / "gate", "w") as gate:
+        fcntl.flock(gate, fcntl.LOCK_EX)
+        cluster.submit("lasts", script=f"touch {shared}/begun; flock --shared {shared}/gate true")
+        wait_for("the task", (shared / "begun").exists)
+        (machine,) = cloud.machines("restarted")
+        machine.run("sh", "-c", f"kill -KILL {machine.agent_starts[0][1]}")
+        wait_for("the second agent", lambda: len(machine.agent_starts) == 2)
+    cluster.reeve("wait", "lasts")
+    equal(cluster.json("ps", "lasts")[0]["attempts"], 1)
+    contains(machine.console, "reeve-pool-agent")
+    equal(machine.run("stat", "--format=%a", "/run/reeve-pool-agent.sh"), "600\n")
+
+
+def passes(test, cloud):
+    began, cluster = time.monotonic(), Cluster(cloud)
+    try:
+        test(cloud, cluster)
+        print(f"ok in {time.monotonic() - began:.1f} s: {test.__name__}")
+        return True
+    except Exception:
+        print(f"{cluster.report()}\nFAILED: {test.__name__}\n{traceback.format_exc()}", file=sys.stderr)
+        return False
+    finally:
+        cluster.server.terminate()
+
+
+def main(*arguments):
+    prefixes = ("test_", "slow_test_") if "--all" in arguments else "test_"
+    patterns = [word for word in arguments if word != "--all"]
+    tests = [test for name, test in globals().items() if name.startswith(prefixes) and all(part in name for part in patterns)]
+    assert tests, "no test matches"
+    cloud = Cloud()
+    # The first test measures times, so it runs alone.
+    results = [passes(tests[0], cloud)]
+    with ThreadPoolExecutor() as threads:
+        results += threads.map(lambda test: passes(test, cloud), tests[1:])
+    assert not cloud.ec2.crashes, cloud.ec2.crashes[0]
+    assert all(results)
+    if not patterns:
+        # The manual's policy allows nothing that isn't needed.
+        equal(access.used_actions, {action for each in access.POLICY["Statement"] for action in access.listed(each["Action"])})
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
