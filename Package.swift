@@ -270,7 +270,7 @@ let package = Package(
       name: "ReeveBench",
       dependencies: [
         "ReeveModel", "ReeveCore", "ReeveRuntime", "ReeveFaults", "ReeveJobFile", "ReeveClient",
-        "ReeveFramework", "ReeveMaster", "ReeveProcess", "ReeveReplication", "ReeveSimulation",
+        "ReeveFramework", "ReeveMaster", "ReeveProcess", "ReeveReplication", "ReeveSimulation", "ReeveCloud",
       ] + collections + nio,
       swiftSettings: house
     ),

@@ -14,7 +14,7 @@ package let scenarios: [any Scenario] = [
   SubmitScenario(), QueueScenario(), SpawnScenario(), ThroughputScenario(), GrowthScenario(), DagScenario(),
   MixedScenario(), ChaosScenario(), RestartScenario(), FailoverScenario(), SharingScenario(),
   OffersScenario(),
-  WatchScenario(),
+  WatchScenario(), BucketTransferScenario(),
 ]
 
 /// The cluster to measure, and the number of repetitions.
@@ -36,6 +36,8 @@ package struct BenchSetting: Sendable {
   package var runTime: String?
   /// A folder with recorded tasks and nodes, for the scenario `packing`.
   package var traces: String?
+  /// The S3 URL of a prefix for the scenario `s3`. `nil`: it is skipped.
+  package var bucket: String?
   /// The number of repetitions of measurements that take seconds.
   package var repeats: Int
   /// The number of virtual nodes in large clusters.

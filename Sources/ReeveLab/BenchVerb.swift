@@ -35,6 +35,7 @@ extension Bench {
       repeats: repeats
     )
     (setting.traces, setting.virtualNodes, setting.tasks) = (traces, virtual, tasks)
+    setting.bucket = bucket
     let running = Task { @concurrent in
       for scenario in wanted { try await scenario.run(setting) { tell($0) } }
     }

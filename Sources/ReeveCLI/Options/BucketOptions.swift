@@ -28,7 +28,7 @@ struct BucketOptions: ParsableArguments {
     for url in allowInput { try Self.check(url, as: "--allow-input") }
   }
 
-  private static func check(_ url: String, as option: String) throws {
+  static func check(_ url: String, as option: String) throws {
     guard (try? S3Location(url)) == nil else { return }
     throw UsageError("invalid value \(url.quoted) for \(option)", hint: "write it as s3://BUCKET/PREFIX")
   }

@@ -31,6 +31,10 @@ package struct Bench: ParsableCommand, Sendable {
     completion: .directory
   )
   package var traces: String?
+  @Option(
+    help: ArgumentHelp("Prefix for a temporary object, as s3://BUCKET/PREFIX, for s3", valueName: "url")
+  )
+  package var bucket: String?
   @Option(help: ArgumentHelp("Number of repetitions of short measurements", valueName: "n")) package
     var repeats = 3
   @Option(
@@ -44,6 +48,10 @@ package struct Bench: ParsableCommand, Sendable {
   package init() {}
 
   package func validate() throws {
+    if let bucket { try BucketOptions.check(bucket, as: "--bucket") }
+    if bucket == nil, scenario.contains("s3") {
+      throw UsageError("the scenario s3 needs a bucket", hint: "add --bucket s3://BUCKET/PREFIX")
+    }
     guard repeats >= 1 else { throw UsageError.outOfRange("--repeats", repeats, use: "1 or more") }
     guard (1...VirtualOptions.most).contains(virtual) else {
       throw UsageError.outOfRange("--virtual", virtual, use: "1 to \(VirtualOptions.most)")
