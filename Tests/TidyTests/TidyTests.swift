@@ -17,6 +17,15 @@ import Testing
     }
   }
 
+  /// The client then needn't be rebuilt when the model changes.
+  @Test func `the cloud client imports no other target than that for processes`() throws {
+    for file in try SourceTree.files(["swift"]) where file.target == "ReeveCloud" {
+      for (_, line) in file.lines(with: ["import Reeve"]) {
+        #expect(line.hasSuffix("import ReeveProcess"), "\(file.path): \(line)")
+      }
+    }
+  }
+
   @Test func `no file has more than 400 lines`() throws {
     for file in try SourceTree.files() {
       #expect(file.lines.count <= 400, "\(file.path) has \(file.lines.count): look for the seam")
