@@ -523,7 +523,7 @@ public nonisolated struct Reeve_Api_V1_TaskSpec: @unchecked Sendable {
   public mutating func clearAppendOutput() {_uniqueStorage()._appendOutput = nil}
 
   /// Files that Reeve copies into the sandbox: outputs of other tasks of the job, or "SET:PATH" for a file of an
-  /// earlier job or a data set. At most 10,000. Replaces the defaults.
+  /// earlier job or a data set, or "s3://BUCKET/KEY" or "s3://BUCKET/PREFIX/". At most 10,000. Replaces the defaults.
   public var inputs: [String] {
     get {_storage._inputs}
     set {_uniqueStorage()._inputs = newValue}
