@@ -359,7 +359,7 @@ let package = Package(
       dependencies: [
         "ReeveAPI",
         "ReeveModel", "ReeveProcess", "ReeveRuntime", "ReeveClient", "ReeveFaults", "ReeveFramework",
-        "ReeveWire", "ReeveTestSupport", "ReeveMaster",
+        "ReeveWire", "ReeveTestSupport", "ReeveMaster", "ReeveAgent",
         // Not imported. The programs are then compiled beside the tests, and not afterwards on one CPU.
         "ReeveCLI", "ReeveBench",
       ] + grpc + protobuf,

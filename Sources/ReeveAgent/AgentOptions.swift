@@ -77,6 +77,7 @@ package struct AgentOptions: Sendable {
   package var drivers: DriverOptions
   /// The number of bytes to keep of each output stream of a task. 0: all.
   package var keptOutput: Int64
+  package var interruptions = InterruptionOptions()
 
   /// Directories of the machine whose files are available as data.
   package var shares: [Share]

@@ -66,6 +66,7 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
     case .findObjects(let attempt, let names): tasks.findObjects(names, for: attempt)
     case .dropData(let names): tasks.drop(names)
     case .driver(let effect): tasks.perform(effect)
+    case .handOver: tasks.handOver()
     case .disconnect(let session, let reason):
       refused.increment()
       log.warning("leaving rack scheduler", metadata: ["reason": "\(reason)"])

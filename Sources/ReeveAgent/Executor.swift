@@ -29,4 +29,6 @@ protocol Executor: Sendable {
   func drop(_ data: [DataName])
   /// Fetches or removes an image, or stores the table of images.
   func perform(_ effect: DriverEffect)
+  /// Copies the last files of an interrupted node elsewhere, and informs the core afterwards.
+  func handOver()
 }

@@ -22,7 +22,9 @@ extension ProcessExecutor {
         for use in uses where live.running[AttemptID(use.attempt)]?.memoryMax != nil {
           found.append(.usesMemory(AttemptID(use.attempt), Int64(clamping: use.memoryBytes)))
         }
-      case .answered(let isShuttingDown): live.supervision.answered(isShuttingDown: isShuttingDown)
+      case .answered(let isShuttingDown):
+        if isShuttingDown { live.interruptions.noteTermination() }
+        live.supervision.answered(isShuttingDown: isShuttingDown)
       case .disconnected: isGone = true
       }
     }
@@ -34,10 +36,10 @@ extension ProcessExecutor {
   private func ended(_ process: ProcessEnd) -> TaskEnd? {
     let attempt = AttemptID(process.attempt)
     let tag = live.running.remove(attempt)
-    live.supervision.ended(attempt)
     live.inputs.ended(attempt)
     live.desk.ended(attempt)
     guard let tag = tag ?? AttemptMetadata(bytes: process.tag) else { return nil }
+    live.supervision.ended(attempt)
     let verdict = tag.image.map { drivers.verdict(on: attempt, $0) }
     // Ends from before the agent's start don't wait for the driver, because the registration must have them.
     let waitsForDriver = verdict != nil && drivers.attempts.isActive(attempt)

@@ -201,6 +201,8 @@ final class ProcessExecutor: Executor {
 
   func perform(_ effect: DriverEffect) { drivers.images.perform(effect) }
 
+  func handOver() { live.interruptions.finishHandOver() }
+
   private func request(for spawn: AgentEffect.Spawn, on node: NodeNumber, in slot: Slot, as account: Account?)
     -> SpawnRequest
   {

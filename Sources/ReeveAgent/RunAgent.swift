@@ -38,7 +38,7 @@ package func machineLimits(data: String) throws -> Resources {
   )
 }
 
-/// Runs a node's agent until SIGTERM. Its tasks continue, because the supervisor owns them.
+/// Runs a node's agent until SIGTERM. Its tasks continue, unless the node is interrupted.
 @concurrent package func runAgent(_ options: AgentOptions) async throws {
   let node = options.membership.node
   let log = Logger(label: "reeve.agent.\(node)")
@@ -66,15 +66,17 @@ package func machineLimits(data: String) throws -> Resources {
   try await serve(
     listener,
     reachedAt: options.reach,
-    beforeEnd: { await live.supervision.stayForShutdown(of: live.running) }
+    until: { await live.interruptions.awaitEnd(of: live.running) }
   ) { own in
     live.copies?.address.value = own
     let core = options.core(at: own, of: opened, clock.now())
     loop.start("agent core", core: core) { for effect in $0 { runtime.perform(effect) } }
+    live.interruptions.recover()
     processes.handle(found.ended.map { .ended($0) } + found.failed.map { .failed($0) })
     early.open { processes.handle($0) }
     let logins = TaskLogins(membership: options.membership, callers: live.desk.callers)
     for directory in socketDirectories { logins.serve(in: directory, log: log) }
+    await live.interruptions.poll()
     await watch.start()
     await drivers.monitor.awaitFirstResults()
     await withDiscardingTaskGroup { group in
@@ -239,21 +241,18 @@ extension AgentOptions {
   }
 }
 
-/// Serves until SIGTERM and the end of `beforeEnd`, or until `body` returns.
+/// Serves until `end` or `body` returns. By default, `end` waits for SIGTERM.
 ///
 /// The argument of `body` is the address for other processes.
 @concurrent func serve(
   _ listener: Listener,
   reachedAt reach: AgentReach,
-  beforeEnd: @escaping @concurrent @Sendable () async -> Void = {},
+  until end: @escaping @concurrent @Sendable () async -> Void = waitForTermination,
   _ body: @escaping @concurrent @Sendable (Address) async throws -> Void
 ) async throws {
   try await withThrowingTaskGroup(of: Void.self) { group in
     let port = try await start(listener, in: &group)
-    group.addTask {
-      await waitForTermination()
-      await beforeEnd()
-    }
+    group.addTask { await end() }
     group.addTask { try await body(reach.advertised ?? Address(host: reach.address.host, port: port)) }
     defer { group.cancelAll() }
     try await group.next()

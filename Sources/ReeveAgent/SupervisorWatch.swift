@@ -18,7 +18,7 @@ final class SupervisorWatch: Sendable {
     var isGone = false
     /// The agent was told to end.
     var isLeaving = false
-    /// Attempts that ended during the shutdown and whose results aren't acknowledged yet.
+    /// Attempts whose results aren't acknowledged yet.
     var unreported: Set<AttemptID> = []
   }
 
@@ -124,9 +124,7 @@ final class SupervisorWatch: Sendable {
     tell(isShuttingDown ? "the node is shutting down" : nil)
   }
 
-  func ended(_ attempt: AttemptID) {
-    state.withLock { state in if state.isShuttingDown { state.unreported.insert(attempt) } }
-  }
+  func ended(_ attempt: AttemptID) { state.withLock { _ = $0.unreported.insert(attempt) } }
 
   func forgot(_ attempts: [AttemptID]) {
     state.withLock { state in if !state.unreported.isEmpty { state.unreported.subtract(attempts) } }
@@ -164,6 +162,16 @@ final class SupervisorWatch: Sendable {
     else { return }
     guard await wait(for: Self.endsWait, until: { $0.isGone }) else { return }
     _ = await wait(for: Self.acknowledgementWait, until: { $0.unreported.isEmpty })
+  }
+
+  /// Whether the master has stored the results of all ended attempts.
+  var areResultsStored: Bool { state.withLock { $0.unreported.isEmpty } }
+
+  /// Ends the supervisor with all its tasks, and waits for that.
+  @concurrent func endSupervisor() async {
+    leave()
+    supervisor.shutdown(grace: .zero)
+    _ = await wait(for: Self.endsWait, until: { $0.isGone })
   }
 
   private static let signalWait = Duration.milliseconds(200)

@@ -43,7 +43,8 @@ package enum ExitStatus {
     case .couldNotStart:
       // These codes are used like in shells. 127: the program is missing. 126: it isn't executable.
       return [126, 127].contains(status) ? status : reeveFailed
-    case .none, .nodeLost, .dependencyFailed, .exitUnknown, .jobStopped, .notNeeded, .preempted, .dataMissing,
+    case .none, .nodeLost, .dependencyFailed, .exitUnknown, .jobStopped, .notNeeded, .preempted, .interrupted,
+      .dataMissing,
       .dataUnavailable, .imageMissing, .driverFailed:
       return reeveFailed
     }

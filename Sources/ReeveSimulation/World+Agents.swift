@@ -84,6 +84,7 @@ extension World {
     let time = clock(of: .agent(i))
     let inbox = agents[i].life.inbox
     agents[i].life.inbox.removeAll()
+    tellInterruption(to: i, time, &effects)
     for item in inbox { handle(item, i, time, &effects) }
     lookForRack(i)
     tickAgent(i, time, &effects)
@@ -273,6 +274,7 @@ extension World {
     case .tell(let messages): for message in messages { tell(message, on: i) }
     case .save(let attempt): post(.saved(attempt), to: .agent(i))
     case .resize(let attempt, let resources): resize(attempt, to: resources, on: i)
+    case .handOver: handOver(on: i)
     case .warn, .answer, .driver: break
     case .kill(let attempt, let reason, let grace): kill(attempt, reason, grace, on: i)
     case .forget(let attempts): forget(attempts, on: i)

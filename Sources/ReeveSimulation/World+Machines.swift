@@ -28,6 +28,7 @@ extension World {
     if spawn.template.placement.claims { promises.tally[.claimed] += 1 }
     see(.spawned(agent: i, spawn, under: generation, used: used, total: agents[i].total))
     checkInputs(of: spawn, on: i)
+    checkInterruption(before: spawn, on: i)
     queue.schedule(.born(agent: i, serial: serial), at: now + chance.skewedSpan(.zero, .milliseconds(20)))
     let life =
       process.isSwallowed
@@ -101,15 +102,17 @@ extension World {
     promises.tally[.resized] += 1
   }
 
-  /// Records the reason and signals an attempt. Only the first kill command counts.
+  /// Records the reason and signals an attempt. A later kill command can only shorten the grace period.
   mutating func kill(_ attempt: AttemptID, _ reason: FailureReason, _ grace: TimeSpan, on i: Int) {
-    guard let index = agents[i].machine.running.firstIndex(where: { $0.spawn.attempt == attempt }),
-      agents[i].machine.running[index].kill == .none
+    guard let index = agents[i].machine.running.firstIndex(where: { $0.spawn.attempt == attempt })
     else { return }
+    let serial = agents[i].machine.running[index].serial
+    guard agents[i].machine.running[index].kill == .none else {
+      return queue.schedule(.exit(agent: i, serial: serial), at: now + grace)
+    }
     note(.agent(i), 42, "signals \(attempt): \(reason)")
     agents[i].machine.running[index].kill = reason
     see(.signalled(attempt, reason))
-    let serial = agents[i].machine.running[index].serial
     queue.schedule(.exit(agent: i, serial: serial), at: now + chance.skewedSpan(.milliseconds(1), grace))
   }
 

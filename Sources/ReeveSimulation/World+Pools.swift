@@ -10,16 +10,32 @@ package enum PoolMark: Int, Sendable, CaseIterable {
   /// An agent has started although the master had given up its machine.
   case joinedTooLate
   case noCapacity
+  case quotaReached
+  case startDenied
+  /// The provider has rejected the pool's options, such as a type that the region lacks.
+  case optionsInvalid
   case startedTooFew
   case startedTwice
   /// The provider did its work, but didn't answer.
   case providerHung
+  /// The provider did its work, but its answer was unreadable.
+  case printedGarbage
   case listFailed
   case stopFailed
   case listedLate
   case bootedLate
   case neverBooted
   case vanished
+  /// A machine got a notice, and ended at its deadline.
+  case interrupted
+  /// All processes of an interrupted machine got SIGTERM.
+  case terminatedAtOnce
+  /// An interrupted machine ended before its deadline.
+  case reclaimedEarly
+  /// An interrupted machine stayed after all.
+  case noticeWithdrawn
+  /// An attempt has ended with the reason `interrupted`.
+  case attemptInterrupted
 
   package var name: String { "\(self)" }
 }
@@ -32,7 +48,7 @@ struct SimulatedCloud: Sendable {
   var keys: [String: Int] = [:]
   /// The probability of each fault while faults last.
   var faultRate = 0.0
-  /// A pool without capacity, even after all other faults have ended. Empty: none.
+  /// A pool whose orders all fail, even after all other faults have ended. Empty: none.
   var exhausted = ""
 
   struct CloudMachine: Sendable {
@@ -42,6 +58,7 @@ struct SimulatedCloud: Sendable {
     var hasBooted = false
     var isStopping = false
     var isGone = false
+    var notice: SimulatedNotice?
   }
 
   /// Whether an agent can run. Agents of no pool always can.
@@ -57,6 +74,7 @@ enum CloudHappening: Sendable {
   case boot(agent: Int)
   case vanish(agent: Int)
   case powerOff(agent: Int)
+  case interruption(InterruptionHappening, agent: Int)
 }
 
 // The provider of pools, and the machines that it starts.
@@ -74,6 +92,8 @@ extension World {
         (reply, delay) = (
           call.reply(ProviderFailure(.failed, "no answer")), chance.span(.seconds(5), .seconds(60))
         )
+      } else if occurs(.printedGarbage, times: 0.2) {
+        reply = call.reply(ProviderFailure(.failed, "the answer isn't JSON"))
       }
       note(.master, 70, "calls \(call.operation) of pool \(call.pool.name): \(reply) in \(delay)")
       queue.schedule(.cloud(.reply(reply, life: life)), at: now + delay)
@@ -86,6 +106,8 @@ extension World {
       }
       cloud.machines[i]?.hasBooted = true
       restart(.agent(i))
+      planInterruption(of: i)
+    case .interruption(let happening, let i): happen(happening, to: i)
     case .vanish(let i): vanish(i)
     case .powerOff(let i):
       guard cloud.machines[i]?.isGone == false else { return }
@@ -108,11 +130,15 @@ extension World {
   }
 
   /// Draws whether a fault occurs, and counts it. `times` scales its probability.
-  private mutating func occurs(_ fault: PoolMark, times: Double = 1) -> Bool {
+  mutating func occurs(_ fault: PoolMark, times: Double = 1) -> Bool {
     guard !faults.isHealed, chance.chance(cloud.faultRate * times) else { return false }
     promises.tally[fault] += 1
     return true
   }
+
+  private static let refusals: [(PoolMark, ProviderFailure.FailureClass)] = [
+    (.noCapacity, .capacity), (.quotaReached, .quota), (.startDenied, .denied), (.optionsInvalid, .invalid),
+  ]
 
   private mutating func answer(_ call: ProviderCall) -> ProviderReply {
     let pool = call.pool.name
@@ -138,9 +164,8 @@ extension World {
         promises.tally[.startRepeated] += 1
         return .started(pool: pool, key: key, .success(started))
       }
-      if pool == cloud.exhausted || occurs(.noCapacity) {
-        return call.reply(ProviderFailure(.capacity, "sold out"))
-      }
+      let (fault, cause) = chance.pick(Self.refusals)
+      if occurs(fault) || pool == cloud.exhausted { return call.reply(ProviderFailure(cause, fault.name)) }
       let started = occurs(.startedTwice) ? 2 * count : occurs(.startedTooFew) ? count / 2 : count
       cloud.keys[key] = started
       for _ in 0..<started { startMachine(of: call.pool, key: key) }

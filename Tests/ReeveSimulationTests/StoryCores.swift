@@ -130,6 +130,7 @@ extension AgentCore: Narrated {
     case .fetch(let item, let address): "fetch \(item.name) from \(address)"
     case .driver(let effect): "\(effect)"
     case .findObjects(let attempt, let names): "find \(names) for \(attempt)"
+    case .handOver: "hand over"
     case .dropData(let names): "drop\(names.map { " \($0)" }.joined())"
     case .disconnect(let session, let why): "disconnect \(session): \(why)"
     }

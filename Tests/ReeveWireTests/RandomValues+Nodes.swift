@@ -2,6 +2,10 @@ import ReeveModel
 
 /// Messages between a node and its rack.
 extension RandomValues {
+  mutating func health() -> NodeHealth {
+    NodeHealth(problem: word(), interruption: some { $0.one(of: InterruptionStage.allCases) })
+  }
+
   mutating func nodeStatement() -> NodeRegistration {
     NodeRegistration(
       node: node(),
@@ -17,7 +21,7 @@ extension RandomValues {
       },
       ends: list { $0.end() },
       obeyed: generation(),
-      health: NodeHealth(problem: word())
+      health: health()
     )
   }
 
@@ -26,7 +30,7 @@ extension RandomValues {
       starts: list { $0.start() },
       ends: list { $0.end() },
       refused: list { $0.taskAttempt() },
-      health: some { NodeHealth(problem: $0.word()) }
+      health: some { $0.health() }
     )
     report.data = nodeData()
     report.attributes = some { _ in [TaskTemplate.Variable(name: "driver", value: "jail")] }

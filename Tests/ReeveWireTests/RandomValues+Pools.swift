@@ -32,6 +32,7 @@ extension RandomValues {
   private mutating func poolRecord() -> PoolRecord {
     var record = PoolRecord(machinePool())
     (record.isRemoved, record.machineTime, record.cost) = (bool(), span(), price())
+    record.interruptions = Int(u32())
     return record
   }
 
@@ -51,6 +52,7 @@ extension RandomValues {
       since: wall()
     )
     machine.isQueued = bool()
+    machine.isInterrupted = bool()
     return machine
   }
 
@@ -102,10 +104,11 @@ extension RandomValues {
     (view.isRemoved, view.ordered, view.neverJoined) = (bool(), Int(u32()), Int(u32()))
     view.machines = list {
       var machine = MachineView(id: $0.word(), node: $0.word(), phase: $0.phase(), since: $0.wall())
-      machine.keptBecause = $0.word()
+      (machine.keptBecause, machine.isInterrupted) = ($0.word(), $0.bool())
       return machine
     }
     (view.machineTime, view.retryIn, view.sentence) = (span(), span(), word())
+    view.interruptions = Int(u32())
     view.cost = some { $0.price() }
     view.failure = some { ProviderFailure($0.one(of: ProviderFailure.FailureClass.allCases), $0.word()) }
     return view

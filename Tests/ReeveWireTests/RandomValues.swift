@@ -293,7 +293,7 @@ extension RandomValues {
       running: Int(u32()),
       address: word(),
       attributes: attributes(),
-      health: NodeHealth(problem: word()),
+      health: health(),
       doubt: word(),
       units: list { $0.units() },
       unitsFree: list { $0.units() }

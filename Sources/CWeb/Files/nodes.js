@@ -16,7 +16,7 @@ const loads = {
 };
 
 // What the map writes on nodes that are not simply up.
-const signs = { draining: 'D', drained: 'D', unhealthy: '!', failing: '!', lost: '×' };
+const signs = { draining: 'D', drained: 'D', interrupted: 'I', unhealthy: '!', failing: '!', lost: '×' };
 
 const columns = [
   ['Node', 'minmax(4em, 1.2fr)', (node) => link(node.name, 'nodes', node.name)],

@@ -111,6 +111,9 @@ public nonisolated enum Reeve_Api_V1_FailureReason: SwiftProtobuf.Enum, Swift.Ca
   /// The attempt was stopped for a more urgent task. The task is requeued and uses no retry.
   case preempted // = 13
 
+  /// The attempt was stopped because its machine was taken away. The task is requeued and uses no retry.
+  case interrupted // = 14
+
   /// No node has one of the inputs, or the task didn't write one of its outputs.
   case dataMissing // = 20
 
@@ -144,6 +147,7 @@ public nonisolated enum Reeve_Api_V1_FailureReason: SwiftProtobuf.Enum, Swift.Ca
     case 11: self = .jobStopped
     case 12: self = .notNeeded
     case 13: self = .preempted
+    case 14: self = .interrupted
     case 20: self = .dataMissing
     case 21: self = .dataUnavailable
     case 30: self = .imageMissing
@@ -168,6 +172,7 @@ public nonisolated enum Reeve_Api_V1_FailureReason: SwiftProtobuf.Enum, Swift.Ca
     case .jobStopped: return 11
     case .notNeeded: return 12
     case .preempted: return 13
+    case .interrupted: return 14
     case .dataMissing: return 20
     case .dataUnavailable: return 21
     case .imageMissing: return 30
@@ -192,6 +197,7 @@ public nonisolated enum Reeve_Api_V1_FailureReason: SwiftProtobuf.Enum, Swift.Ca
     .jobStopped,
     .notNeeded,
     .preempted,
+    .interrupted,
     .dataMissing,
     .dataUnavailable,
     .imageMissing,
@@ -365,7 +371,7 @@ nonisolated extension Reeve_Api_V1_PlacementRule: SwiftProtobuf._ProtoNameProvid
 }
 
 nonisolated extension Reeve_Api_V1_FailureReason: SwiftProtobuf._ProtoNameProviding {
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FAILURE_REASON_UNSPECIFIED\0\u{1}FAILURE_REASON_EXIT_CODE\0\u{1}FAILURE_REASON_SIGNAL\0\u{1}FAILURE_REASON_TIMED_OUT\0\u{1}FAILURE_REASON_OUT_OF_MEMORY\0\u{1}FAILURE_REASON_OUT_OF_DISK\0\u{1}FAILURE_REASON_COULD_NOT_START\0\u{1}FAILURE_REASON_NODE_LOST\0\u{1}FAILURE_REASON_DEPENDENCY_FAILED\0\u{1}FAILURE_REASON_CANCELLED\0\u{1}FAILURE_REASON_EXIT_UNKNOWN\0\u{1}FAILURE_REASON_JOB_STOPPED\0\u{1}FAILURE_REASON_NOT_NEEDED\0\u{1}FAILURE_REASON_PREEMPTED\0\u{2}\u{7}FAILURE_REASON_DATA_MISSING\0\u{1}FAILURE_REASON_DATA_UNAVAILABLE\0\u{2}\u{9}FAILURE_REASON_IMAGE_MISSING\0\u{1}FAILURE_REASON_DRIVER_FAILED\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FAILURE_REASON_UNSPECIFIED\0\u{1}FAILURE_REASON_EXIT_CODE\0\u{1}FAILURE_REASON_SIGNAL\0\u{1}FAILURE_REASON_TIMED_OUT\0\u{1}FAILURE_REASON_OUT_OF_MEMORY\0\u{1}FAILURE_REASON_OUT_OF_DISK\0\u{1}FAILURE_REASON_COULD_NOT_START\0\u{1}FAILURE_REASON_NODE_LOST\0\u{1}FAILURE_REASON_DEPENDENCY_FAILED\0\u{1}FAILURE_REASON_CANCELLED\0\u{1}FAILURE_REASON_EXIT_UNKNOWN\0\u{1}FAILURE_REASON_JOB_STOPPED\0\u{1}FAILURE_REASON_NOT_NEEDED\0\u{1}FAILURE_REASON_PREEMPTED\0\u{1}FAILURE_REASON_INTERRUPTED\0\u{2}\u{6}FAILURE_REASON_DATA_MISSING\0\u{1}FAILURE_REASON_DATA_UNAVAILABLE\0\u{2}\u{9}FAILURE_REASON_IMAGE_MISSING\0\u{1}FAILURE_REASON_DRIVER_FAILED\0")
 }
 
 nonisolated extension Reeve_Api_V1_NetworkMode: SwiftProtobuf._ProtoNameProviding {

@@ -50,6 +50,9 @@ public nonisolated enum Reeve_Api_V1_NodeState: SwiftProtobuf.Enum, Swift.CaseIt
 
   /// The agent hasn't reported since its rack scheduler started.
   case unknown // = 8
+
+  /// The machine is about to be taken away. The node gets no new tasks, and its tasks move to other nodes.
+  case interrupted // = 9
   case UNRECOGNIZED(Int)
 
   public init() {
@@ -67,6 +70,7 @@ public nonisolated enum Reeve_Api_V1_NodeState: SwiftProtobuf.Enum, Swift.CaseIt
     case 6: self = .suspect
     case 7: self = .lost
     case 8: self = .unknown
+    case 9: self = .interrupted
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -82,6 +86,7 @@ public nonisolated enum Reeve_Api_V1_NodeState: SwiftProtobuf.Enum, Swift.CaseIt
     case .suspect: return 6
     case .lost: return 7
     case .unknown: return 8
+    case .interrupted: return 9
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -97,6 +102,7 @@ public nonisolated enum Reeve_Api_V1_NodeState: SwiftProtobuf.Enum, Swift.CaseIt
     .suspect,
     .lost,
     .unknown,
+    .interrupted,
   ]
 
 }
@@ -176,7 +182,7 @@ public nonisolated struct Reeve_Api_V1_Node: @unchecked Sendable {
     set {_uniqueStorage()._state = newValue}
   }
 
-  /// Why the node is lost, unhealthy or failing, as one line for people. Empty: no problem.
+  /// Why the node is lost, interrupted, unhealthy or failing, as one line for people. Empty: no problem.
   public var problem: String {
     get {_storage._problem}
     set {_uniqueStorage()._problem = newValue}
@@ -765,7 +771,7 @@ public nonisolated struct Reeve_Api_V1_MoveRackResponse: Sendable {
 fileprivate nonisolated let _protobuf_package = "reeve.api.v1"
 
 nonisolated extension Reeve_Api_V1_NodeState: SwiftProtobuf._ProtoNameProviding {
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0NODE_STATE_UNSPECIFIED\0\u{1}NODE_STATE_UP\0\u{1}NODE_STATE_DRAINING\0\u{1}NODE_STATE_DRAINED\0\u{1}NODE_STATE_UNHEALTHY\0\u{1}NODE_STATE_FAILING\0\u{1}NODE_STATE_SUSPECT\0\u{1}NODE_STATE_LOST\0\u{1}NODE_STATE_UNKNOWN\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0NODE_STATE_UNSPECIFIED\0\u{1}NODE_STATE_UP\0\u{1}NODE_STATE_DRAINING\0\u{1}NODE_STATE_DRAINED\0\u{1}NODE_STATE_UNHEALTHY\0\u{1}NODE_STATE_FAILING\0\u{1}NODE_STATE_SUSPECT\0\u{1}NODE_STATE_LOST\0\u{1}NODE_STATE_UNKNOWN\0\u{1}NODE_STATE_INTERRUPTED\0")
 }
 
 nonisolated extension Reeve_Api_V1_RackState: SwiftProtobuf._ProtoNameProviding {

@@ -282,6 +282,9 @@ public nonisolated struct Reeve_Api_V1_Pool: Sendable {
   /// Sentences for people about errors, limits and idle machines that are kept. Their words can change.
   public var reason: String = String()
 
+  /// The number of its present and former machines that were interrupted.
+  public var interruptionCount: Int32 = 0
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -319,6 +322,9 @@ public nonisolated struct Reeve_Api_V1_Machine: Sendable {
 
   /// Why the idle machine isn't stopped, for people. Empty: it isn't kept.
   public var keepReason: String = String()
+
+  /// True if the machine is about to be taken away, or has been. It doesn't count towards the limits.
+  public var interrupted: Bool = false
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -689,7 +695,7 @@ nonisolated extension Reeve_Api_V1_PoolSpec: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_Api_V1_Pool: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Pool"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}removed\0\u{3}ordered_count\0\u{1}machines\0\u{3}machine_duration\0\u{1}cost\0\u{3}error_code\0\u{3}retry_delay\0\u{1}reason\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}removed\0\u{3}ordered_count\0\u{1}machines\0\u{3}machine_duration\0\u{1}cost\0\u{3}error_code\0\u{3}retry_delay\0\u{1}reason\0\u{4}\u{b}interruption_count\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -706,6 +712,7 @@ nonisolated extension Reeve_Api_V1_Pool: SwiftProtobuf.Message, SwiftProtobuf._M
       case 7: try { try decoder.decodeSingularStringField(value: &self.errorCode) }()
       case 8: try { try decoder.decodeSingularMessageField(value: &self._retryDelay) }()
       case 9: try { try decoder.decodeSingularStringField(value: &self.reason) }()
+      case 20: try { try decoder.decodeSingularInt32Field(value: &self.interruptionCount) }()
       default: break
       }
     }
@@ -743,6 +750,9 @@ nonisolated extension Reeve_Api_V1_Pool: SwiftProtobuf.Message, SwiftProtobuf._M
     if !self.reason.isEmpty {
       try visitor.visitSingularStringField(value: self.reason, fieldNumber: 9)
     }
+    if self.interruptionCount != 0 {
+      try visitor.visitSingularInt32Field(value: self.interruptionCount, fieldNumber: 20)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -756,6 +766,7 @@ nonisolated extension Reeve_Api_V1_Pool: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs.errorCode != rhs.errorCode {return false}
     if lhs._retryDelay != rhs._retryDelay {return false}
     if lhs.reason != rhs.reason {return false}
+    if lhs.interruptionCount != rhs.interruptionCount {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -763,7 +774,7 @@ nonisolated extension Reeve_Api_V1_Pool: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_Api_V1_Machine: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Machine"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}machine_id\0\u{1}node\0\u{1}state\0\u{3}order_time\0\u{3}keep_reason\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}machine_id\0\u{1}node\0\u{1}state\0\u{3}order_time\0\u{3}keep_reason\0\u{2}\u{f}interrupted\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -776,6 +787,7 @@ nonisolated extension Reeve_Api_V1_Machine: SwiftProtobuf.Message, SwiftProtobuf
       case 3: try { try decoder.decodeSingularEnumField(value: &self.state) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._orderTime) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.keepReason) }()
+      case 20: try { try decoder.decodeSingularBoolField(value: &self.interrupted) }()
       default: break
       }
     }
@@ -801,6 +813,9 @@ nonisolated extension Reeve_Api_V1_Machine: SwiftProtobuf.Message, SwiftProtobuf
     if !self.keepReason.isEmpty {
       try visitor.visitSingularStringField(value: self.keepReason, fieldNumber: 5)
     }
+    if self.interrupted != false {
+      try visitor.visitSingularBoolField(value: self.interrupted, fieldNumber: 20)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -810,6 +825,7 @@ nonisolated extension Reeve_Api_V1_Machine: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.state != rhs.state {return false}
     if lhs._orderTime != rhs._orderTime {return false}
     if lhs.keepReason != rhs.keepReason {return false}
+    if lhs.interrupted != rhs.interrupted {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -18,6 +18,12 @@ final class CheckpointCopies: Sendable {
   let store: CheckpointDirectory
   /// The address of this agent. `nil`: unknown, so no node can take a copy yet.
   let address = LatestValue<Address>()
+  /// Whether the machine will be taken away. It then accepts no copies.
+  let isInterrupted = LatestValue<Bool>()
+  /// For each task, the newest checkpoint that needs no hand-over any more.
+  let handedOver = LockedDictionary<TaskNumber, Checkpoint>()
+  /// The master's last answer about each task's holders. Copies go there while no master answers.
+  private let lastHolders = LockedDictionary<TaskNumber, [Reeve_V1_CheckpointHolder]>()
   private let membership: AgentMembership
   private let fence: FencingRecord
   private let incoming: String
@@ -58,13 +64,23 @@ final class CheckpointCopies: Sendable {
     return options
   }
 
-  private func holders(of task: TaskNumber) async throws -> Reeve_V1_FindHoldersReply {
+  func holders(of task: TaskNumber) async throws -> Reeve_V1_FindHoldersReply {
     var request = Reeve_V1_FindHoldersRequest()
     (request.node, request.task) = (membership.node, task.rawValue)
     request.cluster = .init(fence.cluster?.bytes ?? [])
     let asked = request
-    return try await membership.masters.withChannel(credentials: membership.credentials) {
+    let reply = try await membership.masters.withChannel(credentials: membership.credentials) {
       try await Reeve_V1_Directory.Client(wrapping: $0).findHolders(asked, options: Self.shortCall)
+    }
+    lastHolders.insert(reply.holders, for: task)
+    return reply
+  }
+
+  /// The nodes that should get a copy, the best one first.
+  private func receivers(for task: TaskNumber) async throws -> [Reeve_V1_CheckpointHolder] {
+    do { return try await holders(of: task).holders } catch {
+      guard let last = lastHolders[task] else { throw error }
+      return last
     }
   }
 
@@ -91,7 +107,7 @@ final class CheckpointCopies: Sendable {
       var options = callOptions
       options.timeout = FetchTimeouts.time(for: try store.reader(of: checkpoint, task: "\(task)").size)
       let (asked, limits) = (request, options)
-      for holder in try await holders(of: task).holders.filter({ !$0.address.isEmpty }).prefix(Self.tries) {
+      for holder in try await receivers(for: task).filter({ !$0.address.isEmpty }).prefix(Self.tries) {
         do {
           _ = try await call(holder.address) { try await $0.copy(asked, options: limits) }
           return nil
@@ -106,6 +122,7 @@ final class CheckpointCopies: Sendable {
     var request = Reeve_V1_DropCheckpointsRequest()
     (request.task, request.upTo) = (task.rawValue, attempt.rawValue)
     let asked = request
+    defer { lastHolders.remove(task) }
     let holders = try await holders(of: task).holders
     await withTaskGroup(of: Void.self) { group in
       for holder in holders where !holder.address.isEmpty {
@@ -225,8 +242,17 @@ final class CheckpointCopies: Sendable {
     }
   }
 
+  /// Keeps a copy for another agent, unless this machine will be taken away.
+  func accept(_ checkpoint: Checkpoint, of task: TaskNumber, from address: String) async throws {
+    if isInterrupted.value != true, try !store.list("\(task)").contains(checkpoint) {
+      try await take(checkpoint, of: task, from: address)
+    }
+    // The notice may have come during the transfer.
+    if isInterrupted.value == true { throw RPCError(code: .unavailable, message: "the node is interrupted") }
+  }
+
   /// Fetches a checkpoint from another agent. The store gets the complete file or nothing.
-  func take(_ checkpoint: Checkpoint, of task: TaskNumber, from address: String) async throws {
+  private func take(_ checkpoint: Checkpoint, of task: TaskNumber, from address: String) async throws {
     try FileManager.default.createDirectory(
       atPath: incoming,
       withIntermediateDirectories: true,
@@ -278,6 +304,7 @@ final class CheckpointCopies: Sendable {
   @concurrent func sweep() async {
     while !Task.isCancelled {
       do {
+        for task in lastHolders.all.keys where try store.list("\(task)").isEmpty { lastHolders.remove(task) }
         for (name, age) in try store.ages() where age >= Self.sweepEvery {
           guard let task = UInt64(name).map({ TaskNumber($0) }) else { continue }
           let found = try await holders(of: task)

@@ -40,7 +40,7 @@ struct CheckpointService: Reeve_V1_NodeCheckpoints.SimpleServiceProtocol {
     do {
       // The call reads and syncs a whole file. The few threads that serve streams must not wait for that.
       try await withTaskExecutorPreference(FileThreads.shared) {
-        try await copies.take(Checkpoint(request.checkpoint), of: task, from: request.address)
+        try await copies.accept(Checkpoint(request.checkpoint), of: task, from: request.address)
       }
     } catch let error as DataError { throw RPCError(error) }
     return Reeve_V1_CopyCheckpointReply()

@@ -157,6 +157,11 @@ final class TaskCheckpoints: Sendable {
     if others != nil { for attempt in attempts { copy(attempt) } }
   }
 
+  /// The tasks whose last checkpoint is on its way to another node.
+  var tasksBeingCopied: Set<TaskNumber> {
+    rows.withLock { Set($0.values.filter { $0.copying != nil }.map(\.task)) }
+  }
+
   private static let lateTries = 10
   private static let latePause = Duration.seconds(30)
 

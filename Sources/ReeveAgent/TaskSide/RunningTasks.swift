@@ -16,6 +16,7 @@ struct RunningTasks: Sendable {
   let desk: TaskRequestHandler
   let resizing: ResizeRequests
   let supervision: SupervisorWatch
+  let interruptions: InterruptionWatch
   let inputs: TaskInputs
   /// `nil`: the kernel limits memory, or nothing does.
   let limiter: MemoryLimiter?
@@ -66,6 +67,7 @@ struct RunningTasks: Sendable {
       signal: { supervisor.signal($0.rawValue, UInt8(clamping: $1)) },
       log: log
     )
+    interruptions = InterruptionWatch(options, supervision, checkpoints, copies, log: log, post: post)
     resizing = ResizeRequests(uses: uses, post: post)
     desk = TaskRequestHandler(
       running: self.running,
@@ -84,6 +86,7 @@ struct RunningTasks: Sendable {
     await withDiscardingTaskGroup { group in
       group.addTask { await uses.keep { !running.isEmpty } }
       group.addTask { await supervision.keep(running) }
+      group.addTask { await interruptions.keep() }
       group.addTask(executorPreference: FileThreads.shared) { await limiter?.keep() }
       for directory in directories {
         group.addTask { await TaskSocket(directory: directory, desk: desk, log: log).serve() }

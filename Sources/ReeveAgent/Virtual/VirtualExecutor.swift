@@ -47,6 +47,7 @@ final class VirtualExecutor: Sendable {
     func findObjects(_ names: [DataName], for attempt: AttemptID) {}
     func drop(_ data: [DataName]) {}
     func perform(_ effect: DriverEffect) {}
+    func handOver() {}
   }
 
   // Events are posted under the lock, so that no end comes before its start.

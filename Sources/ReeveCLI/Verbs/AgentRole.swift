@@ -62,7 +62,9 @@ struct AgentRole: Verb {
         hint: "give virtual nodes the cluster's token with --token-file"
       )
     }
-    if virtual.count != nil, let name = (health.names + limits.names + drivers.names + buckets.names).first {
+    if virtual.count != nil,
+      let name = (health.names + limits.names + drivers.names + buckets.names + spot.names).first
+    {
       throw UsageError.conflict(name, "--virtual", hint: "leave out \(name): virtual nodes run no processes")
     }
   }
@@ -106,6 +108,7 @@ struct AgentRole: Verb {
   @OptionGroup var drivers: NodeDriverOptions
   @Flag(help: "Also run the tasks of root, if the agent runs as root") var allowRoot = false
   @OptionGroup var health: NodeHealthOptions
+  @OptionGroup var spot: SpotOptions
   @OptionGroup var virtual: VirtualOptions
   @OptionGroup var locator: MasterLocator
   @Option(
@@ -169,6 +172,7 @@ struct AgentRole: Verb {
       keptOutput: limits.keepOutput ?? LimitOptions.usualOutput
     )
     options.allowedInputs = buckets.allowInput
+    options.interruptions = spot.options
     try await metrics.tell { [options] in try await runAgent(options) }
   }
 

@@ -11,7 +11,7 @@ package struct AgentCore: Core {
   var attempts: AttemptTable
   private var queue = LaunchQueue()
   var outbox: StatusUpdateQueue
-  private var record = HealthTracker()
+  var record = HealthTracker()
   var checkpoints = CheckpointSchedule()
   var files: AgentFiles
   var turn = Turn()
@@ -110,6 +110,9 @@ package struct AgentCore: Core {
     case .used(let use): used(use)
     case .filled(let attempt, let bytes): filled(attempt, bytes)
     case .driver(let event): take(event, at: now)
+    case .interrupted(let cause, let time): interrupt(cause, within: time, at: now.boot)
+    case .interruptionWithdrawn: withdrawInterruption()
+    case .handedOver: handedOver()
     }
   }
 
@@ -126,6 +129,7 @@ package struct AgentCore: Core {
     effects += turn.fetches
     if !turn.messages.isEmpty { effects.append(.tell(turn.messages)) }
     for command in turn.kills { end(command, at: now.boot, into: &effects) }
+    followInterruption(at: now.boot, into: &effects)
     makeCheckpoints(at: now.boot, into: &effects)
     // Warnings come after kills, because stopped attempts need none.
     for warning in attempts.takeWarnings(at: now.boot) {
@@ -140,7 +144,7 @@ package struct AgentCore: Core {
 
   package var nextDeadline: Instant? {
     [
-      attempts.nextDeadline, checkpoints.nextDeadline, queue.nextDeadline,
+      attempts.nextDeadline, checkpoints.nextDeadline, queue.nextDeadline, record.interruption?.nextDeadline,
       rack.isSynchronized ? reportDue : nil, identity.timeLeft?.nextDeadline,
       files.staging.nextDeadline(after: settings.dataWait),
     ].compactMap(\.self).min()
@@ -328,10 +332,12 @@ extension AgentCore {
 
 // Health and use of the node.
 extension AgentCore {
-  /// Notes the result of a health check. If the node becomes unhealthy, running attempts continue and waiting
-  /// launches return to the rack.
   private mutating func checked(_ check: HealthCheck, _ problem: String?) {
-    guard record.note(check, problem: problem, settings) else { return }
+    if record.note(check, problem: problem, settings) { healthChanged() }
+  }
+
+  /// Reports the health. If the node is unhealthy, waiting launches return to the rack.
+  mutating func healthChanged() {
     outbox.note(health)
     guard !health.isWell else { return }
     for name in queue.takeAll() + unprepareAll() { outbox.refuse(name) }
@@ -368,7 +374,10 @@ extension AgentCore {
     if end.reason == .imageMissing || end.reason == .driverFailed, let use = end.detail?.image {
       files.images.distrust(use)
     }
-    outbox.end(end.on(identity.node ?? end.node), at: now.boot)
+    var end = end.on(identity.node ?? end.node)
+    // The supervisor has ended the attempt for the shutdown, which is part of the interruption.
+    if end.reason == .nodeLost, record.interruption != nil { end.reason = .interrupted }
+    outbox.end(end, at: now.boot)
     startWaiting(at: now)
   }
 }

@@ -45,6 +45,12 @@ package enum AgentEvent: Sendable {
   /// The resources that the machine uses.
   case used(NodeUse)
   indirect case driver(DriverEvent)
+  /// The machine will be taken away after this time. `cause` says why and when, in one line.
+  case interrupted(cause: String, within: TimeSpan)
+  /// The machine stays after all.
+  case interruptionWithdrawn
+  /// The answer to `handOver`: all files that others need have a second copy.
+  case handedOver
 }
 
 /// An effect for the agent's runtime.
@@ -77,6 +83,8 @@ package enum AgentEffect: Equatable, Sendable {
   /// Deletes files from the store.
   case dropData([DataName])
   indirect case driver(DriverEffect)
+  /// Copies the last files of an interrupted node elsewhere. No attempt is left that could write more.
+  case handOver
   /// Closes the stream, with a message for the log.
   case disconnect(SessionNumber, String)
 

@@ -22,7 +22,11 @@ package enum HealthCheck: UInt8, Sendable, CaseIterable {
 /// then. A check that has never passed makes the node unhealthy at its first failure.
 package struct HealthTracker: Sendable {
   private var streaks = HealthCheck.allCases.map { _ in Streak() }
-  package private(set) var health = NodeHealth.well
+  private var checked = NodeHealth.well
+  /// Set while the machine is about to be taken away. The checks don't matter then.
+  var interruption: InterruptionSchedule?
+
+  package var health: NodeHealth { interruption?.health ?? checked }
 
   private struct Streak: Sendable {
     var failures = 0
@@ -55,8 +59,8 @@ package struct HealthTracker: Sendable {
       streak.hasEverPassed = true
     }
     streaks[Int(check.rawValue)] = streak
-    let now = NodeHealth(problem: streaks.first(where: \.isFailing)?.problem ?? "")
-    defer { health = now }
-    return now != health
+    let before = health
+    checked = NodeHealth(problem: streaks.first(where: \.isFailing)?.problem ?? "")
+    return health != before
   }
 }

@@ -149,6 +149,7 @@ package struct MasterCore: Core {
     balanceRacks(at: now, into: &effects)
     balanceNodes(into: &effects)
     evict(at: now)
+    forgetInterruptedNodes(at: now, into: &effects)
     removeLeftFrameworks(at: now, into: &effects)
     enqueueReadyTasks(at: now)
     // Allocation waits until all ready tasks are queued. Otherwise tasks of lower rank could start first.

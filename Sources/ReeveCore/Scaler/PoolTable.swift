@@ -64,10 +64,10 @@ package struct PoolTable: Equatable, Sendable {
     orders(of: pool).reduce(0) { $0 + max(0, $1.expected - startingCount(of: $1)) }
   }
 
-  /// The number of machines that count towards the pool's maximum: from their order until they are gone.
+  /// The number of a pool's machines, from their order until they are gone.
   package func size(of pool: String) -> Int { (machines[pool]?.count ?? 0) + unlistedCount(of: pool) }
 
-  /// The number of machines that count towards the cluster's limit.
+  /// The number of machines of all pools.
   package var size: Int { records.reduce(0) { $0 + size(of: $1.pool.name) } }
 
   /// The pools that may have machines and could run a task.
@@ -76,6 +76,25 @@ package struct PoolTable: Equatable, Sendable {
   }
 
   func canRun(_ shape: Shape) -> Bool { !pools(thatCanRun: shape).isEmpty }
+
+  /// The number of machines that count towards the pool's maximum.
+  ///
+  /// Interrupted ones don't, so that their replacements can start while they still have the checkpoints. The
+  /// pool never has more than twice its maximum, even if such machines don't end.
+  package func countedSize(of pool: MachinePool) -> Int {
+    size(of: pool.name)
+      - min(pool.machinesMax, machines[pool.name]?.values.count(where: \.isInterrupted) ?? 0)
+  }
+
+  /// The number of machines that count towards the cluster's limit. At most as many again don't count.
+  package var countedSize: Int {
+    max(size - limit.machines, records.reduce(0) { $0 + countedSize(of: $1.pool) })
+  }
+
+  /// The names of the nodes of interrupted machines, in any order.
+  var interruptedNodes: [String] {
+    machines.values.flatMap { $0.values.filter { $0.isInterrupted && $0.hasNode }.map(\.node) }
+  }
 
   /// The time of all present and former machines since `limit.since`.
   func machineTime(at now: WallTime) -> TimeSpan {
@@ -114,11 +133,12 @@ package struct PoolTable: Equatable, Sendable {
 }
 
 extension PoolRecord {
-  /// Adds the time and the cost of a machine to the totals.
+  /// Adds the time, the cost and the interruption of a machine to the totals.
   mutating func count(_ machine: PoolMachine, until end: WallTime) {
     guard !machine.isQueued else { return }
     machineTime = machineTime.adding(from: machine.since, to: end)
     cost += TimeSpan.zero.adding(from: machine.since, to: end).seconds / 3_600 * (pool.hourlyPrice ?? 0)
+    if machine.isInterrupted { interruptions += 1 }
   }
 }
 

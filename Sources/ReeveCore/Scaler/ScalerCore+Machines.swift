@@ -229,7 +229,7 @@ extension ScalerCore {
   ) {
     let (pool, machines) = (record.pool, table.machines(of: record.pool.name))
     // Machines beyond the maximum don't wait for the idle time.
-    var excess = machines.count { $0.phase == .running } - (record.isRemoved ? 0 : pool.machinesMax)
+    var excess = machines.count(where: \.isInService) - (record.isRemoved ? 0 : pool.machinesMax)
     for machine in machines where machine.hasNode {
       guard let node = nodes[machine.node] else {
         // An operator has removed the node.
@@ -244,7 +244,7 @@ extension ScalerCore {
       } else if isFree,
         machine.phase == .draining || excess > 0 || isOverdue(node, in: pool, demands, at: now)
       {
-        if machine.phase == .running { excess -= 1 }
+        if machine.isInService { excess -= 1 }
         if node.isFenced {
           stop(machine, into: &effects)
         } else if !node.isDrained {
@@ -276,4 +276,6 @@ extension ScalerCore {
 extension PoolMachine {
   /// Whether its node has joined, and the scaler hasn't removed it.
   var hasNode: Bool { phase == .running || phase == .draining }
+
+  fileprivate var isInService: Bool { phase == .running && !isInterrupted }
 }

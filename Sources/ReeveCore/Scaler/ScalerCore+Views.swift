@@ -16,11 +16,11 @@ extension ScalerCore {
       }
       if health.isSlow(at: now.boot) { return "The provider of pool \(name) hasn't answered yet." }
     }
-    if table.size(of: pool.name) >= pool.machinesMax {
+    if table.countedSize(of: pool) >= pool.machinesMax {
       return "Pool \(name) has reached its maximum of \(Self.words(machines: pool.machinesMax))."
     }
     let change = "Change it with `reeve pools limit`."
-    if table.size >= table.limit.machines {
+    if table.countedSize >= table.limit.machines {
       return "The cluster has reached its limit of \(Self.words(machines: table.limit.machines)). \(change)"
     }
     guard let most = table.limit.machineTime, table.machineTime(at: now.wall) >= most else { return nil }
@@ -99,18 +99,24 @@ extension ScalerCore {
     for machine in table.machines(of: name) {
       totals.count(machine, until: now.wall)
       var shown = MachineView(id: machine.id, node: machine.node, phase: machine.phase, since: machine.since)
-      if machine.hasNode { shown.keptBecause = nodes[machine.node]?.keptBecause ?? "" }
+      shown.isInterrupted = machine.isInterrupted
+      if machine.hasNode, !machine.isInterrupted {
+        shown.keptBecause = nodes[machine.node]?.keptBecause ?? ""
+      }
       view.machines.append(shown)
     }
     view.isRemoved = record.isRemoved
     view.ordered = table.unlistedCount(of: name)
-    view.machineTime = totals.machineTime
+    (view.machineTime, view.interruptions) = (totals.machineTime, totals.interruptions)
     view.cost = record.pool.hourlyPrice == nil && totals.cost == 0 ? nil : totals.cost
     view.failure = health.failure
     view.neverJoined = health.neverJoined
     let retryAt = health.listFailure == nil ? health.retryAt : health.nextList(isChanging: true, at: now.boot)
     if now.boot < retryAt { view.retryIn = retryAt - now.boot }
-    view.sentence = (problems(of: record, health, at: now) + Self.kept(view.machines)).joined(separator: " ")
+    view.sentence =
+      (problems(of: record, health, at: now) + interruptions(of: name) + Self.kept(view.machines)).joined(
+        separator: " "
+      )
     return view
   }
 

@@ -56,6 +56,7 @@ package struct ScalerCore: Core {
     (self.observation, decidedAt) = (nil, now.boot)
     nodes = Dictionary(observation.nodes.map { ($0.status.name, $0) }) { first, _ in first }
     timers.note(observation.nodes, at: now.boot)
+    let demands = Self.displacedDemands(of: observation.nodes) + observation.demands
     for record in table.records {
       let pool = record.pool
       if providers[pool.name] == nil { providers[pool.name] = ProviderHealth() }
@@ -63,10 +64,11 @@ package struct ScalerCore: Core {
       shrink(record, for: observation.demands, at: now.boot, into: &effects)
       compareListing(of: pool, at: now, into: &effects)
       noteJoins(of: pool, at: now, into: &effects)
-      cancelQueued(of: pool, for: observation.demands, at: now, into: &effects)
+      cancelQueued(of: pool, for: demands, at: now, into: &effects)
+      noteInterruptions(of: pool, into: &effects)
       closeOrders(of: record, at: now.boot, into: &effects)
     }
-    grow(for: observation, at: now, into: &effects)
+    grow(for: demands, beside: observation.nodes, at: now, into: &effects)
     for record in table.records where !delete(record, at: now.boot, into: &effects) {
       callProvider(of: record.pool, at: now.boot, into: &effects)
     }
@@ -80,20 +82,21 @@ package struct ScalerCore: Core {
   }
 
   private mutating func grow(
-    for observation: ScalerObservation,
+    for demands: [MachineDemand],
+    beside nodes: [ObservedNode],
     at now: Now,
     into effects: inout [ScalerEffect]
   ) {
-    guard !observation.demands.isEmpty else { return }
+    guard !demands.isEmpty else { return }
     if let since = timers.unheardSince, now.boot - since < Self.reportWait { return }
-    var plan = CapacityPlan(observation.demands)
-    for node in observation.nodes where node.takesTasks { plan.add(node) }
+    var plan = CapacityPlan(demands)
+    for node in nodes where node.takesTasks { plan.add(node) }
     for record in table.records { plan.add(expectedCount(of: record.pool.name), of: record.pool) }
-    var room = table.limit.machines - table.size
+    var room = table.limit.machines - table.countedSize
     for record in table.records where obstacle(of: record, at: now) == nil {
       let pool = record.pool
       let idle = idleNodes(of: pool.name)
-      let count = plan.extend(by: pool, atMost: min(room, pool.machinesMax - table.size(of: pool.name))) {
+      let count = plan.extend(by: pool, atMost: min(room, pool.machinesMax - table.countedSize(of: pool))) {
         shape in
         pool.canRun(shape) && idle.allSatisfy { $0.canRun(shape) || isTooOld($0, for: shape) }
       }
@@ -112,7 +115,7 @@ package struct ScalerCore: Core {
     table.orders(of: pool).reduce(0) { $0 + $1.expected }
       + table.machines(of: pool).count { machine in
         guard machine.phase == .running, let node = nodes[machine.node] else { return false }
-        return node.status.state == .unknown && !node.isDrained
+        return node.status.state == .unknown && !node.isDrained && !machine.isInterrupted
       }
   }
 

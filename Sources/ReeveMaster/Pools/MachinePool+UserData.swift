@@ -59,6 +59,8 @@ extension MachinePool {
     for attribute in nodeAttributes where !detected.contains(attribute.name) {
       words += ["--attribute", "\(attribute.name)=\(attribute.value)"]
     }
+    // Kubernetes, Slurm and the clouds all allow at least 30 seconds after SIGTERM by default.
+    words += ["--interruptions", provider == "aws" ? "aws" : "auto", "--shutdown-grace", "25s"]
     return words + agentArguments
   }
 }

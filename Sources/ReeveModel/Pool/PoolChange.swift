@@ -25,6 +25,8 @@ package struct PoolRecord: Hashable, Sendable {
   package var machineTime = TimeSpan.zero
   /// Each machine counts with the price at its end.
   package var cost = 0.0
+  /// The number of machines that were interrupted.
+  package var interruptions = 0
 
   package init(_ pool: MachinePool) { self.pool = pool }
 }
@@ -75,6 +77,8 @@ package struct PoolMachine: Hashable, Sendable {
   package var since: WallTime
   /// Whether it waits in the provider's queue. This time counts neither as machine time nor for `joinWithin`.
   package var isQueued = false
+  /// Its node has reported that the machine is about to be taken away.
+  package var isInterrupted = false
 
   package init(pool: String, id: String, key: String, node: String, phase: MachinePhase, since: WallTime) {
     self.pool = pool

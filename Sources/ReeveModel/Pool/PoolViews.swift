@@ -28,14 +28,16 @@ package struct PoolView: Hashable, Sendable {
   package var retryIn = TimeSpan.zero
   /// The number of machines that were given up since the last node joined.
   package var neverJoined = 0
+  /// The number of its present and former machines that were interrupted.
+  package var interruptions = 0
   /// Sentences about failures, limits and idle machines that are kept. Empty: there is nothing to say.
   package var sentence = ""
 
   package init(_ pool: MachinePool) { self.pool = pool }
 
   package var starting: Int { machines.count { $0.phase == .starting } }
-  package var running: Int { machines.count { $0.phase == .running } }
-  /// The number of machines that are draining or stopping.
+  package var running: Int { machines.count { $0.phase == .running && !$0.isInterrupted } }
+  /// The number of machines that are interrupted, draining or stopping.
   package var stopping: Int { machines.count - starting - running }
 }
 
@@ -48,6 +50,8 @@ package struct MachineView: Hashable, Sendable {
   package var since: WallTime
   /// Why the idle machine isn't stopped, such as `has outputs of job "a"`. Empty: it isn't kept.
   package var keptBecause = ""
+  /// The machine is about to be taken away.
+  package var isInterrupted = false
 
   package init(id: String, node: String, phase: PoolMachine.MachinePhase, since: WallTime) {
     self.id = id

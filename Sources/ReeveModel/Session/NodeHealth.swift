@@ -2,17 +2,28 @@
 package struct NodeHealth: Hashable, Sendable {
   /// Why the node is unhealthy, in one line. Empty: the node is healthy.
   package private(set) var problem: String
+  /// Set if the machine is about to be taken away. `problem` then says why and when.
+  package let interruption: InterruptionStage?
 
   /// Maximum length of a problem in bytes. Longer texts are cut off.
   package static let problemMax = 200
   package static let well = NodeHealth(problem: "")
 
-  package init(problem: String) {
+  package init(problem: String, interruption: InterruptionStage? = nil) {
+    self.interruption = interruption
     self.problem = problem
     guard problem.utf8.count > Self.problemMax else { return }
     while self.problem.utf8.count > Self.problemMax - 3 { self.problem.removeLast() }
     self.problem += "…"
   }
 
-  package var isWell: Bool { problem.isEmpty }
+  package var isWell: Bool { problem.isEmpty && interruption == nil }
+}
+
+/// The progress of a node whose machine is about to be taken away. The raw values are part of the protocol.
+package enum InterruptionStage: String, Sendable, CaseIterable {
+  /// The agent stops its attempts and copies their files to other nodes.
+  case draining
+  /// No attempt is left, and all files that others need have a second copy.
+  case handedOver = "handed-over"
 }

@@ -18,6 +18,8 @@ package enum FailureReason: UInt8, Sendable, CaseIterable {
   case notNeeded = 12
   /// The attempt was stopped to make room for another task. Its task is requeued and uses no retry.
   case preempted = 13
+  /// The attempt was stopped because its machine was taken away. Its task is requeued and uses no retry.
+  case interrupted = 14
   /// No node has one of the inputs, or the task succeeded without writing a declared output.
   case dataMissing = 20
   /// Nodes have the inputs, but no complete copy could be read.
@@ -44,6 +46,7 @@ package enum FailureReason: UInt8, Sendable, CaseIterable {
     case .jobStopped: "job-stopped"
     case .notNeeded: "not-needed"
     case .preempted: "preempted"
+    case .interrupted: "interrupted"
     case .dataMissing: "data-missing"
     case .dataUnavailable: "data-unavailable"
     case .imageMissing: "image-missing"
@@ -56,10 +59,11 @@ package enum FailureReason: UInt8, Sendable, CaseIterable {
     self = reason
   }
 
-  /// Whether a retry can help. False for cancelled and skipped tasks, and for those that never ran.
+  /// Whether a retry can help. False for cancelled and skipped tasks, and for those that never ran. Interrupted
+  /// attempts need none.
   package var mayBeRetried: Bool {
     switch self {
-    case .none, .dependencyFailed, .cancelled, .jobStopped, .notNeeded: false
+    case .none, .dependencyFailed, .cancelled, .jobStopped, .notNeeded, .interrupted: false
     case .exitCode, .signal, .timedOut, .outOfMemory, .outOfDisk, .couldNotStart, .nodeLost, .exitUnknown,
       .preempted, .dataMissing, .dataUnavailable, .imageMissing, .driverFailed:
       true
@@ -78,7 +82,10 @@ package enum FailureReason: UInt8, Sendable, CaseIterable {
   ///
   /// `outOfMemory` is included because a node may lack memory for a task that has grown. If the kernel kills
   /// a task for that, no command is sent and its state may be inconsistent.
-  package var leavesUnfinished: Bool { self == .preempted || self == .timedOut || self == .outOfMemory }
+  package var leavesUnfinished: Bool { isEviction || self == .timedOut || self == .outOfMemory }
+
+  /// Whether the attempt had to leave its node without a fault of its own. Its task is always requeued.
+  package var isEviction: Bool { self == .preempted || self == .interrupted }
 
   /// The final state of a task that ended for this reason.
   package var outcome: TaskState {

@@ -5,7 +5,8 @@ enum AttemptFields {
   static func of(_ attempt: AttemptView) -> [Field] {
     let isKilled = attempt.status < 0
     let hasStatus =
-      attempt.isOver && attempt.started != .none && ![.nodeLost, .exitUnknown].contains(attempt.reason)
+      attempt.isOver && attempt.started != .none && !attempt.reason.isNodeLoss
+      && attempt.reason != .interrupted
     return [
       Field("attempt", .text("\(attempt.attempt)")),
       Field("node", .word(attempt.node)),
@@ -50,7 +51,7 @@ enum AttemptFields {
     return switch attempt.reason {
     case .none: "completed"
     case .nodeLost: "lost"
-    case .preempted: "preempted"
+    case .preempted, .interrupted: attempt.reason.code
     case .cancelled, .jobStopped: "cancelled"
     default: "failed"
     }

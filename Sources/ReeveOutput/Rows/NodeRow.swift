@@ -9,6 +9,7 @@ package struct NodeRow: Row {
   package var selector: String { node.status.name }
   package var state: String {
     guard node.status.state == .up else { return node.status.state.rawValue }
+    if node.status.health.interruption != nil { return "interrupted" }
     if node.drain != nil { return node.status.running > 0 ? "draining" : "drained" }
     if !node.status.health.isWell { return "unhealthy" }
     return node.status.doubt.isEmpty ? "up" : "failing"

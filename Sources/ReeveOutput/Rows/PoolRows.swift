@@ -18,6 +18,7 @@ package struct PoolRow: Row {
       Field("starting", .integer(view.starting)),
       Field("running", .integer(view.running)),
       Field("stopping", .integer(view.stopping)),
+      Field("interruptions", .integer(view.interruptions)),
       Field("hours", .millionths(rounding: view.machineTime.hours)),
       Field("cost", view.cost.map { .millionths(rounding: $0) } ?? .null),
       Field("error", .word(view.failure?.cause.rawValue ?? "")),
@@ -60,7 +61,8 @@ package struct PoolRow: Row {
   package static var wideColumns: [Table.Column] {
     [
       Table.Column("CPUS", isNumber: true), Table.Column("MEMORY", isNumber: true),
-      Table.Column("IDLE", isNumber: true), Table.Column("PROVIDER"),
+      Table.Column("IDLE", isNumber: true), Table.Column("INTERRUPTIONS", isNumber: true),
+      Table.Column("PROVIDER"),
     ]
   }
 
@@ -74,7 +76,7 @@ package struct PoolRow: Row {
     let pool = view.pool
     return [
       Amounts.cpus(pool.resources.cpuMillis), Amounts.size(pool.resources.memory), Amounts.span(pool.idle),
-      pool.provider,
+      Amounts.count(view.interruptions), pool.provider,
     ]
   }
 }
@@ -92,7 +94,9 @@ package struct MachineRow: Row {
   }
 
   package var selector: String { machine.node }
-  package var state: String { machine.phase.rawValue }
+  package var state: String {
+    machine.isInterrupted && machine.phase != .stopping ? "interrupted" : machine.phase.rawValue
+  }
   package static var stateColumn: Int { 2 }
 
   package var fields: [Field] {

@@ -34,7 +34,8 @@ struct MachineOrders: Checker {
     table.apply(change)
     if counts.updateValue(order.count, forKey: order.key) != nil { return ["the key of \(order) is reused"] }
     guard let record = table[order.pool], !record.isRemoved else { return ["\(order) has no pool"] }
-    return table.size(of: order.pool) <= record.pool.machinesMax && table.size <= table.limit.machines
+    return table.countedSize(of: record.pool) <= record.pool.machinesMax
+      && table.countedSize <= table.limit.machines
       ? [] : ["\(order) exceeds a limit, with \(table.size) machines in the cluster"]
   }
 }
@@ -45,12 +46,15 @@ struct Shrinking: Checker {
   /// The attempts that have started on machines that still have their disk.
   private var attempts: [AttemptID: (agent: Int, job: JobID, hasOutputs: Bool)] = [:]
   private var succeeded: Set<AttemptID> = []
+  /// Agents whose outputs Reeve can't keep, because their machine is taken away.
+  private var interrupted: Set<Int> = []
 
   mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
     case .spawned(let agent, let spawn, _, _, _):
       attempts[spawn.attempt] = (agent, spawn.job, !spawn.template.outputs.isEmpty)
     case .nodeDied(let agent, wiped: true): attempts = attempts.filter { $0.value.agent != agent }
+    case .interrupted(let agent): interrupted.insert(agent)
     case .durable(.ended(let ends)): succeeded.formUnion(ends.filter { $0.reason == .none }.map(\.attempt))
     case .durable(.nodeForgotten(let node)): return losses(with: ledger.nodeNames[node] ?? "", ledger)
     default: break
@@ -62,7 +66,8 @@ struct Shrinking: Checker {
     attempts.filter { "n\($0.value.agent)" == node }.sorted { $0.key < $1.key }.compactMap { attempt, known in
       if ledger.isCurrent(attempt) { return "node \(node) is removed with attempt \(attempt)" }
       let isUnfinished = TaskState.allCases.contains { !$0.isTerminal && ledger.count($0, of: known.job) > 0 }
-      guard known.hasOutputs, succeeded.contains(attempt), isUnfinished else { return nil }
+      guard known.hasOutputs, succeeded.contains(attempt), isUnfinished, !interrupted.contains(known.agent)
+      else { return nil }
       return "node \(node) is removed with outputs of the unfinished job \(known.job)"
     }
   }

@@ -28,6 +28,8 @@ indirect enum SimulationEvent: Sendable {
   /// An agent deletes a result.
   case forgotten(agent: Int, AttemptID)
   case nodeDied(agent: Int, wiped: Bool)
+  /// A provider has announced that it will take a machine away.
+  case interrupted(agent: Int)
   /// A rack scheduler declares a node lost.
   ///
   /// `silentFor`: the time without a message from the node, as far as the rack scheduler was running. `nil`:
@@ -75,7 +77,7 @@ struct InvariantChecks: Sendable {
       Shown(), Outboxes(), Fences(),
       Replay(interval: options.checksEachStep ? 1 : 64),
     ]
-    if options.hasPools { checkers += [MachineOrders(), Shrinking()] as [any Checker] }
+    if options.hasPools { checkers += [MachineOrders(), Shrinking(), InterruptionCheck()] as [any Checker] }
   }
 
   mutating func see(_ event: SimulationEvent, at time: Instant) {
@@ -109,7 +111,8 @@ extension InvariantChecks {
     case .calledOff(let runs, let reason, _):
       for task in ledger.tasks(in: runs) { count(task, calledOffFor: reason) }
     case .retried(let ends):
-      tally[.retried] += ends.count { $0.reason != .preempted }
+      tally[.retried] += ends.count { !$0.reason.isEviction }
+      tally[.attemptInterrupted] += ends.count { $0.reason == .interrupted }
       tally[.preempted] += ends.count { $0.reason == .preempted }
     case .held(let runs): tally[.held] += runs.taskCount
     case .roundBegan(let runs): tally[.reopened] += runs.taskCount

@@ -12,7 +12,7 @@ extension Reeve_V1_NodeView {
     running = UInt32(clamping: node.status.running)
     address = node.status.address
     attributes = node.status.attributes.map { Reeve_V1_Variable($0) }
-    problem = node.status.health.problem
+    (problem, interruption) = node.status.health.wire
     doubt = node.status.doubt
     units = node.status.units.map { Reeve_V1_Units($0) }
     unitsFree = node.status.unitsFree.map { Reeve_V1_Units($0) }
@@ -34,7 +34,7 @@ extension NodeView {
       running: Int(wire.running),
       address: wire.address,
       attributes: wire.attributes.map { TaskTemplate.Variable(wire: $0) },
-      health: NodeHealth(problem: wire.problem),
+      health: try NodeHealth(wire: (wire.problem, wire.interruption)),
       doubt: wire.doubt,
       units: try parts("units", wire.units, CustomResourceAmount.init(wire:)),
       unitsFree: try parts("units_free", wire.unitsFree, CustomResourceAmount.init(wire:))

@@ -122,6 +122,7 @@ extension Reeve_V1_PoolView {
     }
     retryMicros = view.retryIn.microseconds
     neverJoined = UInt32(clamping: view.neverJoined)
+    interruptions = UInt32(clamping: view.interruptions)
     sentence = view.sentence
   }
 }
@@ -142,6 +143,7 @@ extension PoolView {
     }
     retryIn = try TimeSpan("retry_micros", wire: wire.retryMicros)
     neverJoined = Int(wire.neverJoined)
+    interruptions = Int(wire.interruptions)
     sentence = wire.sentence
   }
 }
@@ -151,7 +153,7 @@ extension Reeve_V1_MachineView {
     self.init()
     (id, node, phase) = (view.id, view.node, view.phase.rawValue)
     sinceMicros = view.since.microseconds
-    keptBecause = view.keptBecause
+    (keptBecause, interrupted) = (view.keptBecause, view.isInterrupted)
   }
 }
 
@@ -163,6 +165,6 @@ extension MachineView {
       phase: try PoolMachine.MachinePhase(wire: wire.phase),
       since: try WallTime("since_micros", wire: wire.sinceMicros)
     )
-    keptBecause = wire.keptBecause
+    (keptBecause, isInterrupted) = (wire.keptBecause, wire.interrupted)
   }
 }

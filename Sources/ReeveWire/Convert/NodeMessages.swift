@@ -7,11 +7,24 @@ extension Reeve_V1_NodeReport {
     if !report.ends.isEmpty { ends = Reeve_V1_EndColumns(report.ends) }
     if !report.refused.isEmpty { refused = Reeve_V1_AttemptColumns(report.refused) }
     if !report.data.isEmpty { data = Reeve_V1_NodeData(report.data) }
-    if let found = report.health { health.problem = found.problem }
+    if let found = report.health { (health.problem, health.interruption) = found.wire }
     if let found = report.use { use = Reeve_V1_NodeUse(found) }
     resized = report.resized.map { Reeve_V1_ResizedAttempt($0) }
     if let all = report.attributes { attributes.attributes = all.map { Reeve_V1_Variable($0) } }
     if let all = report.fetching { fetching.attempts = all.map(\.rawValue) }
+  }
+}
+
+extension NodeHealth {
+  /// The two fields that each message about a node has for its health.
+  var wire: (problem: String, interruption: String) { (problem, interruption?.rawValue ?? "") }
+
+  init(wire: (problem: String, interruption: String)) throws(WireError) {
+    let stage = InterruptionStage(rawValue: wire.interruption)
+    guard stage != nil || wire.interruption.isEmpty else {
+      throw WireError("interruption", "unknown stage \(wire.interruption.quoted)")
+    }
+    self.init(problem: wire.problem, interruption: stage)
   }
 }
 
@@ -38,7 +51,7 @@ extension NodeReport {
       starts: try [TaskStart]("starts", wire: wire.starts),
       ends: try [TaskEnd]("ends", wire: wire.ends),
       refused: try [TaskAttempt]("refused", wire: wire.refused),
-      health: wire.hasHealth ? NodeHealth(problem: wire.health.problem) : nil
+      health: wire.hasHealth ? try NodeHealth(wire: (wire.health.problem, wire.health.interruption)) : nil
     )
     if wire.hasData { data = try NodeData("data", wire: wire.data) }
     if wire.hasUse { use = NodeUse(wire: wire.use) }

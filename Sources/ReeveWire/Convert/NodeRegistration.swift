@@ -20,7 +20,7 @@ extension Reeve_V1_NodeStatement {
     }
     if !statement.ends.isEmpty { ends = Reeve_V1_EndColumns(statement.ends) }
     obeyed = Reeve_V1_Generation(statement.obeyed)
-    problem = statement.health.problem
+    (problem, interruption) = statement.health.wire
   }
 }
 
@@ -41,7 +41,7 @@ extension NodeRegistration {
       running: try Self.held(wire),
       ends: try [TaskEnd]("ends", wire: wire.ends),
       obeyed: try Generation("obeyed", wire: wire.obeyed),
-      health: NodeHealth(problem: wire.problem)
+      health: try NodeHealth(wire: (wire.problem, wire.interruption))
     )
   }
 

@@ -86,6 +86,7 @@ extension Reeve_V1_PoolRecord {
     removed = record.isRemoved
     machineMicros = record.machineTime.microseconds
     cost = record.cost
+    interruptions = UInt32(clamping: record.interruptions)
   }
 }
 
@@ -95,6 +96,7 @@ extension PoolRecord {
     isRemoved = wire.removed
     machineTime = try TimeSpan("machine_micros", wire: wire.machineMicros)
     cost = wire.cost
+    interruptions = Int(wire.interruptions)
   }
 }
 
@@ -125,6 +127,7 @@ extension Reeve_V1_PoolMachine {
     phase = machine.phase.rawValue
     sinceMicros = machine.since.microseconds
     queued = machine.isQueued
+    interrupted = machine.isInterrupted
   }
 }
 
@@ -139,6 +142,7 @@ extension PoolMachine {
       since: try WallTime("since_micros", wire: wire.sinceMicros)
     )
     isQueued = wire.queued
+    isInterrupted = wire.interrupted
   }
 }
 

@@ -117,7 +117,7 @@ extension Reeve_V1_NodeState {
     if status.data != DataFigures() { data = Reeve_V1_DataFigures(status.data) }
     if let changed = status.images { images = Reeve_V1_NodeImages(changed) }
     if let found = status.use { use = Reeve_V1_NodeUse(found) }
-    problem = status.health.problem
+    (problem, interruption) = status.health.wire
     doubt = status.doubt
     fetching = status.fetching.map(\.rawValue)
     units = status.units.map { Reeve_V1_Units($0) }
@@ -136,7 +136,7 @@ extension NodeStatus {
       running: Int(wire.running),
       address: wire.address,
       attributes: wire.attributes.map { TaskTemplate.Variable(wire: $0) },
-      health: NodeHealth(problem: wire.problem),
+      health: try NodeHealth(wire: (wire.problem, wire.interruption)),
       doubt: wire.doubt,
       units: try parts("units", wire.units, CustomResourceAmount.init(wire:)),
       unitsFree: try parts("units_free", wire.unitsFree, CustomResourceAmount.init(wire:))

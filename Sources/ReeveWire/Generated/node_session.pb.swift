@@ -228,6 +228,12 @@ package nonisolated struct Reeve_V1_NodeStatement: @unchecked Sendable {
     set {_uniqueStorage()._problem = newValue}
   }
 
+  /// draining, handed-over; empty: the machine stays
+  package var interruption: String {
+    get {_storage._interruption}
+    set {_uniqueStorage()._interruption = newValue}
+  }
+
   /// from the master's LocateReply
   package var ticket: String {
     get {_storage._ticket}
@@ -419,6 +425,9 @@ package nonisolated struct Reeve_V1_NodeHealth: Sendable {
 
   /// why the node accepts no tasks; empty: it is healthy
   package var problem: String = String()
+
+  /// draining, handed-over; empty: the machine stays
+  package var interruption: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1118,7 +1127,7 @@ nonisolated extension Reeve_V1_NodeDown: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeStatement"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}protocol\0\u{1}cluster\0\u{1}node\0\u{1}name\0\u{1}incarnation\0\u{1}address\0\u{1}total\0\u{1}running\0\u{1}held\0\u{1}ends\0\u{1}obeyed\0\u{1}rack\0\u{1}serial\0\u{1}attributes\0\u{1}units\0\u{1}claims\0\u{2}\u{18}problem\0\u{2}\u{a}ticket\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}protocol\0\u{1}cluster\0\u{1}node\0\u{1}name\0\u{1}incarnation\0\u{1}address\0\u{1}total\0\u{1}running\0\u{1}held\0\u{1}ends\0\u{1}obeyed\0\u{1}rack\0\u{1}serial\0\u{1}attributes\0\u{1}units\0\u{1}claims\0\u{2}\u{18}problem\0\u{2}\u{4}interruption\0\u{2}\u{6}ticket\0")
 
   fileprivate class _StorageClass {
     var _protocol: UInt32 = 0
@@ -1138,6 +1147,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
     var _units: [Reeve_V1_Units] = []
     var _claims: [Reeve_V1_HeldClaim] = []
     var _problem: String = String()
+    var _interruption: String = String()
     var _ticket: String = String()
 
       // This property is used as the initial default value for new instances of the type.
@@ -1166,6 +1176,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
       _units = source._units
       _claims = source._claims
       _problem = source._problem
+      _interruption = source._interruption
       _ticket = source._ticket
     }
   }
@@ -1202,6 +1213,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
         case 15: try { try decoder.decodeRepeatedMessageField(value: &_storage._units) }()
         case 16: try { try decoder.decodeRepeatedMessageField(value: &_storage._claims) }()
         case 40: try { try decoder.decodeSingularStringField(value: &_storage._problem) }()
+        case 44: try { try decoder.decodeSingularStringField(value: &_storage._interruption) }()
         case 50: try { try decoder.decodeSingularStringField(value: &_storage._ticket) }()
         default: break
         }
@@ -1266,6 +1278,9 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
       if !_storage._problem.isEmpty {
         try visitor.visitSingularStringField(value: _storage._problem, fieldNumber: 40)
       }
+      if !_storage._interruption.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._interruption, fieldNumber: 44)
+      }
       if !_storage._ticket.isEmpty {
         try visitor.visitSingularStringField(value: _storage._ticket, fieldNumber: 50)
       }
@@ -1295,6 +1310,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
         if _storage._units != rhs_storage._units {return false}
         if _storage._claims != rhs_storage._claims {return false}
         if _storage._problem != rhs_storage._problem {return false}
+        if _storage._interruption != rhs_storage._interruption {return false}
         if _storage._ticket != rhs_storage._ticket {return false}
         return true
       }
@@ -1571,7 +1587,7 @@ nonisolated extension Reeve_V1_ResizedAttempt: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Reeve_V1_NodeHealth: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeHealth"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}problem\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}problem\0\u{1}interruption\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1580,6 +1596,7 @@ nonisolated extension Reeve_V1_NodeHealth: SwiftProtobuf.Message, SwiftProtobuf.
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.problem) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.interruption) }()
       default: break
       }
     }
@@ -1589,11 +1606,15 @@ nonisolated extension Reeve_V1_NodeHealth: SwiftProtobuf.Message, SwiftProtobuf.
     if !self.problem.isEmpty {
       try visitor.visitSingularStringField(value: self.problem, fieldNumber: 1)
     }
+    if !self.interruption.isEmpty {
+      try visitor.visitSingularStringField(value: self.interruption, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_NodeHealth, rhs: Reeve_V1_NodeHealth) -> Bool {
     if lhs.problem != rhs.problem {return false}
+    if lhs.interruption != rhs.interruption {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -351,6 +351,8 @@ package nonisolated struct Reeve_V1_PoolRecord: Sendable {
 
   package var cost: Double = 0
 
+  package var interruptions: UInt32 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -402,6 +404,8 @@ package nonisolated struct Reeve_V1_PoolMachine: Sendable {
 
   /// it waits in the provider's queue
   package var queued: Bool = false
+
+  package var interrupted: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -556,6 +560,8 @@ package nonisolated struct Reeve_V1_PoolView: Sendable {
 
   package var sentence: String = String()
 
+  package var interruptions: UInt32 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -578,6 +584,8 @@ package nonisolated struct Reeve_V1_MachineView: Sendable {
   package var sinceMicros: Int64 = 0
 
   package var keptBecause: String = String()
+
+  package var interrupted: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1112,7 +1120,7 @@ nonisolated extension Reeve_V1_PoolChange: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_V1_PoolRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PoolRecord"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pool\0\u{1}removed\0\u{3}machine_micros\0\u{1}cost\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pool\0\u{1}removed\0\u{3}machine_micros\0\u{1}cost\0\u{2}\u{10}interruptions\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1124,6 +1132,7 @@ nonisolated extension Reeve_V1_PoolRecord: SwiftProtobuf.Message, SwiftProtobuf.
       case 2: try { try decoder.decodeSingularBoolField(value: &self.removed) }()
       case 3: try { try decoder.decodeSingularInt64Field(value: &self.machineMicros) }()
       case 4: try { try decoder.decodeSingularDoubleField(value: &self.cost) }()
+      case 20: try { try decoder.decodeSingularUInt32Field(value: &self.interruptions) }()
       default: break
       }
     }
@@ -1146,6 +1155,9 @@ nonisolated extension Reeve_V1_PoolRecord: SwiftProtobuf.Message, SwiftProtobuf.
     if self.cost.bitPattern != 0 {
       try visitor.visitSingularDoubleField(value: self.cost, fieldNumber: 4)
     }
+    if self.interruptions != 0 {
+      try visitor.visitSingularUInt32Field(value: self.interruptions, fieldNumber: 20)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1154,6 +1166,7 @@ nonisolated extension Reeve_V1_PoolRecord: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.removed != rhs.removed {return false}
     if lhs.machineMicros != rhs.machineMicros {return false}
     if lhs.cost != rhs.cost {return false}
+    if lhs.interruptions != rhs.interruptions {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1216,7 +1229,7 @@ nonisolated extension Reeve_V1_MachineOrder: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_V1_PoolMachine: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PoolMachine"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pool\0\u{1}id\0\u{1}key\0\u{1}node\0\u{1}phase\0\u{3}since_micros\0\u{1}queued\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pool\0\u{1}id\0\u{1}key\0\u{1}node\0\u{1}phase\0\u{3}since_micros\0\u{1}queued\0\u{2}\u{d}interrupted\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1231,6 +1244,7 @@ nonisolated extension Reeve_V1_PoolMachine: SwiftProtobuf.Message, SwiftProtobuf
       case 5: try { try decoder.decodeSingularStringField(value: &self.phase) }()
       case 6: try { try decoder.decodeSingularInt64Field(value: &self.sinceMicros) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.queued) }()
+      case 20: try { try decoder.decodeSingularBoolField(value: &self.interrupted) }()
       default: break
       }
     }
@@ -1258,6 +1272,9 @@ nonisolated extension Reeve_V1_PoolMachine: SwiftProtobuf.Message, SwiftProtobuf
     if self.queued != false {
       try visitor.visitSingularBoolField(value: self.queued, fieldNumber: 7)
     }
+    if self.interrupted != false {
+      try visitor.visitSingularBoolField(value: self.interrupted, fieldNumber: 20)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1269,6 +1286,7 @@ nonisolated extension Reeve_V1_PoolMachine: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.phase != rhs.phase {return false}
     if lhs.sinceMicros != rhs.sinceMicros {return false}
     if lhs.queued != rhs.queued {return false}
+    if lhs.interrupted != rhs.interrupted {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1489,7 +1507,7 @@ nonisolated extension Reeve_V1_PoolsView: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_V1_PoolView: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PoolView"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pool\0\u{1}removed\0\u{1}ordered\0\u{1}machines\0\u{3}machine_micros\0\u{1}cost\0\u{3}failure_cause\0\u{3}failure_message\0\u{3}retry_micros\0\u{3}never_joined\0\u{1}sentence\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pool\0\u{1}removed\0\u{1}ordered\0\u{1}machines\0\u{3}machine_micros\0\u{1}cost\0\u{3}failure_cause\0\u{3}failure_message\0\u{3}retry_micros\0\u{3}never_joined\0\u{1}sentence\0\u{2}\u{9}interruptions\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1508,6 +1526,7 @@ nonisolated extension Reeve_V1_PoolView: SwiftProtobuf.Message, SwiftProtobuf._M
       case 9: try { try decoder.decodeSingularInt64Field(value: &self.retryMicros) }()
       case 10: try { try decoder.decodeSingularUInt32Field(value: &self.neverJoined) }()
       case 11: try { try decoder.decodeSingularStringField(value: &self.sentence) }()
+      case 20: try { try decoder.decodeSingularUInt32Field(value: &self.interruptions) }()
       default: break
       }
     }
@@ -1551,6 +1570,9 @@ nonisolated extension Reeve_V1_PoolView: SwiftProtobuf.Message, SwiftProtobuf._M
     if !self.sentence.isEmpty {
       try visitor.visitSingularStringField(value: self.sentence, fieldNumber: 11)
     }
+    if self.interruptions != 0 {
+      try visitor.visitSingularUInt32Field(value: self.interruptions, fieldNumber: 20)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1566,6 +1588,7 @@ nonisolated extension Reeve_V1_PoolView: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs.retryMicros != rhs.retryMicros {return false}
     if lhs.neverJoined != rhs.neverJoined {return false}
     if lhs.sentence != rhs.sentence {return false}
+    if lhs.interruptions != rhs.interruptions {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1573,7 +1596,7 @@ nonisolated extension Reeve_V1_PoolView: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_V1_MachineView: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".MachineView"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}node\0\u{1}phase\0\u{3}since_micros\0\u{3}kept_because\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}node\0\u{1}phase\0\u{3}since_micros\0\u{3}kept_because\0\u{2}\u{f}interrupted\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1586,6 +1609,7 @@ nonisolated extension Reeve_V1_MachineView: SwiftProtobuf.Message, SwiftProtobuf
       case 3: try { try decoder.decodeSingularStringField(value: &self.phase) }()
       case 4: try { try decoder.decodeSingularInt64Field(value: &self.sinceMicros) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.keptBecause) }()
+      case 20: try { try decoder.decodeSingularBoolField(value: &self.interrupted) }()
       default: break
       }
     }
@@ -1607,6 +1631,9 @@ nonisolated extension Reeve_V1_MachineView: SwiftProtobuf.Message, SwiftProtobuf
     if !self.keptBecause.isEmpty {
       try visitor.visitSingularStringField(value: self.keptBecause, fieldNumber: 5)
     }
+    if self.interrupted != false {
+      try visitor.visitSingularBoolField(value: self.interrupted, fieldNumber: 20)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1616,6 +1643,7 @@ nonisolated extension Reeve_V1_MachineView: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.phase != rhs.phase {return false}
     if lhs.sinceMicros != rhs.sinceMicros {return false}
     if lhs.keptBecause != rhs.keptBecause {return false}
+    if lhs.interrupted != rhs.interrupted {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

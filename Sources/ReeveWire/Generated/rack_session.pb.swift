@@ -585,6 +585,12 @@ package nonisolated struct Reeve_V1_NodeState: @unchecked Sendable {
     set {_uniqueStorage()._problem = newValue}
   }
 
+  /// draining, handed-over; empty: the machine stays
+  package var interruption: String {
+    get {_storage._interruption}
+    set {_uniqueStorage()._interruption = newValue}
+  }
+
   /// why its rack gives it one task at a time; empty: no such limit
   package var doubt: String {
     get {_storage._doubt}
@@ -1792,7 +1798,7 @@ nonisolated extension Reeve_V1_ShapeFit: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeState"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}name\0\u{1}state\0\u{1}total\0\u{1}free\0\u{1}running\0\u{1}address\0\u{1}attributes\0\u{1}units\0\u{3}units_free\0\u{2}\u{a}data\0\u{2}\u{b}images\0\u{2}\u{9}problem\0\u{1}doubt\0\u{1}use\0\u{1}fetching\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}name\0\u{1}state\0\u{1}total\0\u{1}free\0\u{1}running\0\u{1}address\0\u{1}attributes\0\u{1}units\0\u{3}units_free\0\u{2}\u{a}data\0\u{2}\u{b}images\0\u{2}\u{9}problem\0\u{1}doubt\0\u{1}use\0\u{1}fetching\0\u{1}interruption\0")
 
   fileprivate class _StorageClass {
     var _number: UInt32 = 0
@@ -1807,6 +1813,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
     var _unitsFree: [Reeve_V1_Units] = []
     var _data: Reeve_V1_DataFigures? = nil
     var _problem: String = String()
+    var _interruption: String = String()
     var _doubt: String = String()
     var _use: Reeve_V1_NodeUse? = nil
     var _images: Reeve_V1_NodeImages? = nil
@@ -1833,6 +1840,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
       _unitsFree = source._unitsFree
       _data = source._data
       _problem = source._problem
+      _interruption = source._interruption
       _doubt = source._doubt
       _use = source._use
       _images = source._images
@@ -1871,6 +1879,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
         case 41: try { try decoder.decodeSingularStringField(value: &_storage._doubt) }()
         case 42: try { try decoder.decodeSingularMessageField(value: &_storage._use) }()
         case 43: try { try decoder.decodeRepeatedFixed64Field(value: &_storage._fetching) }()
+        case 44: try { try decoder.decodeSingularStringField(value: &_storage._interruption) }()
         default: break
         }
       }
@@ -1931,6 +1940,9 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
       if !_storage._fetching.isEmpty {
         try visitor.visitPackedFixed64Field(value: _storage._fetching, fieldNumber: 43)
       }
+      if !_storage._interruption.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._interruption, fieldNumber: 44)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1952,6 +1964,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._unitsFree != rhs_storage._unitsFree {return false}
         if _storage._data != rhs_storage._data {return false}
         if _storage._problem != rhs_storage._problem {return false}
+        if _storage._interruption != rhs_storage._interruption {return false}
         if _storage._doubt != rhs_storage._doubt {return false}
         if _storage._use != rhs_storage._use {return false}
         if _storage._images != rhs_storage._images {return false}

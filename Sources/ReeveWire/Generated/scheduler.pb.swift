@@ -2560,6 +2560,12 @@ package nonisolated struct Reeve_V1_NodeView: @unchecked Sendable {
     set {_uniqueStorage()._problem = newValue}
   }
 
+  /// draining, handed-over; empty: the machine stays
+  package var interruption: String {
+    get {_storage._interruption}
+    set {_uniqueStorage()._interruption = newValue}
+  }
+
   /// why its rack gives it one task at a time; empty: no such limit
   package var doubt: String {
     get {_storage._doubt}
@@ -7220,7 +7226,7 @@ nonisolated extension Reeve_V1_AttemptView: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_NodeView: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeView"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}name\0\u{1}rack\0\u{1}state\0\u{1}total\0\u{1}free\0\u{1}running\0\u{1}address\0\u{1}attributes\0\u{1}drain\0\u{1}units\0\u{3}units_free\0\u{2}\u{8}data\0\u{2}\u{b}images\0\u{2}\u{9}problem\0\u{1}doubt\0\u{1}use\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}name\0\u{1}rack\0\u{1}state\0\u{1}total\0\u{1}free\0\u{1}running\0\u{1}address\0\u{1}attributes\0\u{1}drain\0\u{1}units\0\u{3}units_free\0\u{2}\u{8}data\0\u{2}\u{b}images\0\u{2}\u{9}problem\0\u{1}doubt\0\u{1}use\0\u{2}\u{2}interruption\0")
 
   fileprivate class _StorageClass {
     var _number: UInt32 = 0
@@ -7237,6 +7243,7 @@ nonisolated extension Reeve_V1_NodeView: SwiftProtobuf.Message, SwiftProtobuf._M
     var _unitsFree: [Reeve_V1_Units] = []
     var _data: Reeve_V1_DataFigures? = nil
     var _problem: String = String()
+    var _interruption: String = String()
     var _doubt: String = String()
     var _use: Reeve_V1_NodeUse? = nil
     var _images: Reeve_V1_NodeImages? = nil
@@ -7264,6 +7271,7 @@ nonisolated extension Reeve_V1_NodeView: SwiftProtobuf.Message, SwiftProtobuf._M
       _unitsFree = source._unitsFree
       _data = source._data
       _problem = source._problem
+      _interruption = source._interruption
       _doubt = source._doubt
       _use = source._use
       _images = source._images
@@ -7302,6 +7310,7 @@ nonisolated extension Reeve_V1_NodeView: SwiftProtobuf.Message, SwiftProtobuf._M
         case 40: try { try decoder.decodeSingularStringField(value: &_storage._problem) }()
         case 41: try { try decoder.decodeSingularStringField(value: &_storage._doubt) }()
         case 42: try { try decoder.decodeSingularMessageField(value: &_storage._use) }()
+        case 44: try { try decoder.decodeSingularStringField(value: &_storage._interruption) }()
         default: break
         }
       }
@@ -7365,6 +7374,9 @@ nonisolated extension Reeve_V1_NodeView: SwiftProtobuf.Message, SwiftProtobuf._M
       try { if let v = _storage._use {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 42)
       } }()
+      if !_storage._interruption.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._interruption, fieldNumber: 44)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -7388,6 +7400,7 @@ nonisolated extension Reeve_V1_NodeView: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._unitsFree != rhs_storage._unitsFree {return false}
         if _storage._data != rhs_storage._data {return false}
         if _storage._problem != rhs_storage._problem {return false}
+        if _storage._interruption != rhs_storage._interruption {return false}
         if _storage._doubt != rhs_storage._doubt {return false}
         if _storage._use != rhs_storage._use {return false}
         if _storage._images != rhs_storage._images {return false}

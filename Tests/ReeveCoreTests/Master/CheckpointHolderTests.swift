@@ -50,6 +50,16 @@ import Testing
     ask(task, for: node)?.holders.map(\.address) ?? []
   }
 
+  @Test mutating func `an interrupted node comes last, and isn't asked once it has handed over`() {
+    begin(2, 1)
+    racks[1][0].health = NodeHealth(problem: "reclaimed", interruption: .draining)
+    tell(1)
+    #expect(names(1, for: "n0-0") == ["n0-1", "n1-0"])
+    racks[1][0].health = NodeHealth(problem: "reclaimed", interruption: .handedOver)
+    tell(1)
+    #expect(names(1, for: "n0-0") == ["n0-1"])
+  }
+
   @Test mutating func `a copy goes to a node in another rack, and other nodes look for it there`() {
     begin(30, 2)
     var targets: Set<String> = []

@@ -7,12 +7,12 @@ extension AgentCore {
     guard let grace = attempts.kill(command.attempt, command.reason) else {
       // The task won't continue, so that its state isn't needed.
       if !goesOn, checkpoints.stopWaiting(command.attempt) {
-        end(command.attempt, for: command.reason, &effects)
+        end(command.attempt, for: command.reason, at: now, &effects)
       }
       return
     }
     guard goesOn, checkpoints.has(command.attempt) else {
-      return effects.append(.kill(command.attempt, command.reason, grace: grace))
+      return effects.append(.kill(command.attempt, command.reason, grace: self.grace(grace, at: now)))
     }
     if let signal = checkpoints.close(command.attempt, at: now) {
       effects.append(.warn(command.attempt, signal: signal))
@@ -24,13 +24,20 @@ extension AgentCore {
       switch action {
       case .warn(let signal): effects.append(.warn(attempt, signal: signal))
       case .save: effects.append(.save(attempt))
-      case .end: end(attempt, for: attempts[attempt]?.kill ?? .none, &effects)
+      case .end: end(attempt, for: attempts[attempt]?.kill ?? .none, at: now, &effects)
       }
     }
   }
 
   /// Sends a delayed kill command.
-  private func end(_ attempt: AttemptID, for reason: FailureReason, _ effects: inout [AgentEffect]) {
-    if let row = attempts[attempt] { effects.append(.kill(attempt, reason, grace: row.grace)) }
+  private func end(
+    _ attempt: AttemptID,
+    for reason: FailureReason,
+    at now: Instant,
+    _ effects: inout [AgentEffect]
+  ) {
+    if let row = attempts[attempt] {
+      effects.append(.kill(attempt, reason, grace: grace(row.grace, at: now)))
+    }
   }
 }

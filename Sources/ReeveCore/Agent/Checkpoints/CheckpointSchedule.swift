@@ -88,6 +88,14 @@ package struct CheckpointSchedule: Sendable {
     return rule.warning?.signal
   }
 
+  /// Limits the delay of a stop: the last save begins by `saveBy`, and the attempt is stopped by `endBy`.
+  mutating func hurry(_ attempt: AttemptID, saveBy: Instant, endBy: Instant) {
+    guard let row = rows[attempt], let end = row.endDue else { return }
+    rows[attempt]?.endDue = min(end, endBy)
+    deadlines.insert(attempt, at: min(end, endBy))
+    if let due = row.step == .saving ? row.nextDue : row.due, saveBy < due { save(attempt, from: saveBy) }
+  }
+
   /// Whether an attempt has a checkpoint rule.
   package func has(_ attempt: AttemptID) -> Bool { rows[attempt] != nil }
 

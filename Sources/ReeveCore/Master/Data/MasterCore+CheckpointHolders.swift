@@ -35,9 +35,9 @@ extension MasterCore {
     // Nodes of earlier attempts are included, because the last checkpoint may not have been copied.
     let former = (cluster.state.retryStates[task]?.past ?? []).map(\.node).filter { isExpected($0) }
     let rack = own.map { cluster.state.registry[$0].rack }
-    // Nodes of other racks come first, then the asking node's rack, then drained nodes.
+    // Nodes of other racks come first, then the asking node's rack, then drained and interrupted nodes.
     let steps = ranked.map { node in
-      let isDrained = cluster.state.registry.drains[node] != nil
+      let isDrained = cluster.state.registry.drains[node] != nil || cluster.interruption(of: node) != nil
       return (node, isDrained ? 2 : cluster.state.registry[node].rack == rack ? 1 : 0)
     }
     let ordered = (0...2).flatMap { step in steps.filter { $0.1 == step }.map(\.0) }
@@ -86,9 +86,12 @@ extension MasterCore {
   }
 
   /// Whether a node is up or may still report. A new leader hasn't heard from all nodes yet.
+  ///
+  /// A node that has handed its checkpoints over doesn't count, so that no attempt waits for its answer.
   private func isExpected(_ node: NodeNumber) -> Bool {
     guard cluster.state.registry.has(node), !cluster.state.registry[node].isLostForGood else { return false }
     return cluster.racks[cluster.state.registry[node].rack].nodes[node]?.state != .lost
+      && cluster.interruption(of: node) != .handedOver
   }
 }
 

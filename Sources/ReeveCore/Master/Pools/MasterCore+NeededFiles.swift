@@ -62,7 +62,7 @@ extension MasterCore {
 
   /// The nodes from which unfinished tasks may continue, each with the first job of these tasks.
   ///
-  /// A checkpoint is on the node that saved it. If that node isn't up, each possible holder of a copy stays.
+  /// A checkpoint is on the node that saved it. If that node isn't up or is interrupted, each possible holder of a copy stays.
   private func checkpointsOfWaitingTasks(at now: WallTime) -> [NodeNumber: JobNumber] {
     var found: [NodeNumber: JobNumber] = [:]
     for (task, retryState) in cluster.state.retryStates {
@@ -75,7 +75,9 @@ extension MasterCore {
         continue
       }
       var nodes = retryState.past.map(\.node).filter { $0 != NodeNumber(0) }
-      if nodes.contains(where: { !cluster.state.registry.has($0) || !cluster.isUp($0) }) {
+      if nodes.contains(where: {
+        !cluster.state.registry.has($0) || !cluster.isUp($0) || cluster.interruption(of: $0) != nil
+      }) {
         nodes += rankedNodes(for: task)
       }
       for node in nodes { found[node] = min(job, found[node] ?? job) }

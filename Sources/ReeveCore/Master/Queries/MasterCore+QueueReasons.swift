@@ -17,6 +17,8 @@ extension MasterCore {
     switch cluster.state.retryStates[view.number] {
     case .some(let retryState) where retryState.reason == .preempted:
       found.sentence += " " + preempted(retryState)
+    case .some(let retryState) where retryState.reason == .interrupted:
+      found.sentence += " " + interrupted(retryState)
     case .some(let retryState) where retryState.reason == .outOfMemory && view.memoryMax != nil:
       found.sentence += " The task ran out of memory and is retried with more."
     default: break
@@ -139,10 +141,9 @@ extension MasterCore {
     let all = drained + unhealthy
     let which = all == 1 ? "the only suitable node is" : "all \(all) suitable nodes are"
     let nodes = suitableNodes(for: view.shape)
-    let first = nodes.drained.min()?.shellWord ?? "NODE"
     let remedy =
-      if unhealthy == 0 {
-        "An operator can end this with `reeve nodes resume \(first)`."
+      if unhealthy == 0, let first = nodes.drained.min() {
+        "An operator can end this with `reeve nodes resume \(first.shellWord)`."
       } else if drained == 0 {
         "`reeve nodes` shows the reason. A node returns to service when its checks pass."
       } else {
@@ -277,7 +278,9 @@ extension MasterCore {
     let row = cluster.racks[rack]
     let name = cluster.state.registry[rack].name
     let all = row.nodes.values.filter { $0.state == .up }
-    let inService = all.filter { cluster.state.registry.drains[$0.number] == nil }
+    let inService = all.filter {
+      cluster.state.registry.drains[$0.number] == nil && $0.health.interruption == nil
+    }
     let well = inService.filter { $0.health.isWell }
     func matching(_ nodes: [NodeStatus]) -> [NodeStatus] {
       nodes.filter { shape.constraints.areMet(by: $0.attributes(in: name)) }

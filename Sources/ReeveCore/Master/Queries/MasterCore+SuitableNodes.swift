@@ -4,6 +4,7 @@ import ReeveModel
 struct SuitableNodes {
   var inService: [String] = []
   var drained: [String] = []
+  var interrupted: [String] = []
   var unhealthy: [String] = []
 
   /// More names would hide the rest of the sentence.
@@ -19,7 +20,9 @@ struct SuitableNodes {
   }
 
   /// Sentences about the nodes that get no tasks, each after a space.
-  var outOfService: String { Self.join([(drained, "drained"), (unhealthy, "unhealthy")]) }
+  var outOfService: String {
+    Self.join([(drained, "drained"), (interrupted, "interrupted"), (unhealthy, "unhealthy")])
+  }
 
   /// Sentences about all nodes if none has room for the task, each after a space.
   var withoutRoom: String { Self.join([(inService, "busy")]) + outOfService }
@@ -39,7 +42,9 @@ extension MasterCore {
       where node.state == .up && node.isLargeEnough(for: shape)
         && shape.constraints.areMet(by: node.attributes(in: name))
       {
-        if cluster.state.registry.drains[node.number] != nil {
+        if node.health.interruption != nil {
+          found.interrupted.append(node.name)
+        } else if cluster.state.registry.drains[node.number] != nil {
           found.drained.append(node.name)
         } else if !node.health.isWell {
           found.unhealthy.append(node.name)

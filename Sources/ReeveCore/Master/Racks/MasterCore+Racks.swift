@@ -371,6 +371,7 @@ extension MasterCore {
         continue
       }
       cluster.racks[rack].note(node)
+      membership.noteInterruption(of: node)
       if known.isLost != (node.state == .lost) || known.isReturning {
         commit(.nodeMarked(node.number, lost: node.state == .lost), into: &effects)
         membership.mayBeUneven = true

@@ -15,6 +15,8 @@ struct Membership: Sendable {
   private var evicted: Set<NodeNumber> = []
   /// The earliest deadline of the other drained nodes.
   private(set) var nextEviction: Instant?
+  /// Nodes that have reported an interruption to this leader. A new rack scheduler doesn't know of it.
+  var interrupted: Set<NodeNumber> = []
 }
 
 /// The lookup of a node whose rack has no rack scheduler at the moment.

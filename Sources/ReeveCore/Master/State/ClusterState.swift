@@ -285,8 +285,8 @@ extension ClusterState {
       // The task needs more memory, so this doesn't count as a retry.
       let place = jobs[attempt.job].place(end.task)
       jobs[attempt.job].setMemoryStep(end.memoryStep, at: place)
-    } else if end.reason == .preempted {
-      // Preemption doesn't use a retry. Only preemptions by another task count towards the limit, not those
+    } else if end.reason.isEviction {
+      // An eviction doesn't use a retry. Only preemptions by another task count towards the limit, not those
       // by a drain or a role.
       if end.preemptor != TaskNumber(0), retryState.preemptions < .max { retryState.preemptions += 1 }
       retryState.preemptor = end.preemptor

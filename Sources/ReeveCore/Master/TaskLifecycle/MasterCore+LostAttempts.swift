@@ -31,6 +31,7 @@ extension MasterCore {
     var over: [TaskEnd] = []
     var failed: [TaskEnd] = []
     var seen: Set<TaskNumber> = []
+    let interrupted = membership.interruptedNodes(in: cluster.state)
     for a in attempts {
       guard let known = cluster.state.current(a.name.task, a.name.attempt), seen.insert(a.name.task).inserted
       else { continue }
@@ -42,6 +43,9 @@ extension MasterCore {
         if cluster.state.awaited[a.name.task] != a.node { awaited.append(a) }
       } else if choice == .fail {
         over.append(end(of: a.name, known, at: now.wall, .nodeLost))
+      } else if known.hasStarted, interrupted.contains(known.node) {
+        // The machine has ended before its agent could report. The task isn't the cause.
+        over.append(end(of: a.name, known, at: now.wall, .interrupted))
       } else if known.hasStarted, losses + 1 >= settings.lossesMax {
         failed.append(end(of: a.name, known, at: now.wall, .nodeLost))
       } else {

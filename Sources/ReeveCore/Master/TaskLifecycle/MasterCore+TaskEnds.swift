@@ -61,7 +61,7 @@ extension MasterCore {
 
   private func isToBeRetried(_ end: TaskEnd) -> Bool {
     guard let known = cluster.state.active[end.task], known.ordered == .none else { return false }
-    if end.reason == .preempted || end.memoryStep > 0 { return true }
+    if end.reason.isEviction || end.memoryStep > 0 { return true }
     if end.reason.isNodeLoss, cluster.state.templates[known.template.index].onNodeLoss != .fail {
       // A node that was shut down in order isn't the fault of its tasks.
       return end.reason == .nodeLost
@@ -84,7 +84,7 @@ extension MasterCore {
     commit(.retried(ends), into: &effects)
     for end in ends {
       markChanged(end.task)
-      guard end.reason != .preempted, end.reason != .nodeLost, end.memoryStep == 0,
+      guard !end.reason.isEviction, end.reason != .nodeLost, end.memoryStep == 0,
         let retryState = cluster.state.retryStates[end.task]
       else { continue }
       queue.suspicion.note(retryState)

@@ -116,7 +116,7 @@ extension FailureReason {
     switch self {
     case .exitCode, .signal, .couldNotStart, .outOfDisk, .exitUnknown: true
     case .none, .timedOut, .outOfMemory, .nodeLost, .dependencyFailed, .cancelled, .jobStopped, .notNeeded,
-      .preempted, .dataMissing, .dataUnavailable, .imageMissing, .driverFailed:
+      .preempted, .interrupted, .dataMissing, .dataUnavailable, .imageMissing, .driverFailed:
       false
     }
   }

@@ -30,6 +30,7 @@ extension Reeve_Api_V1_NodeState {
     case .suspect: self = .suspect
     case .lost: self = .lost
     case .unknown: self = .unknown
+    case .up where node.status.health.interruption != nil: self = .interrupted
     case .up where node.drain != nil: self = node.status.running > 0 ? .draining : .drained
     case .up where !node.status.health.isWell: self = .unhealthy
     case .up: self = node.status.doubt.isEmpty ? .up : .failing

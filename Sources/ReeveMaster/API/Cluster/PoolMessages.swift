@@ -52,6 +52,7 @@ extension Reeve_Api_V1_Pool {
     (spec, removed, reason) = (Reeve_Api_V1_PoolSpec(view.pool), view.isRemoved, view.sentence)
     (orderedCount, machines) = (Int32(clamping: view.ordered), view.machines.map { Reeve_Api_V1_Machine($0) })
     machineDuration = Google_Protobuf_Duration(view.machineTime)
+    interruptionCount = Int32(clamping: view.interruptions)
     if let amount = view.cost { cost = amount }
     guard let failure = view.failure else { return }
     (errorCode, retryDelay) = (failure.cause.rawValue, Google_Protobuf_Duration(view.retryIn))
@@ -62,7 +63,7 @@ extension Reeve_Api_V1_Machine {
   fileprivate init(_ view: MachineView) {
     self.init()
     (machineID, node, keepReason) = (view.id, view.node, view.keptBecause)
-    orderTime = Google_Protobuf_Timestamp(view.since)
+    (orderTime, interrupted) = (Google_Protobuf_Timestamp(view.since), view.isInterrupted)
     state =
       switch view.phase {
       case .starting: .starting

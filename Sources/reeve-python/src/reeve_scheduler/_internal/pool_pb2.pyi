@@ -81,18 +81,20 @@ class MachinePools(_message.Message):
     def __init__(self, pools: _Optional[_Iterable[_Union[MachinePool, _Mapping]]] = ...) -> None: ...
 
 class MachineView(_message.Message):
-    __slots__ = ["id", "kept_because", "node", "phase", "since_micros"]
+    __slots__ = ["id", "interrupted", "kept_because", "node", "phase", "since_micros"]
     ID_FIELD_NUMBER: _ClassVar[int]
+    INTERRUPTED_FIELD_NUMBER: _ClassVar[int]
     KEPT_BECAUSE_FIELD_NUMBER: _ClassVar[int]
     NODE_FIELD_NUMBER: _ClassVar[int]
     PHASE_FIELD_NUMBER: _ClassVar[int]
     SINCE_MICROS_FIELD_NUMBER: _ClassVar[int]
     id: str
+    interrupted: bool
     kept_because: str
     node: str
     phase: str
     since_micros: int
-    def __init__(self, id: _Optional[str] = ..., node: _Optional[str] = ..., phase: _Optional[str] = ..., since_micros: _Optional[int] = ..., kept_because: _Optional[str] = ...) -> None: ...
+    def __init__(self, id: _Optional[str] = ..., node: _Optional[str] = ..., phase: _Optional[str] = ..., since_micros: _Optional[int] = ..., kept_because: _Optional[str] = ..., interrupted: bool = ...) -> None: ...
 
 class NodeJobFiles(_message.Message):
     __slots__ = ["checkpoints", "node", "outputs"]
@@ -143,8 +145,9 @@ class PoolLimitOrder(_message.Message):
     def __init__(self, machines: _Optional[int] = ..., machine_micros: _Optional[int] = ...) -> None: ...
 
 class PoolMachine(_message.Message):
-    __slots__ = ["id", "key", "node", "phase", "pool", "queued", "since_micros"]
+    __slots__ = ["id", "interrupted", "key", "node", "phase", "pool", "queued", "since_micros"]
     ID_FIELD_NUMBER: _ClassVar[int]
+    INTERRUPTED_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
     NODE_FIELD_NUMBER: _ClassVar[int]
     PHASE_FIELD_NUMBER: _ClassVar[int]
@@ -152,13 +155,14 @@ class PoolMachine(_message.Message):
     QUEUED_FIELD_NUMBER: _ClassVar[int]
     SINCE_MICROS_FIELD_NUMBER: _ClassVar[int]
     id: str
+    interrupted: bool
     key: str
     node: str
     phase: str
     pool: str
     queued: bool
     since_micros: int
-    def __init__(self, pool: _Optional[str] = ..., id: _Optional[str] = ..., key: _Optional[str] = ..., node: _Optional[str] = ..., phase: _Optional[str] = ..., since_micros: _Optional[int] = ..., queued: bool = ...) -> None: ...
+    def __init__(self, pool: _Optional[str] = ..., id: _Optional[str] = ..., key: _Optional[str] = ..., node: _Optional[str] = ..., phase: _Optional[str] = ..., since_micros: _Optional[int] = ..., queued: bool = ..., interrupted: bool = ...) -> None: ...
 
 class PoolOrder(_message.Message):
     __slots__ = ["limit", "remove", "set"]
@@ -171,16 +175,18 @@ class PoolOrder(_message.Message):
     def __init__(self, set: _Optional[_Union[MachinePools, _Mapping]] = ..., remove: _Optional[str] = ..., limit: _Optional[_Union[PoolLimitOrder, _Mapping]] = ...) -> None: ...
 
 class PoolRecord(_message.Message):
-    __slots__ = ["cost", "machine_micros", "pool", "removed"]
+    __slots__ = ["cost", "interruptions", "machine_micros", "pool", "removed"]
     COST_FIELD_NUMBER: _ClassVar[int]
+    INTERRUPTIONS_FIELD_NUMBER: _ClassVar[int]
     MACHINE_MICROS_FIELD_NUMBER: _ClassVar[int]
     POOL_FIELD_NUMBER: _ClassVar[int]
     REMOVED_FIELD_NUMBER: _ClassVar[int]
     cost: float
+    interruptions: int
     machine_micros: int
     pool: MachinePool
     removed: bool
-    def __init__(self, pool: _Optional[_Union[MachinePool, _Mapping]] = ..., removed: bool = ..., machine_micros: _Optional[int] = ..., cost: _Optional[float] = ...) -> None: ...
+    def __init__(self, pool: _Optional[_Union[MachinePool, _Mapping]] = ..., removed: bool = ..., machine_micros: _Optional[int] = ..., cost: _Optional[float] = ..., interruptions: _Optional[int] = ...) -> None: ...
 
 class PoolSnapshot(_message.Message):
     __slots__ = ["files", "limit", "machine_micros", "machines", "orders", "pools"]
@@ -199,10 +205,11 @@ class PoolSnapshot(_message.Message):
     def __init__(self, pools: _Optional[_Iterable[_Union[PoolRecord, _Mapping]]] = ..., limit: _Optional[_Union[PoolLimit, _Mapping]] = ..., machine_micros: _Optional[int] = ..., orders: _Optional[_Iterable[_Union[MachineOrder, _Mapping]]] = ..., machines: _Optional[_Iterable[_Union[PoolMachine, _Mapping]]] = ..., files: _Optional[_Iterable[_Union[NodeJobFiles, _Mapping]]] = ...) -> None: ...
 
 class PoolView(_message.Message):
-    __slots__ = ["cost", "failure_cause", "failure_message", "machine_micros", "machines", "never_joined", "ordered", "pool", "removed", "retry_micros", "sentence"]
+    __slots__ = ["cost", "failure_cause", "failure_message", "interruptions", "machine_micros", "machines", "never_joined", "ordered", "pool", "removed", "retry_micros", "sentence"]
     COST_FIELD_NUMBER: _ClassVar[int]
     FAILURE_CAUSE_FIELD_NUMBER: _ClassVar[int]
     FAILURE_MESSAGE_FIELD_NUMBER: _ClassVar[int]
+    INTERRUPTIONS_FIELD_NUMBER: _ClassVar[int]
     MACHINES_FIELD_NUMBER: _ClassVar[int]
     MACHINE_MICROS_FIELD_NUMBER: _ClassVar[int]
     NEVER_JOINED_FIELD_NUMBER: _ClassVar[int]
@@ -214,6 +221,7 @@ class PoolView(_message.Message):
     cost: float
     failure_cause: str
     failure_message: str
+    interruptions: int
     machine_micros: int
     machines: _containers.RepeatedCompositeFieldContainer[MachineView]
     never_joined: int
@@ -222,7 +230,7 @@ class PoolView(_message.Message):
     removed: bool
     retry_micros: int
     sentence: str
-    def __init__(self, pool: _Optional[_Union[MachinePool, _Mapping]] = ..., removed: bool = ..., ordered: _Optional[int] = ..., machines: _Optional[_Iterable[_Union[MachineView, _Mapping]]] = ..., machine_micros: _Optional[int] = ..., cost: _Optional[float] = ..., failure_cause: _Optional[str] = ..., failure_message: _Optional[str] = ..., retry_micros: _Optional[int] = ..., never_joined: _Optional[int] = ..., sentence: _Optional[str] = ...) -> None: ...
+    def __init__(self, pool: _Optional[_Union[MachinePool, _Mapping]] = ..., removed: bool = ..., ordered: _Optional[int] = ..., machines: _Optional[_Iterable[_Union[MachineView, _Mapping]]] = ..., machine_micros: _Optional[int] = ..., cost: _Optional[float] = ..., failure_cause: _Optional[str] = ..., failure_message: _Optional[str] = ..., retry_micros: _Optional[int] = ..., never_joined: _Optional[int] = ..., sentence: _Optional[str] = ..., interruptions: _Optional[int] = ...) -> None: ...
 
 class PoolsView(_message.Message):
     __slots__ = ["limit", "machine_micros", "pools"]

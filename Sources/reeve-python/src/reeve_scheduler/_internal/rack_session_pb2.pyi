@@ -72,7 +72,7 @@ class KnownAttempts(_message.Message):
     def __init__(self, attempts: _Optional[_Iterable[int]] = ..., roles: _Optional[_Iterable[int]] = ..., time_limits_micros: _Optional[_Iterable[int]] = ..., priorities: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class NodeState(_message.Message):
-    __slots__ = ["address", "attributes", "data", "doubt", "fetching", "free", "images", "name", "number", "problem", "running", "state", "total", "units", "units_free", "use"]
+    __slots__ = ["address", "attributes", "data", "doubt", "fetching", "free", "images", "interruption", "name", "number", "problem", "running", "state", "total", "units", "units_free", "use"]
     ADDRESS_FIELD_NUMBER: _ClassVar[int]
     ATTRIBUTES_FIELD_NUMBER: _ClassVar[int]
     DATA_FIELD_NUMBER: _ClassVar[int]
@@ -80,6 +80,7 @@ class NodeState(_message.Message):
     FETCHING_FIELD_NUMBER: _ClassVar[int]
     FREE_FIELD_NUMBER: _ClassVar[int]
     IMAGES_FIELD_NUMBER: _ClassVar[int]
+    INTERRUPTION_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     NUMBER_FIELD_NUMBER: _ClassVar[int]
     PROBLEM_FIELD_NUMBER: _ClassVar[int]
@@ -96,6 +97,7 @@ class NodeState(_message.Message):
     fetching: _containers.RepeatedScalarFieldContainer[int]
     free: _job_pb2.Resources
     images: _job_pb2.NodeImages
+    interruption: str
     name: str
     number: int
     problem: str
@@ -105,7 +107,7 @@ class NodeState(_message.Message):
     units: _containers.RepeatedCompositeFieldContainer[_job_pb2.Units]
     units_free: _containers.RepeatedCompositeFieldContainer[_job_pb2.Units]
     use: _columns_pb2.NodeUse
-    def __init__(self, number: _Optional[int] = ..., name: _Optional[str] = ..., state: _Optional[str] = ..., total: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., running: _Optional[int] = ..., address: _Optional[str] = ..., attributes: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., units: _Optional[_Iterable[_Union[_job_pb2.Units, _Mapping]]] = ..., units_free: _Optional[_Iterable[_Union[_job_pb2.Units, _Mapping]]] = ..., data: _Optional[_Union[_columns_pb2.DataFigures, _Mapping]] = ..., problem: _Optional[str] = ..., doubt: _Optional[str] = ..., use: _Optional[_Union[_columns_pb2.NodeUse, _Mapping]] = ..., images: _Optional[_Union[_job_pb2.NodeImages, _Mapping]] = ..., fetching: _Optional[_Iterable[int]] = ...) -> None: ...
+    def __init__(self, number: _Optional[int] = ..., name: _Optional[str] = ..., state: _Optional[str] = ..., total: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., running: _Optional[int] = ..., address: _Optional[str] = ..., attributes: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., units: _Optional[_Iterable[_Union[_job_pb2.Units, _Mapping]]] = ..., units_free: _Optional[_Iterable[_Union[_job_pb2.Units, _Mapping]]] = ..., data: _Optional[_Union[_columns_pb2.DataFigures, _Mapping]] = ..., problem: _Optional[str] = ..., interruption: _Optional[str] = ..., doubt: _Optional[str] = ..., use: _Optional[_Union[_columns_pb2.NodeUse, _Mapping]] = ..., images: _Optional[_Union[_job_pb2.NodeImages, _Mapping]] = ..., fetching: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class Preemption(_message.Message):
     __slots__ = ["below", "role"]

@@ -436,7 +436,7 @@ class MoveRackOrder(_message.Message):
     def __init__(self, rack: _Optional[str] = ..., address: _Optional[str] = ...) -> None: ...
 
 class NodeView(_message.Message):
-    __slots__ = ["address", "attributes", "data", "doubt", "drain", "free", "images", "name", "number", "problem", "rack", "running", "state", "total", "units", "units_free", "use"]
+    __slots__ = ["address", "attributes", "data", "doubt", "drain", "free", "images", "interruption", "name", "number", "problem", "rack", "running", "state", "total", "units", "units_free", "use"]
     ADDRESS_FIELD_NUMBER: _ClassVar[int]
     ATTRIBUTES_FIELD_NUMBER: _ClassVar[int]
     DATA_FIELD_NUMBER: _ClassVar[int]
@@ -444,6 +444,7 @@ class NodeView(_message.Message):
     DRAIN_FIELD_NUMBER: _ClassVar[int]
     FREE_FIELD_NUMBER: _ClassVar[int]
     IMAGES_FIELD_NUMBER: _ClassVar[int]
+    INTERRUPTION_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     NUMBER_FIELD_NUMBER: _ClassVar[int]
     PROBLEM_FIELD_NUMBER: _ClassVar[int]
@@ -461,6 +462,7 @@ class NodeView(_message.Message):
     drain: _job_pb2.Drain
     free: _job_pb2.Resources
     images: _job_pb2.NodeImages
+    interruption: str
     name: str
     number: int
     problem: str
@@ -471,7 +473,7 @@ class NodeView(_message.Message):
     units: _containers.RepeatedCompositeFieldContainer[_job_pb2.Units]
     units_free: _containers.RepeatedCompositeFieldContainer[_job_pb2.Units]
     use: _columns_pb2.NodeUse
-    def __init__(self, number: _Optional[int] = ..., name: _Optional[str] = ..., rack: _Optional[str] = ..., state: _Optional[str] = ..., total: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., running: _Optional[int] = ..., address: _Optional[str] = ..., attributes: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., drain: _Optional[_Union[_job_pb2.Drain, _Mapping]] = ..., units: _Optional[_Iterable[_Union[_job_pb2.Units, _Mapping]]] = ..., units_free: _Optional[_Iterable[_Union[_job_pb2.Units, _Mapping]]] = ..., data: _Optional[_Union[_columns_pb2.DataFigures, _Mapping]] = ..., problem: _Optional[str] = ..., doubt: _Optional[str] = ..., use: _Optional[_Union[_columns_pb2.NodeUse, _Mapping]] = ..., images: _Optional[_Union[_job_pb2.NodeImages, _Mapping]] = ...) -> None: ...
+    def __init__(self, number: _Optional[int] = ..., name: _Optional[str] = ..., rack: _Optional[str] = ..., state: _Optional[str] = ..., total: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., running: _Optional[int] = ..., address: _Optional[str] = ..., attributes: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., drain: _Optional[_Union[_job_pb2.Drain, _Mapping]] = ..., units: _Optional[_Iterable[_Union[_job_pb2.Units, _Mapping]]] = ..., units_free: _Optional[_Iterable[_Union[_job_pb2.Units, _Mapping]]] = ..., data: _Optional[_Union[_columns_pb2.DataFigures, _Mapping]] = ..., problem: _Optional[str] = ..., interruption: _Optional[str] = ..., doubt: _Optional[str] = ..., use: _Optional[_Union[_columns_pb2.NodeUse, _Mapping]] = ..., images: _Optional[_Union[_job_pb2.NodeImages, _Mapping]] = ...) -> None: ...
 
 class NodesQuery(_message.Message):
     __slots__ = ["images"]

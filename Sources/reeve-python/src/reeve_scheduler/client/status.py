@@ -53,6 +53,7 @@ class FailureReason(enum.StrEnum):
     JOB_STOPPED = "job-stopped"
     NOT_NEEDED = "not-needed"
     PREEMPTED = "preempted"
+    INTERRUPTED = "interrupted"
     DATA_MISSING = "data-missing"
     DATA_UNAVAILABLE = "data-unavailable"
     IMAGE_MISSING = "image-missing"
@@ -66,6 +67,7 @@ class NodeState(enum.StrEnum):
     UP = "up"
     DRAINING = "draining"
     DRAINED = "drained"
+    INTERRUPTED = "interrupted"
     UNHEALTHY = "unhealthy"
     FAILING = "failing"
     SUSPECT = "suspect"
@@ -183,7 +185,7 @@ class Node:
     rack: str
     state: NodeState
     problem: str
-    """The reason why the node is lost, unhealthy or failing. Empty: none."""
+    """The reason why the node is lost, interrupted, unhealthy or failing. Empty: none."""
     running_tasks: int
     cpus: float
     free_cpus: float

@@ -1,0 +1,208 @@
+import Foundation
+import Logging
+import ReeveCore
+import ReeveModel
+import ReeveRuntime
+import Synchronization
+
+/// Tells the core when the machine will be taken away, and copies the node's files elsewhere until then.
+final class InterruptionWatch: Sendable {
+  private struct InterruptionState {
+    var notice: InterruptionNotice?
+    /// The core has no attempt left, and waits for the last copies.
+    var isHandingOver = false
+    var isHandedOver = false
+    /// Whether the last question to the metadata service has failed.
+    var isServiceFailing = false
+  }
+
+  private let state = Mutex(InterruptionState())
+  private let service: NoticeService?
+  private let shutdownGrace: TimeSpan?
+  private let file: String
+  /// Each new notice wakes the hand-over.
+  private let notices = Outbox<Void>()
+  /// Given when a notice ends the agent.
+  private let ending = Promise<Void>()
+  private let supervision: SupervisorWatch
+  private let checkpoints: TaskCheckpoints
+  private let copies: CheckpointCopies?
+  private let log: Logger
+  private let post: @Sendable (AgentEvent) -> Void
+
+  /// Azure recommends this interval, because its shortest notice is 30 seconds.
+  private static let pollInterval = Duration.seconds(1)
+  /// The pauses between two rounds of copies, after a complete one and after a failure.
+  private static let pause = (done: Duration.milliseconds(100), failed: Duration.seconds(1))
+  /// The time for the last report to leave.
+  private static let reportWait = Duration.milliseconds(100)
+  /// The agent ends its supervisor this long before the deadline, because it may be killed then.
+  private static let exitTime = TimeSpan.milliseconds(500)
+
+  init(
+    _ options: AgentOptions,
+    _ supervision: SupervisorWatch,
+    _ checkpoints: TaskCheckpoints,
+    _ copies: CheckpointCopies?,
+    log: Logger,
+    post: @escaping @Sendable (AgentEvent) -> Void
+  ) {
+    service = options.interruptions.cloud.map {
+      NoticeService($0, environment: ProcessInfo.processInfo.environment)
+    }
+    shutdownGrace = options.interruptions.shutdownGrace
+    file = "\(options.data)/interruption"
+    self.supervision = supervision
+    self.checkpoints = checkpoints
+    self.copies = copies
+    self.log = log
+    self.post = post
+  }
+
+  // MARK: Notices
+
+  /// Continues the interruption that an earlier agent has begun.
+  func recover() {
+    // Only a metadata service can withdraw a notice that leaves the agent running.
+    if let notice = InterruptionNotice(file: file), notice.endsAgent || service != nil { note(notice) }
+  }
+
+  /// Starts the interruption, or moves its deadline forward.
+  func note(_ new: InterruptionNotice) {
+    state.withLock { state in
+      // A service repeats its notice, and each conversion of its time differs a little.
+      let earlier = state.notice.flatMap { $0.deadline < new.deadline + 1 ? $0 : nil }
+      var notice = earlier ?? new
+      notice.endsAgent = new.endsAgent || state.notice?.endsAgent == true
+      guard earlier == nil || notice.endsAgent != earlier?.endsAgent else { return }
+      state.notice = notice
+      if notice.endsAgent {
+        supervision.leave()
+        ending.give(())
+      }
+      post(.interrupted(cause: notice.text, within: notice.timeLeft))
+      copies?.isInterrupted.value = true
+      notices.post(())
+      if earlier == nil { log.warning("node interrupted", metadata: ["reason": "\(notice.text)"]) }
+      do { try notice.write(to: file) } catch {
+        log.warning("interruption not recorded", metadata: ["reason": "\(error)"])
+      }
+    }
+  }
+
+  /// Notes that the agent or its supervisor has got SIGTERM.
+  func noteTermination() {
+    guard let shutdownGrace else { return }
+    let deadline = Date(timeIntervalSinceNow: shutdownGrace.seconds)
+    note(InterruptionNotice(cause: "got SIGTERM, and will shut down", deadline: deadline, endsAgent: true))
+  }
+
+  private func withdraw() {
+    state.withLock { state in
+      guard state.notice?.endsAgent == false else { return }
+      state = InterruptionState()
+      unlink(file)
+      copies?.isInterrupted.value = false
+      post(.interruptionWithdrawn)
+      log.notice("interruption withdrawn")
+    }
+  }
+
+  /// Asks the metadata service once. A service that fails changes nothing.
+  @concurrent func poll() async {
+    guard let service else { return }
+    var problem: String?
+    do {
+      if let notice = try await service.notice() { note(notice) } else { withdraw() }
+    } catch { problem = "\(error)" }
+    let wasFailing = state.withLock { exchange(&$0.isServiceFailing, with: problem != nil) }
+    if let problem, !wasFailing, !Task.isCancelled {
+      log.warning(
+        "interruption notices unavailable",
+        metadata: ["cloud": "\(service.cloud)", "reason": "\(problem)"]
+      )
+    } else if problem == nil, wasFailing {
+      log.notice("interruption notices available again")
+    }
+  }
+
+  /// Watches the metadata service and hands files over, until cancelled.
+  @concurrent func keep() async {
+    await withDiscardingTaskGroup { group in
+      group.addTask {
+        while self.service != nil, (try? await Task.sleep(for: Self.pollInterval)) != nil {
+          await self.poll()
+        }
+      }
+      while await notices.next() != nil { await handOverUntilWithdrawn() }
+    }
+  }
+
+  // MARK: Hand-over
+
+  /// Answers the core with `handedOver` after the next complete round of copies.
+  func finishHandOver() { state.withLock { $0.isHandingOver = true } }
+
+  private func handOverUntilWithdrawn() async {
+    while let isLast = state.withLock({ $0.notice == nil ? nil : $0.isHandingOver }) {
+      let isDone = await handOverFiles()
+      state.withLock { state in
+        guard isLast, state.isHandingOver else { return }
+        if isDone, !state.isHandedOver { post(.handedOver) }
+        state.isHandedOver = isDone
+      }
+      do { try await Task.sleep(for: isDone ? Self.pause.done : Self.pause.failed) } catch { return }
+    }
+  }
+
+  /// Copies the files that exist only on this node.
+  /// - Returns: Whether none is left.
+  private func handOverFiles() async -> Bool {
+    await copies?.handOver(except: checkpoints.tasksBeingCopied) ?? true
+  }
+
+  // MARK: The agent's end
+
+  /// Returns when the agent should exit: after SIGTERM, or when a notice ends it.
+  ///
+  /// An interrupted agent stays until it has handed everything over, and then ends its supervisor.
+  @concurrent func awaitEnd(of running: LockedDictionary<AttemptID, AttemptMetadata>) async {
+    await withTaskGroup(of: Void.self) { group in
+      group.addTask { await waitForTermination() }
+      group.addTask {
+        await withTaskCancellationHandler {
+          await self.ending.value
+        } onCancel: {
+          self.ending.give(())
+        }
+      }
+      await group.next()
+      group.cancelAll()
+    }
+    guard !Task.isCancelled else { return }
+    supervision.leave()
+    noteTermination()
+    // Google Cloud shuts a machine down at the moment of its notice.
+    if state.withLock({ $0.notice == nil }) { await poll() }
+    guard var notice = state.withLock({ $0.notice }) else {
+      return await supervision.stayForShutdown(of: running)
+    }
+    notice.endsAgent = true
+    note(notice)
+    let isComplete = await awaitHandOver()
+    log.log(level: isComplete ? .notice : .warning, isComplete ? "node handed over" : "hand-over incomplete")
+    await supervision.endSupervisor()
+    unlink(file)
+  }
+
+  /// Waits until all files have a second copy and the master has all results, or until the deadline.
+  private func awaitHandOver() async -> Bool {
+    func isComplete() -> Bool { state.withLock { $0.isHandedOver } && supervision.areResultsStored }
+    while state.withLock({ $0.notice?.timeLeft ?? .zero }) > Self.exitTime {
+      let wasComplete = isComplete()
+      do { try await Task.sleep(for: Self.reportWait) } catch { break }
+      if wasComplete, isComplete() { return true }
+    }
+    return false
+  }
+}

@@ -1,0 +1,65 @@
+import ReeveCore
+import ReeveModel
+
+/// Checks that an interrupted attempt costs its task nothing, and that it is over before the next one begins.
+struct InterruptionCheck: Checker {
+  static let invariant =
+    "an interruption uses no retry, counts as no loss, and doesn't overlap the next attempt"
+  private var running: [AttemptID: Int] = [:]
+  /// The node of each attempt whose start is in the journal.
+  private var nodes: [AttemptID: NodeNumber] = [:]
+  /// The names of the nodes whose interruption is in the journal.
+  private var interrupted: Set<String> = []
+  private var declaredLost: Set<String> = []
+  /// The tasks that were requeued after an interruption.
+  private var requeued: Set<TaskNumber> = []
+
+  mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
+    switch event {
+    case .spawned(let agent, let spawn, _, _, _): running[spawn.attempt] = agent
+    case .exited(_, let end): running[end.attempt] = nil
+    case .nodeDied(let agent, _): running = running.filter { $0.value != agent }
+    case .declaredLost(let node, _, _, _): declaredLost.insert(ledger.nodeNames[node] ?? "")
+    case .durable(let entry): return see(entry, ledger)
+    case .decided(let master, _): return requeued.sorted().compactMap { costs(of: $0, in: master.state) }
+    default: break
+    }
+    return []
+  }
+
+  private mutating func see(_ entry: JournalEntry, _ ledger: ReferenceLedger) -> [String] {
+    switch entry {
+    case .started(let starts): for start in starts { nodes[start.attempt] = start.node }
+    case .poolChanged(.machineSet(let machine)):
+      if machine.isInterrupted { interrupted.insert(machine.node) } else { interrupted.remove(machine.node) }
+    case .lost(let attempts):
+      return attempts.filter {
+        interrupted.contains(nodes[$0.attempt].flatMap { ledger.nodeNames[$0] } ?? "")
+      }
+      .map { "\($0.attempt) counts as lost, although its node was interrupted" }
+    case .ended(let ends):
+      requeued.subtract(ends.map(\.task))
+      return ends.filter { $0.reason == .interrupted }.map {
+        "task \($0.task) ends with its interrupted attempt"
+      }
+    case .retried(let all):
+      let ends = all.filter { $0.reason == .interrupted }
+      requeued.formUnion(ends.map(\.task))
+      return ends.compactMap { end in
+        guard let agent = running[end.attempt], !declaredLost.contains("n\(agent)") else { return nil }
+        return "task \(end.task) is requeued while \(end.attempt) runs on node \(agent)"
+      }
+    default: break
+    }
+    return []
+  }
+
+  /// Only the other attempts of a task can have used retries or counted as losses.
+  private func costs(of task: TaskNumber, in state: ClusterState) -> String? {
+    guard let retryState = state.retryStates[task] else { return nil }
+    let others = Int(retryState.attempts) - retryState.past.count { $0.reason == .interrupted }
+    guard Int(retryState.retries) + Int(retryState.losses) > others else { return nil }
+    return
+      "task \(task) has \(retryState.retries) retries and \(retryState.losses) losses after \(others) other attempts"
+  }
+}
