@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "call.h"
 #include "driver.h"
 #include "engine.h"
 #include "entrypoint.h"
@@ -69,6 +70,7 @@ static int perform(const struct driver *driver, const char *command, int count, 
 static int dispatch(int count, char **arguments) {
   if (count == 1 && strcmp(arguments[0], ENTRYPOINT_OPTION) == 0) return entrypoint_main();
   if (count == 1 && strcmp(arguments[0], LAUNCHER_INSIDE_OPTION) == 0) return launcher_inside();
+  if (count > 3 && strcmp(arguments[0], CALL_OPTION) == 0) return call_main(arguments + 1);
   if (count == 1 && strcmp(arguments[0], "--list") == 0) return list_drivers();
   if (count == 1 && (strcmp(arguments[0], "--help") == 0 || strcmp(arguments[0], "-h") == 0)) {
     usage(stdout);

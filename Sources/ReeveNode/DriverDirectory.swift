@@ -1,4 +1,5 @@
 import Glibc
+import ReeveProcess
 
 /// The files that a node keeps for its drivers, in `drivers` in the node's directory.
 ///
@@ -52,7 +53,7 @@ package struct DriverDirectory: Sendable {
     defer { close(file) }
     var bytes = [UInt8](repeating: 0, count: Self.reportMax)
     let count = max(0, read(file, &bytes, bytes.count))
-    return HealthProbe.lastLine(of: Array(bytes[..<count]))
+    return ProgramResult.lastLine(of: Array(bytes[..<count]))
   }
 
   package func removeAttemptFile(_ name: String) { unlink("\(path)/attempts/\(name)") }

@@ -1,4 +1,4 @@
-import Glibc
+import ReeveProcess
 
 /// A user's health check for a node: a shell line. Exit code 0: the node is healthy.
 package struct HealthProbe: Sendable {
@@ -19,7 +19,7 @@ package struct HealthProbe: Sendable {
   package func run() -> String? {
     switch command.run() {
     case .ended(.code(0), output: _): nil
-    case .ended(let exit, let output): Self.lastLine(of: output) ?? Self.words(of: exit)
+    case .ended(let exit, let output): ProgramResult.lastLine(of: output) ?? Self.words(of: exit)
     case .late: "the health check timed out after \(timeout.inWords)"
     case .stuck(let group): "can't stop the previous health check (process \(group))"
     case .notStarted(let error): "can't start the health check: \(error)"
@@ -28,17 +28,6 @@ package struct HealthProbe: Sendable {
 
   /// Kills the running check. Later checks are killed right after their start.
   package func close() { command.close() }
-
-  /// Returns the last line with visible text, without control characters.
-  static func lastLine(of output: [UInt8]) -> String? {
-    let lines = String(decoding: output, as: UTF8.self).split(whereSeparator: \.isNewline)
-    for line in lines.reversed() {
-      let shown = line.unicodeScalars.filter { $0.value >= 0x20 && $0.value != 0x7f }
-      let text = String(String.UnicodeScalarView(shown)).drop { $0 == " " }
-      if !text.isEmpty { return String(text) }
-    }
-    return nil
-  }
 
   private static func words(of exit: ProcessEnd.Exit) -> String {
     switch exit {

@@ -5,6 +5,8 @@ import ReeveNode
 /// Prepares calls to drivers, with the account and the variables that each gets.
 struct DriverCaller: Sendable {
   let programs: [DriverProgram]
+  /// The path of `reeve-driver`.
+  let builtIn: String
   let files: DriverDirectory
   let accounts: TaskAccounts
   /// The time limit of all commands except `fetch` and `run`.
@@ -21,6 +23,7 @@ struct DriverCaller: Sendable {
 
   init(
     _ programs: [DriverProgram],
+    builtIn: String,
     files: DriverDirectory,
     accounts: TaskAccounts,
     timeout: TimeSpan,
@@ -28,6 +31,7 @@ struct DriverCaller: Sendable {
     incarnation: UInt64
   ) {
     (self.programs, self.files, self.accounts, self.timeout) = (programs, files, accounts, timeout)
+    self.builtIn = builtIn
     suffix = String(UInt32(truncatingIfNeeded: incarnation), radix: 16)
     // Labels of Kubernetes have at most 63 characters.
     self.node = "\(node.prefix(50))-\(suffix)"
@@ -56,8 +60,9 @@ struct DriverCaller: Sendable {
   ) throws(FileError) -> DriverCall {
     DriverCall(
       program.command + arguments,
+      below: builtIn,
       environment: try environment(of: program, for: account, pull: pull),
-      as: program.usesEngine ? nil : account,
+      asTaskUser: account != nil && !program.usesEngine,
       patience
     )
   }

@@ -7,7 +7,7 @@ package struct DriverOptions: Sendable {
   /// The drivers of `--driver`.
   private var named: [DriverProgram]
   /// The path of `reeve-driver`.
-  private var builtIn: String
+  var builtIn: String
   /// A fetch fails after this time without output.
   var fetchTimeout: TimeSpan
   var imageLifetime: TimeSpan

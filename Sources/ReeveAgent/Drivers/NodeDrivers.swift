@@ -31,6 +31,7 @@ struct NodeDrivers: Sendable {
   ) throws {
     caller = DriverCaller(
       options.drivers.discover(),
+      builtIn: options.drivers.builtIn,
       files: try DriverDirectory(in: options.data),
       accounts: accounts,
       timeout: options.health.timeout,

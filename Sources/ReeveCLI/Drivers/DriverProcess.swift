@@ -30,73 +30,64 @@ final class DriverProcess {
     }
   }
 
-  private let pid: Int32
-  /// The start of the paths of the three standard streams.
-  private let files: String
+  private let process: RunningProgram
   private let limit: TimeSpan
   private let started = ContinuousClock.now
-  /// `nil`: the process hasn't been reaped.
-  private var status: Int32?
+  /// The file `REEVE_DRIVER_ERROR`. `nil`: the call has none.
+  private let report: String?
 
-  init(_ words: [String], variables: [String: String], input: String, files: String, limit: TimeSpan) throws {
-    (self.files, self.limit) = (files, limit)
-    try Data(input.utf8).write(to: URL(filePath: "\(files).in"))
-    let writing = O_WRONLY | O_CREAT | O_APPEND
-    pid = try ProcessSpawn.start(
-      words,
-      variables: variables,
-      files: [
-        0: .path("\(files).in", O_RDONLY), 1: .path("\(files).out", writing),
-        2: .path("\(files).err", writing),
-      ],
-      hasOwnGroup: true
+  init(_ words: [String], variables: [String: String], input: String, limit: TimeSpan) throws {
+    (self.limit, report) = (limit, variables["REEVE_DRIVER_ERROR"])
+    process = try RunningProgram(
+      HelperProgram(
+        words,
+        variables: variables,
+        inheritsVariables: true,
+        input: Array(input.utf8),
+        timeLimit: .total(.milliseconds(limit.milliseconds)),
+        outputLimit: .tail(bytes: 1 << 20)
+      )
     )
   }
 
   /// Sends a signal to the process group, as the supervisor does.
-  func send(_ signal: Int32) { if status == nil { kill(-pid, signal) } }
+  func send(_ signal: Int32) { process.send(signal) }
 
   /// Waits until the running process has printed `text`.
   func wait(forOutput text: String) throws(BrokenRule) {
-    try wait(for: "the output \(text.debugDescription)") { read("out").contains(text) || hasEnded() }
-    guard status != nil, !read("out").contains(text) else { return }
+    let isPrinted = { [process] in String(decoding: process.output, as: UTF8.self).contains(text) }
+    let result = process.wait(until: isPrinted)
+    guard !isPrinted() else { return }
+    guard result?.ending != .timedOut else { throw lateness("the output \(text.debugDescription)") }
     try finish().expect(output: text)
   }
 
   func finish() throws(BrokenRule) -> CallResult {
-    defer { stop() }
-    try wait(for: "the end of the driver", until: hasEnded)
-    return CallResult(status: status ?? 0, output: read("out"), errors: read("err"))
+    let result = process.finish()
+    let status: Int32
+    switch result.ending {
+    case .exited(let code): status = code
+    case .signalled(let signal): status = -signal
+    case .timedOut, .stopped, .printedTooMuch, .notStarted: throw lateness("the end of the driver")
+    }
+    let reported = report.flatMap(FileManager.default.contents) ?? Data()
+    return CallResult(
+      status: status,
+      output: String(decoding: result.output, as: UTF8.self),
+      errors: String(decoding: result.errors + reported, as: UTF8.self)
+    )
   }
 
   /// Kills the process group, if the process still runs.
-  func stop() {
-    send(SIGKILL)
-    if status == nil { waitpid(pid, nil, 0) }
-    status = status ?? -SIGKILL
-  }
+  func stop() { _ = process.finish { true } }
 
   /// - Throws: `BrokenRule` if the time limit of this call passes first.
   func wait(for event: String, until condition: () -> Bool) throws(BrokenRule) {
     while !condition() {
-      guard started.duration(to: .now) < .milliseconds(limit.milliseconds) else {
-        throw BrokenRule("waited \(limit) for \(event)")
-      }
+      guard started.duration(to: .now) < .milliseconds(limit.milliseconds) else { throw lateness(event) }
       usleep(2_000)
     }
   }
 
-  private func hasEnded() -> Bool {
-    var raw: Int32 = 0
-    if status == nil, waitpid(pid, &raw, WNOHANG) == pid {
-      status = raw & 0x7f == 0 ? (raw >> 8) & 0xff : -(raw & 0x7f)
-      // The supervisor, too, kills the rest of the group when its leader has ended.
-      kill(-pid, SIGKILL)
-    }
-    return status != nil
-  }
-
-  private func read(_ suffix: String) -> String {
-    String(decoding: FileManager.default.contents(atPath: "\(files).\(suffix)") ?? Data(), as: UTF8.self)
-  }
+  private func lateness(_ event: String) -> BrokenRule { BrokenRule("waited \(limit) for \(event)") }
 }

@@ -48,8 +48,11 @@ final class DriverUnderTest {
   func removeFiles() {
     // Images can have directories without the right to write.
     let script = "chmod -R u+rwX \"$0\"; rm -rf \"$0\""
-    guard let pid = try? ProcessSpawn.start(["/bin/sh", "-c", script, root]) else { return }
-    waitpid(pid, nil, 0)
+    _ = HelperProgram(
+      ["/bin/sh", "-c", script, root],
+      inheritsVariables: true,
+      timeLimit: .total(.seconds(600))
+    ).run()
   }
 
   /// Calls a verb other than `run`, and waits for its end.
@@ -108,12 +111,6 @@ final class DriverUnderTest {
     for (name, value) in common.merging(variables, uniquingKeysWith: { $1 }) {
       all["REEVE_DRIVER_\(name)"] = value
     }
-    return try DriverProcess(
-      command + arguments,
-      variables: all,
-      input: input,
-      files: "\(root)/call-\(calls)",
-      limit: limit
-    )
+    return try DriverProcess(command + arguments, variables: all, input: input, limit: limit)
   }
 }

@@ -1,6 +1,8 @@
+import Glibc
 import ReeveJobFile
 import ReeveModel
 import ReeveOutput
+import ReeveProcess
 
 /// The output of a provider's script that has succeeded. Unknown fields are ignored.
 struct ScriptAnswer {
@@ -8,31 +10,36 @@ struct ScriptAnswer {
   /// A JSON object. `nil`: the script has printed nothing.
   private let document: Document?
 
+  /// Enough for a list of 50,000 machines.
+  static let bytesMax = 8 << 20
   /// Longer messages would hide the other pools in `reeve pools`.
   private static let messageLength = 300
 
   /// - Throws: The error that the script has reported, or the way in which it has failed.
-  init(_ end: ScriptRun.ScriptEnd, verb: String, timeout: Duration) throws(ProviderFailure) {
+  init(_ result: ProgramResult, verb: String, timeout: Duration) throws(ProviderFailure) {
     self.verb = verb
-    switch end {
-    case .notStarted(let reason): throw ProviderFailure(.failed, "can't start the script: \(reason)")
+    let status: Int32
+    let lastLine = Self.lastLine(of: result.errors)
+    switch result.ending {
+    case .notStarted(let errno):
+      throw ProviderFailure(.failed, "can't start the script: \(String(cString: strerror(errno)))")
     case .printedTooMuch:
-      let size = Amounts.size(Int64(ScriptRun.outputBytesMax))
+      let size = Amounts.size(Int64(Self.bytesMax))
       throw ProviderFailure(.failed, "`\(verb)` printed more than \(size), and was killed")
-    case .timedOut(let errors):
-      let time = "\(timeout.components.seconds)s"
-      throw ProviderFailure(.failed, "`\(verb)` was killed after \(time)\(Self.lastLine(of: errors))")
-    case .exited(let status, let output, let errors):
-      let parsed = try? JSONParser.parse(output)
-      document = parsed?.kind(0) == .object ? parsed : nil
-      if let failure = reportedFailure { throw failure }
-      guard status == 0 else {
-        throw ProviderFailure(.failed, "`\(verb)` exited with code \(status)\(Self.lastLine(of: errors))")
-      }
-      guard document != nil || output.allSatisfy({ $0 <= 0x20 }) else {
-        let start = String(decoding: output.prefix(256), as: UTF8.self)
-        throw invalid("\(start.quoted) instead of a JSON object")
-      }
+    case .timedOut, .stopped:
+      throw ProviderFailure(.failed, "`\(verb)` was killed after \(timeout.components.seconds)s\(lastLine)")
+    case .exited(let code): status = code
+    case .signalled(let signal): status = 128 + signal
+    }
+    let parsed = try? JSONParser.parse(result.output)
+    document = parsed?.kind(0) == .object ? parsed : nil
+    if let failure = reportedFailure { throw failure }
+    guard status == 0 else {
+      throw ProviderFailure(.failed, "`\(verb)` exited with code \(status)\(lastLine)")
+    }
+    guard document != nil || result.output.allSatisfy({ $0 <= 0x20 }) else {
+      let start = String(decoding: result.output.prefix(256), as: UTF8.self)
+      throw invalid("\(start.quoted) instead of a JSON object")
     }
   }
 

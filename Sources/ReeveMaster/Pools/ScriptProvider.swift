@@ -4,7 +4,7 @@ import Glibc
 import ReeveJobFile
 package import ReeveModel
 import ReeveOutput
-import ReeveRuntime
+import ReeveProcess
 
 /// A provider that is a program of the operator. The manual's page `reference/providers.md` has the protocol.
 package struct ScriptProvider: MachineProvider {
@@ -62,16 +62,16 @@ package struct ScriptProvider: MachineProvider {
 
   private func call(_ words: [String], input: String = "") async throws(ProviderFailure) -> ScriptAnswer {
     if let (problem, _) = Self.problem(ofScript: pool.provider) { throw ProviderFailure(.invalid, problem) }
-    let run = ScriptRun(
-      arguments: [pool.provider] + words,
+    var script = HelperProgram(
+      [pool.provider] + words,
       variables: variables,
       input: Array(input.utf8),
-      timeout: timeout
+      timeLimit: .total(timeout),
+      outputLimit: .whole(bytes: ScriptAnswer.bytesMax)
     )
-    let end = Promise<ScriptRun.ScriptEnd>()
-    // A thread of its own, because scripts that hang would use up the shared ones.
-    Thread { end.give(run.run()) }.start()
-    return try ScriptAnswer(await end.value, verb: words[0], timeout: timeout)
+    // They may be the machines.
+    script.keepsBackgroundProcesses = true
+    return try ScriptAnswer(await script.result(), verb: words[0], timeout: timeout)
   }
 
   /// The script needs the master's variables for its credentials. Those of Reeve can contain the master's own.

@@ -1,0 +1,96 @@
+#define _GNU_SOURCE
+#include "call.h"
+
+#include <errno.h>
+#include <grp.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "failure.h"
+#include "settings.h"
+#include "tools.h"
+
+#define GRACE_SECONDS 1
+
+static noreturn void become_program(char **words, bool is_for_user) {
+  setpgid(0, 0);
+  if (is_for_user) {
+    struct task_user user = setting_user();
+    if (setgroups(user.group_count, user.groups) != 0 || setgid(user.gid) != 0 || setuid(user.uid) != 0) {
+      fail(REASON_DRIVER, "cannot act as user %u: %s; run the agent as root", user.uid, strerror(errno));
+    }
+  }
+  sigset_t none;
+  sigemptyset(&none);
+  sigprocmask(SIG_SETMASK, &none, NULL);
+  // Unlike `execv`, this also runs a script without a first line `#!`.
+  if (chdir("/") == 0) execvp(words[0], words);
+  fail(REASON_DRIVER, "cannot start %s: %s", words[0], strerror(errno));
+}
+
+/// Reaps the children that have ended. Returns whether the program was among them.
+static bool reap(pid_t program, int *status) {
+  for (pid_t pid; (pid = waitpid(-1, status, WNOHANG)) > 0;) {
+    if (pid == program) return true;
+  }
+  return false;
+}
+
+/// Returns the wait status of the program. `signals` are blocked.
+static int await_program(pid_t program, const sigset_t *signals) {
+  int status;
+  for (bool is_stopping = false; !reap(program, &status);) {
+    int number = sigwaitinfo(signals, NULL);
+    if (number == SIGALRM) {
+      kill(-program, SIGKILL);
+      kill(program, SIGKILL);
+    } else if (number == SIGTERM && !is_stopping) {
+      is_stopping = true;
+      kill(-program, SIGTERM);
+      alarm(GRACE_SECONDS);
+    }
+  }
+  return status;
+}
+
+/// Kills and reaps the children. Returns whether there was one.
+///
+/// It tries all processes, because not every kernel lists the children in /proc.
+static bool kill_children(void) {
+  struct words names = directory_names("/proc");
+  bool has_reaped = false;
+  for (size_t i = 0; i < names.count; i++) {
+    pid_t pid = atoi(names.items[i]), found = pid > 0 ? waitpid(pid, NULL, WNOHANG) : -1;
+    // A child can be out of reach, for example after `sudo`.
+    if (found == 0 && kill(pid, SIGKILL) == 0) found = waitpid(pid, NULL, 0);
+    has_reaped |= found > 0;
+  }
+  return has_reaped;
+}
+
+/// The children of each killed process become children of this one.
+static void kill_descendants(void) {
+  while (waitpid(-1, NULL, WNOHANG) >= 0 && kill_children()) continue;
+}
+
+int call_main(char **arguments) {
+  sigset_t all;
+  sigfillset(&all);
+  sigprocmask(SIG_SETMASK, &all, NULL);
+  prctl(PR_SET_CHILD_SUBREAPER, 1);
+  // The kernel sends this signal when the calling thread of the agent ends. That thread waits for this process.
+  prctl(PR_SET_PDEATHSIG, SIGTERM);
+  if (getppid() != atoi(arguments[0])) fail(REASON_DRIVER, "the agent has ended");
+  pid_t program = fork();
+  if (program < 0) fail(REASON_DRIVER, "cannot start %s: %s", arguments[2], strerror(errno));
+  if (program == 0) become_program(arguments + 2, strcmp(arguments[1], "user") == 0);
+  setpgid(program, program);
+  int status = await_program(program, &all);
+  kill_descendants();
+  if (WIFSIGNALED(status)) end_by_signal(WTERMSIG(status));
+  return WEXITSTATUS(status);
+}
