@@ -52,6 +52,7 @@ extension ProcessExecutor {
       queue.async { [self] in post([.ended(end(of: process, tag, verdict))]) }
       return nil
     }
+    post([.driver(.cleanUpBegan(attempt))])
     // A container may still write to the sandbox until its driver has removed it.
     Thread.detachNewThread { [self] in
       let problem = drivers.attempts.clean(attempt)

@@ -34,7 +34,7 @@ extension RandomValues {
     )
     report.data = nodeData()
     report.attributes = some { _ in [TaskTemplate.Variable(name: "driver", value: "jail")] }
-    report.fetching = some { $0.list { $0.attempt() } }
+    report.awaitingDriver = some { $0.list { $0.attempt() } }
     report.use = some { $0.nodeUse() }
     report.resized = list { ResizedAttempt(attempt: $0.attempt(), resources: $0.resources()) }
     return report

@@ -158,7 +158,7 @@ extension RandomValues {
   }
   mutating func nodeView() -> NodeView {
     var status = nodeStatus()
-    status.fetching = []
+    status.awaitingDriver = []
     return NodeView(status: status, rack: word(), drain: some { $0.drain() })
   }
   mutating func drain() -> Drain { Drain(endsAt: some { WallTime(microseconds: max(1, $0.amount())) }) }

@@ -301,7 +301,7 @@ extension RandomValues {
     status.data = some { $0.dataFigures() } ?? DataFigures()
     status.use = some { $0.nodeUse() }
     status.images = some { $0.list { $0.nodeImage() } }
-    status.fetching = list { $0.attempt() }
+    status.awaitingDriver = list { $0.attempt() }
     return status
   }
 

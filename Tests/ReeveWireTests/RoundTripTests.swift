@@ -8,7 +8,7 @@ import Testing
 struct RoundTripTests {
   /// Fields that clients get in another form: a failed dependency as a message, the image with each attempt,
   /// and fetches as the phase of each task.
-  private static let unsentInViews = [".failedDependency", ".details.end.image", ".status.fetching"]
+  private static let unsentInViews = [".failedDependency", ".details.end.image", ".status.awaitingDriver"]
 
   @Test(arguments: Form.all)
   func `every field of a full value survives`(_ form: Form) throws {

@@ -119,23 +119,3 @@ struct ContainerLaunch {
     return mounts.map { "\($0.source)\t\($0.target)\t\($0.isReadOnly ? "ro" : "rw")" }.joined(separator: "\n")
   }
 }
-
-extension ContainerSpec {
-  /// The innermost of the task's own mounts that contains a path of the container.
-  fileprivate func mount(containing path: String) -> ContainerMount? {
-    mounts.filter { path.pathParts.starts(with: $0.target.pathParts) }
-      .max { $0.target.pathParts.count < $1.target.pathParts.count }
-  }
-
-  /// The path on the node of a directory in the container.
-  func pathOnNode(of path: String) -> String {
-    guard let mount = mount(containing: path) else { return path }
-    return ([mount.source[...]] + path.pathParts.dropFirst(mount.target.pathParts.count)).joined(
-      separator: "/"
-    )
-  }
-}
-
-extension String {
-  fileprivate var pathParts: [Substring] { split(separator: "/").filter { $0 != "." } }
-}

@@ -305,7 +305,7 @@ extension AgentCore {
     guard let session = rack.session, rack.isSynchronized, let due = reportDue, due <= now else { return }
     var report = outbox.takeReport(at: now)
     report.data = files.takeReport(at: now)
-    report.fetching = files.imageStaging.takeReport()
+    report.awaitingDriver = files.takeAwaitingDriver(at: now)
     effects.append(.report(session, report))
     while files.cache.hasNews {
       var more = NodeReport()
@@ -371,6 +371,7 @@ extension AgentCore {
     guard !outbox.has(end.attempt) else { return }
     _ = attempts.end(end.attempt)
     checkpoints.end(end.attempt)
+    files.cleanUps.end(end.attempt)
     if end.reason == .imageMissing || end.reason == .driverFailed, let use = end.detail?.image {
       files.images.distrust(use)
     }

@@ -70,7 +70,7 @@ extension RackCore {
       nodes.note(attributes: attributes, of: node)
       recheckReservations(on: node)
     }
-    if let fetching = report.fetching { nodes.note(fetching: fetching, of: node) }
+    if let awaitingDriver = report.awaitingDriver { nodes.note(awaitingDriver: awaitingDriver, of: node) }
     if let use = report.use { nodes.note(use, of: node) }
     if !report.data.isEmpty { take(report.data, from: node, at: now.boot) }
     for start in report.starts { take(start, from: node, at: now) }

@@ -86,8 +86,9 @@ package struct NodeReport: Hashable, Sendable {
   package var use: NodeUse?
   /// All attributes, after the node has lost or regained a driver. `nil`: unchanged.
   package var attributes: [TaskTemplate.Variable]?
-  /// All launches that wait for their images, sorted. `nil`: unchanged. A session starts with none.
-  package var fetching: [AttemptID]?
+  /// All attempts that wait for their images or for a slow clean-up, sorted. `nil`: unchanged. A session
+  /// starts with none.
+  package var awaitingDriver: [AttemptID]?
 
   package init(
     starts: [TaskStart] = [],
@@ -103,7 +104,7 @@ package struct NodeReport: Hashable, Sendable {
 
   package var isEmpty: Bool {
     starts.isEmpty && ends.isEmpty && refused.isEmpty && data.isEmpty && health == nil
-      && use == nil && resized.isEmpty && attributes == nil && fetching == nil
+      && use == nil && resized.isEmpty && attributes == nil && awaitingDriver == nil
   }
 
   /// Sets the node of all attempts, so that an agent can't speak for another node.

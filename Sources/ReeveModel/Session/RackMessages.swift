@@ -225,8 +225,8 @@ package struct NodeStatus: Hashable, Sendable {
   package var images: [NodeImage]?
   /// The last reported usage. `nil`: never measured.
   package var use: NodeUse?
-  /// Attempts that wait on the node for their images, sorted.
-  package var fetching: [AttemptID] = []
+  /// Attempts that wait on the node for their images or for a slow clean-up, sorted.
+  package var awaitingDriver: [AttemptID] = []
   /// The last reported health.
   package var health: NodeHealth
   /// Why the node is lost, or why the rack avoids it after failures. Empty: neither.

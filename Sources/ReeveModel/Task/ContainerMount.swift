@@ -41,6 +41,14 @@ package struct ContainerMount: Hashable, Sendable {
   fileprivate func validate(field: String) throws(Refusal) {
     try Self.validate(source, as: "source", field: field)
     try Self.validate(target, as: "target", field: field)
+    if targetParts.first == "proc" || targetParts == ["dev"] {
+      throw Refusal(
+        .invalid,
+        field: field,
+        "invalid mount target \(target.quoted): each container has its own /\(targetParts[0])",
+        hint: "use another target, such as /mnt"
+      )
+    }
     guard targetParts.isEmpty || targetParts.contains("..") else { return }
     throw Refusal(
       .invalid,
@@ -50,7 +58,7 @@ package struct ContainerMount: Hashable, Sendable {
     )
   }
 
-  fileprivate var targetParts: [Substring] { target.split(separator: "/").filter { $0 != "." } }
+  fileprivate var targetParts: [Substring] { target.pathParts }
 
   private static func validate(_ path: String, as part: String, field: String) throws(Refusal) {
     if !path.hasPrefix("/") {
@@ -100,4 +108,23 @@ extension [ContainerMount] {
   package func overridden(by later: [ContainerMount]) -> [ContainerMount] {
     filter { mount in !later.contains { $0.targetParts == mount.targetParts } } + later
   }
+}
+
+extension ContainerSpec {
+  /// The innermost of the task's own mounts that contains a path of the container.
+  package func mount(containing path: String) -> ContainerMount? {
+    mounts.filter { path.pathParts.starts(with: $0.target.pathParts) }
+      .max { $0.target.pathParts.count < $1.target.pathParts.count }
+  }
+
+  /// The path on the node of a directory in the container.
+  package func pathOnNode(of path: String) -> String {
+    guard let mount = mount(containing: path) else { return path }
+    return ([mount.source[...]] + path.pathParts.dropFirst(mount.target.pathParts.count)).joined(separator: "/")
+  }
+}
+
+extension String {
+  /// The names in a path, without `.`.
+  package var pathParts: [Substring] { split(separator: "/").filter { $0 != "." } }
 }

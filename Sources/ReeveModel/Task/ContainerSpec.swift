@@ -95,6 +95,12 @@ extension TaskTemplate {
 }
 
 extension ContainerSpec {
+  /// The kinds of images that a driver can take at most. Drivers that aren't listed may take all.
+  private static let kindsOfBuiltInDrivers: [String: [ImageKind]] = [
+    "docker": [.registry], "podman": [.registry], "kubernetes": [.registry],
+    "bubblewrap": [.registry, .directory], "charliecloud": [.registry, .directory],
+  ]
+
   /// Rejects containers that are invalid on any cluster. Errors name fields below `path` (`tasks[4]`).
   package func validate(at path: String) throws(Refusal) {
     if image.isEmpty, driver == nil {
@@ -109,6 +115,14 @@ extension ContainerSpec {
     }
     if !image.isEmpty { try Self.validate(image: image, field: "\(path).image") }
     if let driver { try Self.validate(driver: driver, field: "\(path).driver") }
+    if let driver, let kinds = Self.kindsOfBuiltInDrivers[driver], !kinds.contains(ImageKind(of: image)) {
+      throw Refusal(
+        .invalid,
+        field: "\(path).image",
+        "the driver \(driver.quoted) can't use \(ImageKind(of: image).words), such as \(image.quoted)",
+        hint: "use an image such as python:3.13, or leave out the driver"
+      )
+    }
     if image.isEmpty, pull != .missing {
       throw Refusal(
         .invalid,

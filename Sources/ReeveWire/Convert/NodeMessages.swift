@@ -11,7 +11,7 @@ extension Reeve_V1_NodeReport {
     if let found = report.use { use = Reeve_V1_NodeUse(found) }
     resized = report.resized.map { Reeve_V1_ResizedAttempt($0) }
     if let all = report.attributes { attributes.attributes = all.map { Reeve_V1_Variable($0) } }
-    if let all = report.fetching { fetching.attempts = all.map(\.rawValue) }
+    if let all = report.awaitingDriver { awaitingDriver.attempts = all.map(\.rawValue) }
   }
 }
 
@@ -57,7 +57,7 @@ extension NodeReport {
     if wire.hasUse { use = NodeUse(wire: wire.use) }
     resized = try parts("resized", wire.resized, ResizedAttempt.init(wire:))
     if wire.hasAttributes { attributes = try NodeRegistration.attributes(wire.attributes.attributes) }
-    if wire.hasFetching { fetching = wire.fetching.attempts.map { AttemptID($0) } }
+    if wire.hasAwaitingDriver { awaitingDriver = wire.awaitingDriver.attempts.map { AttemptID($0) } }
   }
 }
 

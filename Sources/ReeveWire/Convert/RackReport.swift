@@ -119,7 +119,7 @@ extension Reeve_V1_NodeState {
     if let found = status.use { use = Reeve_V1_NodeUse(found) }
     (problem, interruption) = status.health.wire
     doubt = status.doubt
-    fetching = status.fetching.map(\.rawValue)
+    awaitingDriver = status.awaitingDriver.map(\.rawValue)
     units = status.units.map { Reeve_V1_Units($0) }
     unitsFree = status.unitsFree.map { Reeve_V1_Units($0) }
   }
@@ -141,7 +141,7 @@ extension NodeStatus {
       units: try parts("units", wire.units, CustomResourceAmount.init(wire:)),
       unitsFree: try parts("units_free", wire.unitsFree, CustomResourceAmount.init(wire:))
     )
-    fetching = wire.fetching.map { AttemptID($0) }
+    awaitingDriver = wire.awaitingDriver.map { AttemptID($0) }
     if wire.hasData { data = try DataFigures("data", wire: wire.data) }
     if wire.hasImages { images = try [NodeImage]("images", wire: wire.images) }
     if wire.hasUse { use = NodeUse(wire: wire.use) }

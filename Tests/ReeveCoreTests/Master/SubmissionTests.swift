@@ -109,6 +109,27 @@ private func cores(_ n: Int64) -> Resources { Resources(cpuMillis: n * 1_000) }
     #expect(master.state(1) == .cancelled)
   }
 
+  @Test(arguments: [
+    (FailureReason.none, 1, TaskState.succeeded), (.exitCode, 0, .failed), (.exitCode, 1, .cancelled),
+    (.preempted, 0, .cancelled),
+  ])
+  mutating func `a container that has finished before a cancel reached it keeps its result`(
+    reason: FailureReason,
+    retries: UInt16,
+    expected: TaskState
+  ) {
+    var spec = JobSpec.of(1)
+    spec.templates[0].retry.limit = retries
+    _ = submit(spec)
+    master.offer(cores(4))
+    #expect(cancel("t0") == 1)
+    var end = master.end(1)
+    (end.reason, end.status, end.detail) = (reason, reason == .none ? 0 : 3, TaskEnd.Detail())
+    end.detail?.image = ImageUse(driver: "docker")
+    master.report { [end] in $0.ends = [end] }
+    #expect(master.state(1) == expected)
+  }
+
   @Test mutating func `a result that was journaled before the cancel counts`() {
     _ = submit(.of(1))
     master.offer(cores(4))

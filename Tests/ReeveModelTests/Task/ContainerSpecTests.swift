@@ -27,6 +27,7 @@ import Testing
     ("", "invalid mount"), (":/mnt", "invalid mount"), ("/a:", "invalid mount"), ("/a:/b:z", "invalid mount"),
     ("a", "source \"a\" isn't an absolute"), ("/a:b", "target \"b\" isn't an absolute"), ("/", "below '/'"),
     ("/a:/b/../..", "without '..'"), ("/a\tb", "control characters"), ("~/a", "isn't an absolute"),
+    ("/a:/proc", "its own /proc"), ("/a:/proc/sys", "its own /proc"), ("/a:/dev/", "its own /dev"),
   ])
   func `an invalid mount is rejected`(text: String, words: String) {
     let refusal = #expect(throws: Refusal.self) { try ContainerMount(parsing: text, field: "f") }
@@ -41,6 +42,8 @@ import Testing
     (ContainerSpec(image: "tools.sif"), "image", "isn't an absolute path"),
     (ContainerSpec(image: "python:%{value}"), "image", "placeholder"),
     (ContainerSpec(image: String(repeating: "a", count: 1_025)), "image", "1025 bytes"),
+    (ContainerSpec(image: "/srv/debian", driver: "docker"), "image", "can't use directories as images"),
+    (ContainerSpec(image: "/a.sif", driver: "bubblewrap"), "image", "can't use SIF images"),
     (ContainerSpec(driver: "../sh"), "driver", "invalid driver"),
     (ContainerSpec(driver: "a,b"), "driver", "invalid driver"),
     (ContainerSpec(driver: "d", pull: .never), "pull", "but no image"),

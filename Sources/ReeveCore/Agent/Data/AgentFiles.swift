@@ -8,6 +8,7 @@ struct AgentFiles: Sendable {
   var findingObjects: [AttemptID: AgentEffect.Spawn] = [:]
   var images: ImageCache
   var imageStaging = ImageStaging()
+  var cleanUps = CleanUpTable()
   /// The figures last reported to the rack scheduler, and when.
   private var reportedFigures = DataFigures()
   private var figuresReportedAt = Instant(microseconds: 0)
@@ -19,6 +20,7 @@ struct AgentFiles: Sendable {
     cache.beginSession()
     images.beginSession()
     imageStaging.beginSession()
+    cleanUps.beginSession()
     staging.askAgain(at: now)
     reportedFigures = DataFigures()
   }
@@ -30,7 +32,13 @@ struct AgentFiles: Sendable {
     }
     let asked = staging.nextQuestion
     let figures = cache.figures == reportedFigures ? nil : figuresReportedAt + figuresInterval
-    return [asked, figures].compactMap(\.self).min()
+    return [asked, figures, cleanUps.reportDue].compactMap(\.self).min()
+  }
+
+  /// The attempts that wait for their drivers, sorted. `nil`: they haven't changed.
+  mutating func takeAwaitingDriver(at now: Instant) -> [AttemptID]? {
+    let changes = (imageStaging.takeChange(), cleanUps.takeChange(at: now))
+    return changes.0 || changes.1 ? (imageStaging.attempts + cleanUps.slow).sorted() : nil
   }
 
   mutating func takeReport(at now: Instant) -> NodeData {

@@ -17,6 +17,7 @@ extension AgentCore {
     case .removalFailed(let key):
       files.images.delayRemoval(of: key, at: now.boot)
       endRemoval(key)
+    case .cleanUpBegan(let attempt): files.cleanUps.begin(attempt, at: now.boot)
     }
     storeImages()
     startWaiting(at: now)

@@ -1,6 +1,6 @@
 package import ReeveModel
 
-/// The result of a call to a driver.
+/// The start or the result of a call to a driver.
 package enum DriverEvent: Sendable {
   /// `nil`: the check has failed.
   case checked(String, DriverAbilities?)
@@ -10,6 +10,8 @@ package enum DriverEvent: Sendable {
   /// The image is gone, or its driver can't remove images.
   case removed(ImageKey)
   case removalFailed(ImageKey)
+  /// The processes of an attempt have ended. Its result follows when its driver has cleaned up.
+  case cleanUpBegan(AttemptID)
 }
 
 /// A call to a driver. Only one fetch or removal runs for each image at a time, and each gets one event.

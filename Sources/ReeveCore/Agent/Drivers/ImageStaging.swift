@@ -86,10 +86,9 @@ struct ImageStaging: Sendable {
   /// Notes that the rack knows of no waiting launches.
   mutating func beginSession() { isUnreported = !waiting.isEmpty }
 
-  /// The waiting attempts, if they have changed.
-  mutating func takeReport() -> [AttemptID]? {
-    guard isUnreported else { return nil }
-    isUnreported = false
-    return attempts
+  /// Whether `attempts` has changed since the last call.
+  mutating func takeChange() -> Bool {
+    defer { isUnreported = false }
+    return isUnreported
   }
 }

@@ -12,6 +12,8 @@ struct RackSession: Sendable {
   var isSynchronized = false
   var address = ""
   var nodes: [NodeNumber: NodeStatus] = [:]
+  /// An index of `NodeStatus.awaitingDriver`.
+  var awaitingDriver: [AttemptID: NodeNumber] = [:]
   /// Commands of this turn that haven't been sent yet. Only `RackSessions` adds some.
   var commands = RackCommands()
   /// Shapes that the rack was asked about, and the time of the last new question.

@@ -34,12 +34,7 @@ extension MasterCore {
       let view = self.view(of: task, in: job, details: true)
       return Explanation(task: view, code: .ended, sentence: "The task has ended.")
     case .running where view.awaitsNode: return awaitsNode(view)
-    case .running:
-      return Explanation(
-        task: view,
-        code: .running,
-        sentence: "The task is running on node \(view.node.quoted)."
-      )
+    case .running: return running(view)
     case .assigned where view.awaitsNode: return awaitsNode(view)
     case .assigned: return atRack(view)
     case .blocked, .queued: break
@@ -77,6 +72,16 @@ extension MasterCore {
       sentence: "Waiting for the begin time: the task starts in \(Quantity.text(.seconds(seconds))) at the "
         + "earliest."
     )
+  }
+
+  private func running(_ view: TaskView) -> Explanation {
+    let known = cluster.state.active[view.number]
+    let isCleaning = known.flatMap { cluster.racks[$0.rack].awaitingDriver[$0.attempt] } != nil
+    let sentence =
+      isCleaning
+      ? "The command has ended. Its result follows when the driver on node \(view.node.quoted) has cleaned up."
+      : "The task is running on node \(view.node.quoted)."
+    return Explanation(task: view, code: .running, sentence: sentence)
   }
 
   private func awaitsNode(_ view: TaskView) -> Explanation {

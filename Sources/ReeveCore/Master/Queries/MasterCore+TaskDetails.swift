@@ -16,7 +16,10 @@ extension MasterCore {
     details.container = cluster.state.templates[job.template(at: place).index].container
     details.queued = queue.enqueueTimes.time(of: job.task(place))
     details.prioritySource = prioritySource(at: place, of: job)
-    details.cancelledBy = cluster.state.cancellations.user(at: place, of: job.number) ?? ""
+    // A cancel can come too late for a container.
+    if job.states[place] != .succeeded, job.states[place] != .failed {
+      details.cancelledBy = cluster.state.cancellations.user(at: place, of: job.number) ?? ""
+    }
     return details
   }
 

@@ -80,7 +80,7 @@ extension MasterCore {
     let old = cluster.state.registry[node].rack
     let placed = RegisteredNode(number: node, name: cluster.state.registry[node].name, since: nextGeneration)
     commit(.nodePlaced(placed, rack), into: &effects)
-    cluster.racks[old].nodes[node] = nil
+    cluster.racks[old].remove(node)
     cluster.racks.announceDeparture(of: node, from: old)
     cluster.racks.announceArrival(of: placed, on: rack)
     // A node in service is reported, too, because the rack may know an earlier drain of it.

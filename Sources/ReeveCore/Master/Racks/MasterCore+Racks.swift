@@ -260,7 +260,7 @@ extension MasterCore {
         ends.count == 1 || seen.insert(end.task).inserted
       else { continue }
       var end = end
-      if known.ordered != .none { end.override(by: known.ordered) }
+      if known.ordered != .none, !outranksCancel(end, of: known) { end.override(by: known.ordered) }
       if !cluster.state.registry.has(end.node) { end.node = known.node }
       if end.ended == .none { end.ended = now.wall }
       let preemptor = usage.takePreemptor(of: end.attempt)
@@ -364,7 +364,7 @@ extension MasterCore {
     for node in nodes where cluster.state.registry.has(node.number) {
       let known = cluster.state.registry[node.number]
       guard known.rack == rack else {
-        cluster.racks[rack].nodes[node.number] = nil
+        cluster.racks[rack].remove(node.number)
         // The departure that was sent on an older session may not have arrived.
         if node.state != .lost { cluster.racks.announceDeparture(of: node.number, from: rack) }
         if node.state == .up { raiseGeneration(rack, on: node.number, into: &effects) }

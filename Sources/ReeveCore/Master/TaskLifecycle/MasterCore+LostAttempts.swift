@@ -235,7 +235,7 @@ extension MasterCore {
   /// Takes a node out of the registry, and gives up the attempts that were awaited on it.
   mutating func unregister(_ node: NodeNumber, at now: Now, into effects: inout [MasterEffect]) {
     commit(.nodeForgotten(node), into: &effects)
-    cluster.racks[cluster.state.registry[node].rack].nodes[node] = nil
+    cluster.racks[cluster.state.registry[node].rack].remove(node)
     // All racks are notified, because the agent may have tickets for its former racks.
     for rack in cluster.state.registry.rackList { cluster.racks.announceRemoval(of: node, on: rack) }
     loseAwaited(on: [node, NodeNumber(0)], at: now, into: &effects)

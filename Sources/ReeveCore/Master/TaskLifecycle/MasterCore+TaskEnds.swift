@@ -67,9 +67,22 @@ extension MasterCore {
       return end.reason == .nodeLost
         || (cluster.state.retryStates[end.task]?.losses ?? 0) + 1 < settings.lossesMax
     }
+    return allowsRetry(after: end, of: known)
+  }
+
+  private func allowsRetry(after end: TaskEnd, of known: ActiveTask) -> Bool {
     let retries = cluster.state.retryStates[end.task]?.retries ?? 0
     return cluster.state.templates[known.template.index].retry
       .allows(end.reason, status: end.status, after: retries)
+  }
+
+  /// Whether the result of a container stands, although a cancel was journaled first.
+  ///
+  /// That result waits for the driver's clean-up, which can take seconds. It stands if the command has ended
+  /// before the kill command reached it, and no retry would follow.
+  func outranksCancel(_ end: TaskEnd, of known: ActiveTask) -> Bool {
+    guard end.detail?.image != nil else { return false }
+    return end.reason == .none || [.exitCode, .signal].contains(end.reason) && !allowsRetry(after: end, of: known)
   }
 
   private mutating func retry(_ ends: [TaskEnd], at now: Now, into effects: inout [MasterEffect]) {

@@ -43,9 +43,10 @@ extension NodeTable {
     changed(node, .state)
   }
 
-  mutating func note(fetching: [AttemptID], of node: Int) {
-    rows[node].fetching = fetching
-    changed(node, .figures)
+  mutating func note(awaitingDriver: [AttemptID], of node: Int) {
+    rows[node].awaitingDriver = awaitingDriver
+    // Figures can arrive after the start of an attempt, which would then seem to wait for its clean-up.
+    changed(node, .state)
   }
 
   /// Whether the node can get launches. If it gathers resources, only backfilled ones can start.

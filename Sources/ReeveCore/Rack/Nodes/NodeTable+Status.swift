@@ -30,7 +30,7 @@ extension NodeTable {
       unitsFree: row.state == .lost ? [] : claims.unitsFree(on: node)
     )
     status.data = row.data
-    status.fetching = row.state == .lost ? [] : row.fetching
+    status.awaitingDriver = row.state == .lost ? [] : row.awaitingDriver
     status.use = row.state == .lost ? nil : row.use
     return status
   }

@@ -90,8 +90,8 @@ package struct NodeTable: Sendable {
     var data = DataFigures()
     var images = ReportedImages()
     package internal(set) var use: NodeUse?
-    /// Attempts that wait on the node for their images.
-    var fetching: [AttemptID] = []
+    /// Attempts that wait on the node for their images or for a slow clean-up.
+    var awaitingDriver: [AttemptID] = []
 
     /// Whether the node may have forgotten launches that its registration lacks.
     ///
@@ -173,7 +173,7 @@ package struct NodeTable: Sendable {
     rows[node].serial = said.serial
     rows[node].name = said.name
     rows[node].address = said.address
-    rows[node].fetching = []
+    rows[node].awaitingDriver = []
     note(said.health, of: node)
     rooms.resize(node, to: said.total)
     constraints.note(node, name: said.name, attributes: said.attributes)
