@@ -45,6 +45,8 @@ static char *pull(const char *name, const char *known_digest, const char *direct
 
 static const struct image_store store = {.driver = "apptainer", .takes_sif = true, .pull = pull};
 
+static const char *missing(void) { return tool_find("apptainer") == NULL ? "apptainer" : NULL; }
+
 static int check(void) {
   struct tool_result version = tool_run(WORDS("apptainer", "--version"), false);
   if (!version.has_succeeded) fail(REASON_DRIVER, "apptainer --version has failed: %s", version.message);
@@ -108,4 +110,12 @@ static int fetch(const char *image) { return image_fetch(&store, image); }
 static int remove_image(const char *image) { return image_remove(&store, image); }
 
 const struct driver apptainer_driver = {
-    .name = "apptainer", .check = check, .fetch = fetch, .run = run, .clean = clean, .list = list, .remove = remove_image};
+    .name = "apptainer",
+    .missing = missing,
+    .check = check,
+    .fetch = fetch,
+    .run = run,
+    .clean = clean,
+    .list = list,
+    .remove = remove_image,
+};

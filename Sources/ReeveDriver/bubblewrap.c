@@ -11,6 +11,8 @@
 
 static const struct image_store store = {.driver = "bubblewrap", .look_up = skopeo_look_up, .pull = skopeo_pull};
 
+static const char *missing(void) { return tool_find("bwrap") == NULL ? "bwrap" : NULL; }
+
 static int check(void) {
   launcher_try(WORDS("bwrap", "--ro-bind", "/", "/", "true"));
   printf("%s\nimages: %s\n", last_line(tool_run(WORDS("bwrap", "--version"), false).output), skopeo_image_kinds());
@@ -59,4 +61,11 @@ static int fetch(const char *image) { return image_fetch(&store, image); }
 static int remove_image(const char *image) { return image_remove(&store, image); }
 
 const struct driver bubblewrap_driver = {
-    .name = "bubblewrap", .check = check, .fetch = fetch, .run = run, .clean = launcher_clean, .remove = remove_image};
+    .name = "bubblewrap",
+    .missing = missing,
+    .check = check,
+    .fetch = fetch,
+    .run = run,
+    .clean = launcher_clean,
+    .remove = remove_image,
+};

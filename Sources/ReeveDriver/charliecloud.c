@@ -20,6 +20,7 @@
 #include "driver.h"
 #include "failure.h"
 #include "launcher.h"
+#include "mount_failure.h"
 #include "root_layout.h"
 #include "settings.h"
 #include "tools.h"
@@ -53,6 +54,8 @@ static void enter_namespaces(bool has_network) {
 /// ch-run fails without this variable.
 static void name_user(void) { setenv("USER", "user", 0); }
 
+static const char *missing(void) { return tool_find("ch-run") == NULL ? "ch-run" : NULL; }
+
 static int check(void) {
   name_user();
   struct tool_result version = tool_run(WORDS("ch-run", "--version"), false);
@@ -74,27 +77,29 @@ static void make_read_only(const char *path) {
   require(mount(NULL, path, NULL, MS_REMOUNT | MS_BIND | MS_RDONLY | kept, NULL) == 0, "protect", path);
 }
 
+static bool is_bind(const struct layout_step *step) { return step->action == LAYOUT_BIND || step->action == LAYOUT_BIND_READ_ONLY; }
+
 static void perform(const struct layout_step *step, const char *root) {
   char *path = formatted("%s%s", root, step->target);
   struct stat source;
-  bool is_bind = step->action == LAYOUT_BIND || step->action == LAYOUT_BIND_READ_ONLY;
-  bool is_file = is_bind && stat(step->source, &source) == 0 && !S_ISDIR(source.st_mode);
+  bool is_file = is_bind(step) && stat(step->source, &source) == 0 && !S_ISDIR(source.st_mode);
   bool needs_only_parent = is_file || step->action == LAYOUT_LINK;
   char *directory = needs_only_parent ? formatted("%.*s", (int)(strrchr(path, '/') - path), path) : path;
   require(make_directories(directory, 0755), "create", step->target);
   if (is_file && access(path, F_OK) != 0) require(mknod(path, S_IFREG | 0644, 0) == 0, "create", step->target);
   if (step->action == LAYOUT_LINK) require(symlink(step->source, path) == 0, "create", step->target);
   if (step->action == LAYOUT_TMPFS) require(mount("tmpfs", path, "tmpfs", 0, "mode=755") == 0, "mount", step->target);
-  if (is_bind) require(mount(step->source, path, NULL, MS_BIND | MS_REC, NULL) == 0, "mount", step->source);
+  if (is_bind(step)) require(mount(step->source, path, NULL, MS_BIND | MS_REC, NULL) == 0, "mount", step->target);
   if (step->action == LAYOUT_BIND_READ_ONLY) make_read_only(path);
 }
 
 /// An empty directory. Each task mounts its own root there, which other processes don't see.
 static char *root_path(void) { return formatted("%s/charliecloud/root", setting_required("CACHE")); }
 
-static void assemble_root(const struct launch *launch) {
+static struct root_layout layout;
+
+static void assemble_root(void) {
   char *root = root_path();
-  struct root_layout layout = root_layout_plan(launch->image.root);
   require(make_directories(root, 0700), "create", root);
   enter_namespaces(setting_has_network());
   require(mount("tmpfs", root, "tmpfs", 0, "mode=755") == 0, "mount", root);
@@ -103,15 +108,37 @@ static void assemble_root(const struct launch *launch) {
   setenv("TMPDIR", formatted("%s/tmp", root), 1);
 }
 
+static bool is_within(const char *path, const char *directory) {
+  return has_prefix(formatted("%s/", path), formatted("%s/", directory));
+}
+
+/// ch-run adds the user to the files `passwd` and `group`, but can't create them.
+static bool has_account_files(const char *image) {
+  const char *directory = formatted("%s/etc", image);
+  for (size_t i = 0; i < layout.count; i++) {
+    if (is_bind(&layout.steps[i]) && strcmp(layout.steps[i].target, "/etc") == 0) directory = layout.steps[i].source;
+  }
+  return access(formatted("%s/passwd", directory), F_OK) == 0 && access(formatted("%s/group", directory), F_OK) == 0;
+}
+
+static void reject_hidden_mounts(void) {
+  struct task_mounts own = setting_own_mounts();
+  for (const struct task_mount *mount = own.items; mount < own.items + own.count; mount++) {
+    if (!is_within(mount->target, "/dev") && !is_within(mount->target, "/sys")) continue;
+    // That mount is the node's own directory, which ch-run shows anyway.
+    if (strcmp(mount->source, mount->target) == 0) continue;
+    fail_to_mount(mount, "Charliecloud always shows the node's /dev and /sys");
+  }
+}
+
 static int run(const char *image, char **command) {
   if (*image == 0) fail(REASON_START, "charliecloud needs an image: add --image");
   struct launch launch = {.image = image_open(&store, image), .prepare = assemble_root};
+  reject_hidden_mounts();
+  layout = root_layout_plan(launch.image.root);
   name_user();
   words_add(&launch.engine, tool_required("ch-run"));
-  // ch-run adds the user to these files, but can't create them.
-  for (char **file = WORDS("passwd", "group"); *file != NULL; file++) {
-    if (access(formatted("%s/etc/%s", launch.image.root, *file), F_OK) != 0) words_add(&launch.engine, "--no-passwd");
-  }
+  if (!has_account_files(launch.image.root)) words_add(&launch.engine, "--no-passwd");
   words_add_all(&launch.engine, WORDS(root_path(), "--"));
   launcher_run(launch, command);
 }
@@ -120,4 +147,11 @@ static int fetch(const char *image) { return image_fetch(&store, image); }
 static int remove_image(const char *image) { return image_remove(&store, image); }
 
 const struct driver charliecloud_driver = {
-    .name = "charliecloud", .check = check, .fetch = fetch, .run = run, .clean = launcher_clean, .remove = remove_image};
+    .name = "charliecloud",
+    .missing = missing,
+    .check = check,
+    .fetch = fetch,
+    .run = run,
+    .clean = launcher_clean,
+    .remove = remove_image,
+};

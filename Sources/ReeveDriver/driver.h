@@ -3,6 +3,8 @@
 
 struct driver {
   const char *name;
+  /// Names the program, socket or setting without which `check` must fail, and starts no process. NULL: none is missing.
+  const char *(*missing)(void);
   /// Prints the version of the tool in the first line, and `images: no` in another if the driver takes no images.
   int (*check)(void);
   /// Brings an image to the node. The last line of the output is its digest, then optionally a space and its size in bytes.

@@ -9,11 +9,11 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "failure.h"
+#include "http.h"
 #include "settings.h"
 #include "text.h"
 
@@ -27,7 +27,6 @@
 #define PROBE_SILENCE_MAX_SECONDS 20
 // The agent stops a fetch that prints nothing.
 #define PROGRESS_EVERY_MS 500
-#define READ_BYTES 65536
 
 const struct engine *engine;
 static uid_t engine_user;
@@ -95,26 +94,14 @@ static const char *socket_path(void) {
 
 /// -1 with errno: the engine is down.
 static int connect_to_engine(int silence_seconds) {
-  struct sockaddr_un address = {.sun_family = AF_UNIX};
-  const char *path = socket_path();
-  if (strlen(path) >= sizeof address.sun_path) fail(REASON_DRIVER, "the path %s is too long for a socket: shorten it", path);
-  strcpy(address.sun_path, path);
-  int file = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (file < 0) fail(REASON_DRIVER, "cannot create a socket: %s", strerror(errno));
-  struct timeval limit = {.tv_sec = silence_seconds};
-  setsockopt(file, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
-  setsockopt(file, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
-  if (connect(file, (struct sockaddr *)&address, sizeof address) == 0) {
-    struct ucred peer;
-    socklen_t size = sizeof peer;
-    if (getsockopt(file, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0) engine_user = peer.uid;
-    return file;
+  int file = http_connect(socket_path(), silence_seconds);
+  if (file < 0 && errno == EACCES) {
+    fail(REASON_DRIVER, "cannot use %s: permission denied; give the agent's user access to it", socket_path());
   }
-  int error = errno;
-  if (error == EACCES) fail(REASON_DRIVER, "cannot use %s: permission denied; give the agent's user access to it", path);
-  close(file);
-  errno = error;
-  return -1;
+  struct ucred peer;
+  socklen_t size = sizeof peer;
+  if (file >= 0 && getsockopt(file, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0) engine_user = peer.uid;
+  return file;
 }
 
 static int await_engine(const struct engine_request *request) {
@@ -131,67 +118,32 @@ static int await_engine(const struct engine_request *request) {
   }
 }
 
-bool engine_is_rootless(void) { return engine_user != 0; }
-
-// MARK: HTTP
-
-static char *request_text(const struct engine_request *request) {
-  const char *body = request->body == NULL ? "" : json_dumps(request->body, JSON_COMPACT);
-  if (body == NULL) fail(REASON_DRIVER, "the driver is out of memory");
-  const char *auth = request->registry_auth == NULL ? "" : formatted("X-Registry-Auth: %s\r\n", request->registry_auth);
-  return formatted(
-      "%s %s HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Type: application/json\r\n"
-      "Content-Length: %zu\r\n%s\r\n%s",
-      request->method, request->path, strlen(body), auth, body);
+const char *engine_missing_socket(void) {
+  const char *host = getenv(engine->host_variable);
+  // `check` explains an invalid value.
+  if (host != NULL && *host != 0) return NULL;
+  return access(socket_path(), F_OK) != 0 && errno == ENOENT ? socket_path() : NULL;
 }
 
-/// Sends the request, and returns all bytes until the engine closes the connection.
-static char *exchange(int file, const char *request, bool shows_progress) {
-  for (size_t left = strlen(request); left > 0;) {
-    ssize_t count = send(file, request, left, MSG_NOSIGNAL);
-    if (count < 0 && errno == EINTR) continue;
-    if (count < 0) break;
-    request += count;
-    left -= (size_t)count;
-  }
-  char *text = NULL;
-  int64_t next_line_ms = 0;
-  for (size_t used = 0;;) {
-    text = resized(text, used + READ_BYTES + 1);
-    text[used] = 0;
-    ssize_t count = read(file, text + used, READ_BYTES);
-    if (count < 0 && errno == EINTR) continue;
-    if (count < 0 && errno == EAGAIN) fail(REASON_DRIVER, "%s doesn't answer: read its log, and restart it", engine->name);
-    if (count <= 0) return text;
-    used += (size_t)count;
-    if (!shows_progress || engine_now_ms() < next_line_ms) continue;
+bool engine_is_rootless(void) { return engine_user != 0; }
+
+// MARK: Requests
+
+/// Sends the request, and receives the answer until it is complete or the engine closes the connection.
+static void exchange(const struct engine_request *request, struct http_stream *stream) {
+  const char *headers = request->registry_auth == NULL ? "" : formatted("X-Registry-Auth: %s\r\n", request->registry_auth);
+  http_send(stream, await_engine(request), request->method, request->path, headers, request->body);
+  for (int64_t next_line_ms = 0; stream->is_open;) {
+    http_receive(stream);
+    if (stream->has_timed_out) fail(REASON_DRIVER, "%s doesn't answer: read its log, and restart it", engine->name);
+    if (!request->shows_progress || stream->status == 0 || engine_now_ms() < next_line_ms) continue;
     dprintf(STDOUT_FILENO, "%s is pulling the image\n", engine->name);
     next_line_ms = engine_now_ms() + PROGRESS_EVERY_MS;
   }
 }
 
-/// Joins the chunks of a body in place. False: the last chunk is missing.
-static bool join_chunks(char *body) {
-  const char *end = body + strlen(body);
-  for (char *from = body, *to = body;;) {
-    size_t size = strtoul(from, NULL, 16);
-    from = strstr(from, "\r\n");
-    if (from == NULL) return false;
-    from += 2;
-    if (size == 0) {
-      *to = 0;
-      return true;
-    }
-    if (size > (size_t)(end - from) || (size_t)(end - from) - size < 2) return false;
-    memmove(to, from, size);
-    to += size;
-    from += size + 2;
-  }
-}
-
 /// Reads a sequence of JSON values, up to the first error in it.
-static void read_values(const char *text, struct engine_answer *answer) {
-  size_t left = strlen(text);
+static void read_values(const char *text, size_t left, struct engine_answer *answer) {
   json_error_t end;
   for (json_t *value; (value = json_loadb(text, left, JSON_DISABLE_EOF_CHECK, &end)) != NULL;) {
     json_decref(answer->body);
@@ -208,31 +160,21 @@ static void read_values(const char *text, struct engine_answer *answer) {
   }
 }
 
-/// False: the answer is incomplete.
-static bool parse_answer(char *text, struct engine_answer *answer) {
-  char *body = strstr(text, "\r\n\r\n");
-  if (body == NULL || sscanf(text, "HTTP/%*s %d", &answer->status) != 1) return false;
-  *body = 0;
-  body += 4;
-  const char *length = strcasestr(text, "\nContent-Length:");
-  if (length != NULL && strlen(body) < strtoul(strchr(length, ':') + 1, NULL, 10)) return false;
-  if (strcasestr(text, "\nTransfer-Encoding: chunked") != NULL && !join_chunks(body)) return false;
-  answer->has_error = answer->status >= 400;
-  answer->message = formatted("HTTP status %d", answer->status);
-  read_values(body, answer);
-  return true;
-}
-
 struct engine_answer engine_call(struct engine_request request) {
-  const char *text = request_text(&request);
+  struct http_stream stream = {0};
   for (int interruptions = 0; interruptions <= INTERRUPTIONS_MAX; interruptions++) {
-    struct engine_answer answer = {.was_repeated = interruptions > 0};
-    int file = await_engine(&request);
-    char *received = exchange(file, text, request.shows_progress);
-    close(file);
-    bool is_complete = parse_answer(received, &answer);
-    free(received);
-    if (is_complete) return answer;
+    exchange(&request, &stream);
+    if (stream.is_complete) {
+      struct engine_answer answer = {
+          .status = stream.status,
+          .message = formatted("HTTP status %d", stream.status),
+          .has_error = stream.status >= 400,
+          .was_repeated = interruptions > 0,
+      };
+      read_values(stream.body, stream.length, &answer);
+      free(stream.body);
+      return answer;
+    }
     engine_pause(RESTART_LOOK_MS);
   }
   fail(REASON_DRIVER, "%s closes the connection without an answer: read its log, and restart it", engine->name);

@@ -37,6 +37,9 @@ struct engine_answer {
 /// Sends a request, and repeats it if the engine restarts. Fails if the engine stays down or doesn't answer.
 struct engine_answer engine_call(struct engine_request request);
 
+/// The path of the engine's usual socket, if the engine seems not to be installed. NULL: it may run.
+const char *engine_missing_socket(void);
+
 /// Whether the engine runs without root, and so maps its user to root in containers.
 bool engine_is_rootless(void);
 

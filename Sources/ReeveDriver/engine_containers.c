@@ -8,7 +8,7 @@
 #include "engine_api.h"
 #include "engine_libpod.h"
 #include "failure.h"
-#include "settings.h"
+#include "mount_failure.h"
 
 // Podman removes an ended container by itself, and rejects a second removal meanwhile.
 #define REMOVAL_WAIT_MS 60000
@@ -44,10 +44,7 @@ static bool remove_container(const char *attempt) {
 }
 
 static noreturn void fail_to_start(const struct engine_answer *answer) {
-  // The runtime names the mount whose target it can't use.
-  if (strstr(answer->message, "error mounting") != NULL && strstr(answer->message, "not a directory") != NULL) {
-    fail(REASON_START, "a mount doesn't fit the image: %s; choose another target", answer->message);
-  }
+  fail_if_about_mount(answer->message);
   bool is_about_gpus = setting_gpus().count > 0 && (strstr(answer->message, "gpu") || strstr(answer->message, "nvidia"));
   const char *advice = is_about_gpus ? "install the NVIDIA Container Toolkit on the node" : "read the engine's log on the node";
   fail(REASON_DRIVER, "%s cannot start the container: %s; %s", engine->name, answer->message, advice);

@@ -15,6 +15,7 @@
 
 #include "entrypoint.h"
 #include "failure.h"
+#include "mount_failure.h"
 #include "user_rights.h"
 
 // MARK: Sources
@@ -103,6 +104,12 @@ static bool attach(const struct task_user *user, int tree, const char *target) {
     point = open_entry(user, parent, parts.items[i], i + 1 < parts.count || S_ISDIR(source.st_mode));
     if (point >= 0) close(parent);
   }
+  struct stat found;
+  // The kernel would only report an invalid argument.
+  if (point >= 0 && !S_ISDIR(source.st_mode) && fstat(point, &found) == 0 && S_ISDIR(found.st_mode)) {
+    errno = EISDIR;
+    return false;
+  }
   return point >= 0 && syscall(SYS_move_mount, tree, "", point, "", MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH) == 0;
 }
 
@@ -144,6 +151,5 @@ void engine_attach_mounts(const struct opened_mounts *mounts, const struct task_
     fail(REASON_DRIVER, "cannot enter the container: %s; run the agent as root, outside containers", strerror(state->error));
   }
   if (state->attached == mounts->count) return;
-  const struct task_mount *mount = &mounts->items[state->attached].mount;
-  fail(REASON_START, "cannot mount %s at %s: %s; choose another target", mount->source, mount->target, strerror(state->error));
+  fail_to_mount(&mounts->items[state->attached].mount, strerror(state->error));
 }

@@ -15,6 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "command.h"
 #include "engine_api.h"
 #include "engine_containers.h"
 #include "engine_images.h"
@@ -61,14 +62,29 @@ static struct words command_of(const char *image, const json_t *description, cha
   return command;
 }
 
-/// The container sees only the task's GPUs, and numbers them from 0.
-static struct words variables_of_command(void) {
-  struct words variables = setting_variables();
+static bool has_variable(struct words variables, const char *variable) {
+  for (size_t i = 0; i < variables.count; i++) {
+    if (strncmp(variables.items[i], variable, strcspn(variable, "=") + 1) == 0) return true;
+  }
+  return false;
+}
+
+static int write_plan(const json_t *description, struct words command) {
+  FILE *plan = plan_create();
+  struct words variables = setting_variables(), of_image = {0};
+  // The container's own variables can't tell, because the engine adds some, such as HOME.
+  add_strings(&of_image, json_object_get(json_object_get(description, "Config"), "Env"));
+  for (size_t i = 0; i < variables.count; i++) {
+    const char *variable = variables.items[i];
+    if (!setting_is_default(variable) || !has_variable(of_image, variable)) plan_add(plan, PLAN_VARIABLE, variable);
+  }
+  // The container sees only the task's GPUs, and numbers them from 0.
   size_t gpu_count = setting_gpus().count;
   const char *visible = "CUDA_VISIBLE_DEVICES=0";
   for (size_t i = 1; i < gpu_count; i++) visible = formatted("%s,%zu", visible, i);
-  if (gpu_count > 0) words_add(&variables, visible);
-  return variables;
+  if (gpu_count > 0) plan_add(plan, PLAN_VARIABLE, visible);
+  if (*setting("DIRECTORY") != 0) plan_add(plan, PLAN_DIRECTORY, setting("DIRECTORY"));
+  return plan_finish(plan, command.items);
 }
 
 // MARK: Start
@@ -122,19 +138,12 @@ static bool prepare_process(pid_t pid, const struct task_user *user, const struc
   return process >= 0 && engine_join_groups(process, pid);
 }
 
-static void start_command(int connection, struct words command) {
-  const char *directory = setting("DIRECTORY");
-  if (!entrypoint_send_command(connection, directory, variables_of_command(), command)) {
+static void start_command(int connection, int plan, const char *program) {
+  if (!entrypoint_send_command(connection, plan)) {
     fail(REASON_DRIVER, "cannot send the command to the container: %s; retry the task", strerror(errno));
   }
-  struct entrypoint_failure failure;
-  if (recv(connection, &failure, sizeof failure, 0) == sizeof failure) {
-    if (failure.step == ENTRYPOINT_DIRECTORY_FAILED) {
-      fail(REASON_START, "cannot enter %s in the container: %s; mount it, or choose another directory", directory,
-           strerror(failure.error));
-    }
-    failure_note_start(command.items[0], failure.error);
-  }
+  struct report failure;
+  if (recv(connection, &failure, sizeof failure, 0) == sizeof failure) command_fail(failure, program);
   close(connection);
 }
 
@@ -145,12 +154,9 @@ static void remove_container(void) {
 
 // MARK: End
 
-static void ignore_signal(int number) { (void)number; }
-
 /// Passes signals on until the command has ended, and returns its wait status.
 static int await_command(int connection, const sigset_t *blocked) {
-  // The supervisor asks whether a task handles SIGTERM, and the command may do so.
-  signal(SIGTERM, ignore_signal);
+  command_show_handler();
   int signals = signalfd(-1, blocked, SFD_CLOEXEC);
   if (signals < 0) fail(REASON_DRIVER, "cannot wait for signals: %s", strerror(errno));
   for (;;) {
@@ -175,6 +181,7 @@ int engine_run(const char *image, char **given_command) {
   struct opened_mounts mounts = engine_open_mounts(&user);
   json_t *description = engine_image_to_run(image);
   struct words command = command_of(image, description, given_command);
+  int plan = write_plan(description, command);
   json_t *specification = engine_specification(engine_text(description, "Id"), socket_file, &mounts);
 
   // A signal must not interrupt the creation, because `clean` can't find a container that doesn't exist yet.
@@ -189,15 +196,13 @@ int engine_run(const char *image, char **given_command) {
   unlink(socket_file);
   // A task that was stopped meanwhile doesn't start its command.
   engine_pause(0);
-  start_command(child.connection, command);
+  start_command(child.connection, plan, command.items[0]);
 
   failure_undo_with(NULL);
   int status = await_command(first.connection, &all);
   if (!is_memory_watched && setting_number("MEMORY") > 0 && engine_ran_out_of_memory(first.pid)) {
     failure_note(REASON_MEMORY, "the container exceeded its memory limit: raise --memory");
-  } else if (WIFEXITED(status) && WEXITSTATUS(status) == EXIT_DRIVER_FAILED) {
-    failure_note(REASON_EXIT_CODE, "");
+    if (WIFEXITED(status)) return WEXITSTATUS(status);
   }
-  if (WIFSIGNALED(status)) end_by_signal(WTERMSIG(status));
-  return WEXITSTATUS(status);
+  command_end_like(status);
 }

@@ -1,31 +1,22 @@
 #define _GNU_SOURCE
 #include "entrypoint.h"
 
-#include <errno.h>
 #include <poll.h>
 #include <signal.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "command.h"
 #include "failure.h"
 
-// The three standard streams, and a file with strings that end in NUL: the directory, the variables, the command.
+// The three standard streams, and the plan of the command.
 #define FILE_COUNT 4
-#define STRINGS_INDEX 3
-
-struct command_header {
-  size_t variable_count;
-  mode_t mask;
-};
+#define PLAN_INDEX 3
 
 union file_message {
   struct cmsghdr header;
@@ -34,28 +25,13 @@ union file_message {
 
 // MARK: In the driver
 
-bool entrypoint_send_command(int connection, const char *directory, struct words variables, struct words command) {
-  struct words strings = {0};
-  words_add(&strings, directory);
-  words_add_all(&strings, variables.items);
-  words_add_all(&strings, command.items);
-  int files[FILE_COUNT] = {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO, memfd_create("command", MFD_CLOEXEC)};
-  for (size_t i = 0; i < strings.count; i++) {
-    size_t size = strlen(strings.items[i]) + 1;
-    if (write(files[STRINGS_INDEX], strings.items[i], size) != (ssize_t)size) return false;
-  }
-  struct command_header header;
-  memset(&header, 0, sizeof header);
-  header.variable_count = variables.count;
-  header.mask = umask(0);
-  umask(header.mask);
+bool entrypoint_send_command(int connection, int plan) {
+  int files[FILE_COUNT] = {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO, plan};
   union file_message control = {.header = {.cmsg_len = CMSG_LEN(sizeof files), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS}};
   memcpy(CMSG_DATA(&control.header), files, sizeof files);
-  struct iovec part = {&header, sizeof header};
+  struct iovec part = {"", 1};
   struct msghdr message = {.msg_iov = &part, .msg_iovlen = 1, .msg_control = &control, .msg_controllen = sizeof control};
-  bool is_sent = sendmsg(connection, &message, MSG_NOSIGNAL) == sizeof header;
-  if (is_sent) close(files[STRINGS_INDEX]);
-  return is_sent;
+  return sendmsg(connection, &message, MSG_NOSIGNAL) == 1;
 }
 
 // MARK: The command
@@ -67,51 +43,24 @@ static int connect_to_driver(void) {
   return connection;
 }
 
-/// Takes over the streams, and returns the strings.
-static struct words receive_command(int connection, struct command_header *header) {
+/// Takes over the streams, and returns the plan.
+static int receive_files(int connection) {
   union file_message control = {0};
-  struct iovec part = {header, sizeof *header};
+  struct iovec part = {&(char){0}, 1};
   struct msghdr message = {.msg_iov = &part, .msg_iovlen = 1, .msg_control = &control, .msg_controllen = sizeof control};
   int files[FILE_COUNT];
-  if (recvmsg(connection, &message, MSG_CMSG_CLOEXEC) != sizeof *header || control.header.cmsg_len != CMSG_LEN(sizeof files)) {
+  if (recvmsg(connection, &message, MSG_CMSG_CLOEXEC) != 1 || control.header.cmsg_len != CMSG_LEN(sizeof files)) {
     _exit(EXIT_DRIVER_FAILED);
   }
   memcpy(files, CMSG_DATA(&control.header), sizeof files);
   for (int stream = STDIN_FILENO; stream <= STDERR_FILENO; stream++) dup2(files[stream], stream);
-  size_t size = (size_t)lseek(files[STRINGS_INDEX], 0, SEEK_END);
-  char *bytes = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE, files[STRINGS_INDEX], 0);
-  if (bytes == MAP_FAILED) _exit(EXIT_DRIVER_FAILED);
-  struct words strings = {0};
-  for (char *at = bytes; at < bytes + size; at += strlen(at) + 1) words_add(&strings, at);
-  return strings;
-}
-
-static void send_failure(int connection, struct entrypoint_failure failure) {
-  send(connection, &failure, sizeof failure, MSG_NOSIGNAL);
+  return files[PLAN_INDEX];
 }
 
 static noreturn void become_command(void) {
   setsid();
   int connection = connect_to_driver();
-  struct command_header header;
-  struct words strings = receive_command(connection, &header);
-  const char *directory = strings.items[0];
-  if (*directory != 0 && chdir(directory) != 0) {
-    send_failure(connection, (struct entrypoint_failure){ENTRYPOINT_DIRECTORY_FAILED, errno});
-    _exit(EXIT_DRIVER_FAILED);
-  }
-  for (size_t i = 1; i <= header.variable_count; i++) putenv(strings.items[i]);
-  umask(header.mask);
-  // The engine may have been started with ignored signals, which programs inherit.
-  for (int number = 1; number < NSIG; number++) signal(number, SIG_DFL);
-  sigset_t none;
-  sigemptyset(&none);
-  sigprocmask(SIG_SETMASK, &none, NULL);
-  char **command = strings.items + 1 + header.variable_count;
-  execvp(command[0], command);
-  int error = errno;
-  send_failure(connection, (struct entrypoint_failure){ENTRYPOINT_PROGRAM_FAILED, error});
-  _exit(failure_start_code(error));
+  command_start(command_prepare(receive_files(connection), connection), connection);
 }
 
 // MARK: The first process

@@ -6,27 +6,18 @@
 // 1. The first process receives signals as single bytes, and sends the wait status of the command as an `int`. It exits when the
 //    driver closes the connection or is killed. The kernel then kills all other processes of the container.
 // 2. Its child receives the standard streams and the command, and becomes the command. That closes the connection. If the child
-//    can't enter the working directory or start the program, it sends an `entrypoint_failure`.
+//    can't enter the working directory or start the program, it sends a `report`.
 #pragma once
 
 #include <stdbool.h>
-
-#include "text.h"
 
 #define ENTRYPOINT_DIRECTORY "/.reeve-driver"
 #define ENTRYPOINT_PROGRAM ENTRYPOINT_DIRECTORY "/entrypoint"
 #define ENTRYPOINT_SOCKET ENTRYPOINT_DIRECTORY "/socket"
 #define ENTRYPOINT_OPTION "--entrypoint"
 
-struct entrypoint_failure {
-  enum { ENTRYPOINT_DIRECTORY_FAILED, ENTRYPOINT_PROGRAM_FAILED } step;
-  int error;  // errno
-};
-
 /// The main function inside the container.
 int entrypoint_main(void);
 
-/// Sends this process's standard streams and a command over the second connection. False, with errno: that failed.
-///
-/// `variables` replace those of the image. An empty `directory` keeps the image's working directory.
-bool entrypoint_send_command(int connection, const char *directory, struct words variables, struct words command);
+/// Sends this process's standard streams and the plan of a command over the second connection. False, with errno: that failed.
+bool entrypoint_send_command(int connection, int plan);

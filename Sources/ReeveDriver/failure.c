@@ -29,7 +29,9 @@ void failure_undo_with(void (*undo)(void)) { undo_work = undo; }
 
 void failure_note(const char *reason, const char *message) {
   failure_prepare();
-  if (error_file >= 0) dprintf(error_file, "%s %s\n", reason, message);
+  // Users see both the report and the task's output, so the message goes to only one of them.
+  bool is_reported = error_file >= 0 && dprintf(error_file, "%s %s\n", reason, message) > 0;
+  if (!is_reported && *message != 0) dprintf(STDERR_FILENO, "%s\n", message);
 }
 
 noreturn void fail(const char *reason, const char *format, ...) {
@@ -46,26 +48,10 @@ noreturn void fail(const char *reason, const char *format, ...) {
     if (*at == '\n' || *at == '\r') *at = ' ';
   }
   fflush(stdout);
-  dprintf(STDERR_FILENO, "%s\n", message);
   failure_note(reason, message);
   if (undo_work != NULL) undo_work();
   _exit(EXIT_DRIVER_FAILED);
 }
-
-void failure_note_start(const char *program, int error) {
-  char message[MESSAGE_MAX];
-  // The kernel reports a missing loader or interpreter like a missing program.
-  if (error == ENOENT) {
-    snprintf(message, sizeof message, "%s not found in the container: check that the image has it, and its C library or "
-             "interpreter", program);
-  } else {
-    snprintf(message, sizeof message, "cannot start %s in the container: %s", program, strerror(error));
-  }
-  dprintf(STDERR_FILENO, "%s\n", message);
-  failure_note(REASON_START, message);
-}
-
-int failure_start_code(int error) { return error == ENOENT ? EXIT_NOT_FOUND : EXIT_NOT_EXECUTABLE; }
 
 noreturn void end_by_signal(int number) {
   // A core file of the driver would be of no use.

@@ -22,18 +22,14 @@ void failure_prepare(void);
 void failure_undo_with(void (*undo)(void));
 
 /// Writes `REASON message` to the file of `REEVE_DRIVER_ERROR`, for an exit code that the caller chooses.
+///
+/// Without that file, the message goes to standard error.
 void failure_note(const char *reason, const char *message);
 
-/// Writes the message to standard error, and `REASON message` to the file of `REEVE_DRIVER_ERROR`. Exits with 125.
+/// Reports like `failure_note`, and exits with 125.
 ///
 /// Write the message in lower case, with the value and the next step.
 noreturn void fail(const char *reason, const char *format, ...) __attribute__((format(printf, 2, 3)));
-
-/// Reports that the task's program couldn't be started. `error` is the errno of `exec`.
-void failure_note_start(const char *program, int error);
-
-/// The exit code of a shell for this errno of `exec`.
-int failure_start_code(int error);
 
 /// Ends this process with the signal that has ended the command, so that the supervisor reports that signal.
 noreturn void end_by_signal(int number);

@@ -18,6 +18,8 @@ static json_t *get(const char *path) {
   fail(REASON_DRIVER, "cannot use Kubernetes (%s): check the cluster and REEVE_KUBERNETES_CONFIG", answer.message);
 }
 
+static const char *missing(void) { return kubernetes_option("CONFIG", NULL) == NULL ? "REEVE_KUBERNETES_CONFIG" : NULL; }
+
 static int check(void) {
   get(formatted("%s?limit=1", kubernetes_pods()));
   // A pod lacks the files of the node, so only tasks that name this driver get it.
@@ -58,5 +60,5 @@ static int list(void) {
 }
 
 const struct driver kubernetes_driver = {
-    .name = "kubernetes", .check = check, .fetch = fetch, .run = kubernetes_run, .clean = clean, .list = list,
+    .name = "kubernetes", .missing = missing, .check = check, .fetch = fetch, .run = kubernetes_run, .clean = clean, .list = list,
 };

@@ -10,8 +10,6 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
-#include <sys/socket.h>
-#include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -22,7 +20,6 @@
 #define SILENCE_MAX_SECONDS 30
 // kubectl starts within a second, unless the node is overloaded.
 #define PROXY_START_MAX_MS 120000
-#define READ_BYTES 65536
 #define MESSAGE_BYTES 1024
 
 const char *kubernetes_option(const char *name, const char *fallback) {
@@ -106,94 +103,16 @@ static void start_proxy(void) {
   close(errors);
 }
 
-// MARK: HTTP
+// MARK: Requests
 
-void kubernetes_close(struct kubernetes_stream *stream) {
-  if (stream->is_open) close(stream->file);
-  stream->is_open = false;
-}
-
-void kubernetes_open(struct kubernetes_stream *stream, const char *method, const char *path, const json_t *body) {
+void kubernetes_open(struct http_stream *stream, const char *method, const char *path, const json_t *body) {
   if (proxy <= 0 || waitpid(proxy, NULL, WNOHANG) != 0) start_proxy();
-  kubernetes_close(stream);
-  *stream = (struct kubernetes_stream){.body = resized(stream->body, 1), .is_open = true};
-  *stream->body = 0;
-  stream->file = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (stream->file < 0) fail(REASON_DRIVER, "cannot create a socket: %s", strerror(errno));
-  struct timeval limit = {.tv_sec = SILENCE_MAX_SECONDS};
-  setsockopt(stream->file, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
-  setsockopt(stream->file, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
-  struct sockaddr_un address = {.sun_family = AF_UNIX};
-  snprintf(address.sun_path, sizeof address.sun_path, "/proc/self/fd/%d", proxy_socket);
-  const char *content = body == NULL ? "" : json_dumps(body, JSON_COMPACT);
-  if (content == NULL) fail(REASON_DRIVER, "the driver is out of memory");
-  char *request = formatted(
-      "%s %s HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Type: application/json\r\n"
-      "Content-Length: %zu\r\n\r\n%s",
-      method, path, strlen(content), content);
-  bool is_sent = connect(stream->file, (struct sockaddr *)&address, sizeof address) == 0
-                 && send(stream->file, request, strlen(request), MSG_NOSIGNAL) == (ssize_t)strlen(request);
-  // The next read then finds the end of the stream, so that callers have one path for all failures.
-  if (!is_sent) shutdown(stream->file, SHUT_RDWR);
-  free(request);
+  char *socket_path = formatted("/proc/self/fd/%d", proxy_socket);
+  http_send(stream, http_connect(socket_path, SILENCE_MAX_SECONDS), method, path, "", body);
+  free(socket_path);
 }
 
-/// Removes the undecoded bytes up to `end`.
-static void drop_undecoded(struct kubernetes_stream *stream, const char *end) {
-  char *start = stream->body + stream->length;
-  stream->undecoded -= (size_t)(end - start);
-  memmove(start, end, stream->undecoded + 1);
-}
-
-static void decode_header(struct kubernetes_stream *stream) {
-  char *end = strstr(stream->body, "\r\n\r\n");
-  if (end == NULL || sscanf(stream->body, "HTTP/%*s %d", &stream->status) != 1) return;
-  *end = 0;
-  const char *length = strcasestr(stream->body, "\nContent-Length:");
-  stream->is_chunked = length == NULL;
-  stream->left = length == NULL ? 0 : strtoul(strchr(length, ':') + 1, NULL, 10);
-  drop_undecoded(stream, end + 4);
-}
-
-static void decode_body(struct kubernetes_stream *stream) {
-  while (!stream->is_complete) {
-    size_t count = stream->left < stream->undecoded ? stream->left : stream->undecoded;
-    stream->length += count;
-    stream->undecoded -= count;
-    stream->left -= count;
-    if (stream->left > 0) return;
-    if (stream->is_chunked) {
-      // The line break after the previous chunk comes before the size.
-      const char *size = stream->body + stream->length;
-      const char *end = strchr(size + strspn(size, "\r\n"), '\n');
-      if (end == NULL) return;
-      stream->left = strtoul(size, NULL, 16);
-      drop_undecoded(stream, end + 1);
-    }
-    stream->is_complete = stream->left == 0;
-  }
-}
-
-void kubernetes_receive(struct kubernetes_stream *stream) {
-  size_t used = stream->length + stream->undecoded;
-  stream->body = resized(stream->body, used + READ_BYTES + 1);
-  ssize_t count = read(stream->file, stream->body + used, READ_BYTES);
-  if (count < 0 && errno == EINTR) return;
-  if (count > 0) {
-    stream->undecoded += (size_t)count;
-    stream->body[used + (size_t)count] = 0;
-    if (stream->status == 0) decode_header(stream);
-    if (stream->status != 0) decode_body(stream);
-  }
-  if (count <= 0 || stream->is_complete) kubernetes_close(stream);
-}
-
-void kubernetes_consume(struct kubernetes_stream *stream, size_t count) {
-  stream->length -= count;
-  memmove(stream->body, stream->body + count, stream->length + stream->undecoded + 1);
-}
-
-const char *kubernetes_message(const struct kubernetes_stream *stream) {
+const char *kubernetes_message(const struct http_stream *stream) {
   if (!stream->is_complete) return "no answer from the API server";
   json_t *error = json_loadb(stream->body, stream->length, 0, NULL);
   // The proxy's own errors are plain text.
@@ -204,9 +123,9 @@ const char *kubernetes_message(const struct kubernetes_stream *stream) {
 }
 
 struct kubernetes_answer kubernetes_call(const char *method, const char *path, const json_t *body) {
-  struct kubernetes_stream stream = {0};
+  struct http_stream stream = {0};
   kubernetes_open(&stream, method, path, body);
-  while (stream.is_open) kubernetes_receive(&stream);
+  while (stream.is_open) http_receive(&stream);
   struct kubernetes_answer answer = {
       .status = stream.is_complete ? stream.status : 0,
       .body = json_loadb(stream.body, stream.length, 0, NULL),

@@ -28,7 +28,7 @@ static struct {
   size_t received;  // counted like `written`
 } response;
 
-void kubernetes_log_open(struct kubernetes_stream *log, const char *pod_name, bool follows) {
+void kubernetes_log_open(struct http_stream *log, const char *pod_name, bool follows) {
   char since[TIMESTAMP_MAX] = "";
   // The earlier second includes lines that are out of order.
   time_t seconds = position.newest / NANOSECONDS - 1;
@@ -70,8 +70,8 @@ static void write_new(const char *bytes, size_t count) {
   position.written = response.received;
 }
 
-void kubernetes_log_copy(struct kubernetes_stream *log) {
-  kubernetes_receive(log);
+void kubernetes_log_copy(struct http_stream *log) {
+  http_receive(log);
   if (log->status != 200) return;
   const char *at = log->body, *end = log->body + log->length;
   while (at < end) {
@@ -90,7 +90,7 @@ void kubernetes_log_copy(struct kubernetes_stream *log) {
     response.is_in_line = newline == NULL;
     at = next;
   }
-  kubernetes_consume(log, (size_t)(at - log->body));
-  if (log->length > TIMESTAMP_MAX) kubernetes_close(log);
+  http_consume(log, (size_t)(at - log->body));
+  if (log->length > TIMESTAMP_MAX) http_close(log);
   if (fflush(stdout) != 0) fail(REASON_DRIVER, "cannot write the output: %s; check the node's disk", strerror(errno));
 }

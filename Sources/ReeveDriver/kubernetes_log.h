@@ -4,7 +4,7 @@
 #include "kubernetes_api.h"
 
 /// Requests the rest of the log. With `follows`, the response lasts until the container ends.
-void kubernetes_log_open(struct kubernetes_stream *log, const char *pod_name, bool follows);
+void kubernetes_log_open(struct http_stream *log, const char *pod_name, bool follows);
 
 /// Receives more of the log, and writes its new part.
-void kubernetes_log_copy(struct kubernetes_stream *log);
+void kubernetes_log_copy(struct http_stream *log);

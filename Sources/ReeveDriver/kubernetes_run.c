@@ -39,7 +39,7 @@ static json_t *pod;
 static bool is_gone, is_stopped;
 /// The `resourceVersion` at which the next watch continues. Empty: the pod must be listed first.
 static char version[64];
-static struct kubernetes_stream watch, output;
+static struct http_stream watch, output;
 
 static struct limit limit_of(const char *option, const char *fallback) {
   const char *text = kubernetes_option(option, fallback);
@@ -139,7 +139,7 @@ static void take_event(const json_t *event) {
 }
 
 static void read_watch(void) {
-  kubernetes_receive(&watch);
+  http_receive(&watch);
   if (watch.status != 200) {
     if (watch.is_open) return;
     *version = 0;
@@ -153,7 +153,7 @@ static void read_watch(void) {
     json_t *event = json_loadb(watch.body, length, 0, NULL);
     take_event(event);
     json_decref(event);
-    kubernetes_consume(&watch, length);
+    http_consume(&watch, length);
   }
 }
 

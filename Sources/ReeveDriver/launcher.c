@@ -17,43 +17,21 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "command.h"
 #include "failure.h"
-#include "settings.h"
+#include "mount_failure.h"
 #include "tools.h"
 
 /// Descriptors that pass through the engine. Shells use the low numbers.
 enum { CHANNEL = 100, PLAN, TASK_STDERR, PROGRAM };
 
-/// The plan is a list of strings. The first character of each says its meaning.
-enum {
-  PLAN_ARGUMENT = 'A',
-  PLAN_CLEAR_VARIABLES = 'C',
-  PLAN_DIRECTORY = 'D',
-  PLAN_FALLBACK_VARIABLE = 'F',
-  PLAN_GROUP = 'G',
-  PLAN_VARIABLE = 'V',
-};
-
-/// A message from the container. The value is the command's process ID, then `errno` or the status of `waitpid`.
-struct report {
-  enum { REPORT_READY, REPORT_NO_SETUP, REPORT_NO_DIRECTORY, REPORT_NO_COMMAND, REPORT_END } kind;
-  int value;
-};
-
-static void mask_signals(int how) {
+static void block_signals(void) {
   sigset_t all;
   sigfillset(&all);
-  sigprocmask(how, &all, NULL);
+  sigprocmask(SIG_BLOCK, &all, NULL);
 }
 
 // MARK: In the container
-
-static void report(int kind, int value) { send(CHANNEL, &(struct report){kind, value}, sizeof(struct report), MSG_NOSIGNAL); }
-
-static noreturn void give_up(int kind) {
-  report(kind, errno);
-  _exit(EXIT_DRIVER_FAILED);
-}
 
 static bool drop_privileges(void) {
   // This ends with the last capability, or at once if the process has none.
@@ -63,98 +41,68 @@ static bool drop_privileges(void) {
   return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 && syscall(SYS_capset, &header, none) == 0;
 }
 
-/// Carries out the plan, and returns the command.
-static struct words follow_plan(void) {
-  struct words command = {0};
-  size_t size;
-  char *plan = read_to_end(PLAN, &size);
+static noreturn void start_command(void) {
   // Apptainer sets this value if the image has none. It mustn't hide the user's locale.
   if (getenv("LANG") != NULL && strcmp(getenv("LANG"), "C") == 0) unsetenv("LANG");
-  for (char *entry = plan; entry < plan + size; entry = strchr(entry, 0) + 1) {
-    char *text = entry + 1;
-    if (*entry == PLAN_ARGUMENT) words_add(&command, text);
-    if (*entry == PLAN_CLEAR_VARIABLES) clearenv();
-    if (*entry == PLAN_DIRECTORY && chdir(text) != 0) give_up(REPORT_NO_DIRECTORY);
-    if (*entry == PLAN_GROUP && setpgid(0, atoi(text)) != 0) give_up(REPORT_NO_SETUP);
-    bool is_unset = *entry == PLAN_FALLBACK_VARIABLE && getenv(formatted("%.*s", (int)strcspn(text, "="), text)) == NULL;
-    if (*entry == PLAN_VARIABLE || is_unset) putenv(text);
-  }
-  return command;
-}
-
-static noreturn void start_command(void) {
-  struct words command = follow_plan();
-  if (command.count == 0 || !drop_privileges() || dup2(TASK_STDERR, STDERR_FILENO) < 0) give_up(REPORT_NO_SETUP);
+  struct words command = command_prepare(PLAN, CHANNEL);
+  if (!drop_privileges() || dup2(TASK_STDERR, STDERR_FILENO) < 0) command_give_up(CHANNEL, REPORT_NO_SETUP);
   for (int file = CHANNEL; file <= PROGRAM; file++) fcntl(file, F_SETFD, FD_CLOEXEC);
-  for (int number = 1; number < NSIG; number++) signal(number, SIG_DFL);
   // Until the driver answers, a signal ends it. From then on, only the command reacts to signals.
-  report(REPORT_READY, getpid());
+  command_report(CHANNEL, REPORT_READY, getpid());
   char answer;
   if (recv(CHANNEL, &answer, 1, 0) != 1) _exit(EXIT_DRIVER_FAILED);
-  mask_signals(SIG_UNBLOCK);
-  execvp(command.items[0], command.items);
-  give_up(REPORT_NO_COMMAND);
+  command_start(command, CHANNEL);
 }
 
 int launcher_inside(void) {
   if (fcntl(CHANNEL, F_GETFD) < 0) fail(REASON_DRIVER, "the engine has closed the descriptors of the driver");
-  mask_signals(SIG_BLOCK);
+  block_signals();
   signal(SIGCHLD, SIG_DFL);
   pid_t command = fork();
-  if (command < 0) give_up(REPORT_NO_SETUP);
+  if (command < 0) command_give_up(CHANNEL, REPORT_NO_SETUP);
   if (command == 0) start_command();
   int status;
-  if (waitpid(command, &status, 0) < 0) give_up(REPORT_NO_SETUP);
-  report(REPORT_END, status);
+  if (waitpid(command, &status, 0) < 0) command_give_up(CHANNEL, REPORT_NO_SETUP);
+  command_report(CHANNEL, REPORT_END, status);
   return 0;
 }
 
 // MARK: On the node
 
-static void put(FILE *plan, char meaning, const char *text) { fprintf(plan, "%c%s%c", meaning, text, 0); }
-
 static int write_plan(const struct launch *launch, char **command) {
-  FILE *plan = fdopen(memfd_create("plan", MFD_CLOEXEC), "w");
-  if (plan == NULL) fail(REASON_DRIVER, "cannot create a file in memory: %s", strerror(errno));
-  if (!launch->has_image_variables) put(plan, PLAN_CLEAR_VARIABLES, "");
-  for (size_t i = 0; i < launch->image.variables.count; i++) put(plan, PLAN_VARIABLE, launch->image.variables.items[i]);
+  FILE *plan = plan_create();
+  if (!launch->has_image_variables) plan_add(plan, PLAN_CLEAR_VARIABLES, "");
+  for (size_t i = 0; i < launch->image.variables.count; i++) plan_add(plan, PLAN_VARIABLE, launch->image.variables.items[i]);
   struct words variables = setting_variables();
-  char *defaults = formatted(" %s ", setting("DEFAULTS"));
   for (size_t i = 0; i < variables.count; i++) {
-    char *variable = variables.items[i], *name = formatted(" %.*s ", (int)strcspn(variable, "="), variable);
-    put(plan, strstr(defaults, name) == NULL ? PLAN_VARIABLE : PLAN_FALLBACK_VARIABLE, variable);
+    plan_add(plan, setting_is_default(variables.items[i]) ? PLAN_FALLBACK_VARIABLE : PLAN_VARIABLE, variables.items[i]);
   }
-  put(plan, PLAN_FALLBACK_VARIABLE, "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin");
-  put(plan, PLAN_DIRECTORY, *setting("DIRECTORY") == 0 ? "/" : setting("DIRECTORY"));
-  put(plan, PLAN_GROUP, formatted("%d", getpgrp()));
-  for (; *command != NULL; command++) put(plan, PLAN_ARGUMENT, *command);
-  if (fseek(plan, 0, SEEK_SET) != 0) fail(REASON_DRIVER, "cannot write a file in memory: %s", strerror(errno));
-  return fileno(plan);
+  plan_add(plan, PLAN_FALLBACK_VARIABLE, "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin");
+  plan_add(plan, PLAN_DIRECTORY, *setting("DIRECTORY") == 0 ? "/" : setting("DIRECTORY"));
+  plan_add(plan, PLAN_GROUP, formatted("%d", getpgrp()));
+  return plan_finish(plan, command);
 }
 
 static noreturn void start_engine(struct launch *launch, int channel, int plan, int messages) {
   setpgid(0, 0);
   // The shutdown of a machine signals every process. The command must get its grace period then.
-  mask_signals(SIG_BLOCK);
+  block_signals();
   // Through its descriptor, this program runs in the container without a mount.
   int program = open("/proc/self/exe", O_PATH | O_CLOEXEC);
   bool has_files = dup2(channel, CHANNEL) >= 0 && dup2(plan, PLAN) >= 0 && dup2(STDERR_FILENO, TASK_STDERR) >= 0
                    && dup2(program, PROGRAM) >= 0 && dup2(messages, STDERR_FILENO) >= 0;
   if (!has_files) fail(REASON_DRIVER, "cannot pass descriptors to the engine: %s", strerror(errno));
-  if (launch->prepare != NULL) launch->prepare(launch);
+  if (launch->prepare != NULL) launch->prepare();
   words_add_all(&launch->engine, WORDS(formatted("/proc/self/fd/%d", PROGRAM), LAUNCHER_INSIDE_OPTION));
   execv(launch->engine.items[0], launch->engine.items);
   fail(REASON_DRIVER, "cannot start %s: %s", launch->engine.items[0], strerror(errno));
 }
 
-static void ignore_signal(int number) { (void)number; }
-
 /// Passes a signal on if the command has left the task's process group, as `timeout` does.
 static void forward_signal(int signals, pid_t command) {
   struct signalfd_siginfo received;
   if (read(signals, &received, sizeof received) != sizeof received || received.ssi_signo == SIGCHLD) return;
-  // The supervisor looks for a handler to learn that an exit with 0 may be the answer to a shutdown.
-  if (received.ssi_signo == SIGTERM) signal(SIGTERM, ignore_signal);
+  if (received.ssi_signo == SIGTERM) command_show_handler();
   if (getpgid(command) == command) kill(-command, (int)received.ssi_signo);
 }
 
@@ -164,7 +112,7 @@ static struct report await_end(int channel) {
   if (recv(channel, &last, sizeof last, 0) != sizeof last || last.kind != REPORT_READY) return last;
   sigset_t all;
   sigfillset(&all);
-  mask_signals(SIG_BLOCK);
+  block_signals();
   struct pollfd files[] = {{channel, POLLIN, 0}, {signalfd(-1, &all, SFD_CLOEXEC), POLLIN, 0}};
   send(channel, "", 1, MSG_NOSIGNAL);
   while (files[0].revents == 0 && (poll(files, 2, -1) >= 0 || errno == EINTR)) {
@@ -172,18 +120,6 @@ static struct report await_end(int channel) {
   }
   recv(channel, &last, sizeof last, 0);
   return last;
-}
-
-static noreturn void end_like(int status) {
-  if (WIFSIGNALED(status)) end_by_signal(WTERMSIG(status));
-  int code = WEXITSTATUS(status);
-  if (code == EXIT_DRIVER_FAILED) failure_note(REASON_EXIT_CODE, "");
-  _exit(code);
-}
-
-static noreturn void end_without_command(const char *program, int error) {
-  failure_note_start(program, error);
-  _exit(failure_start_code(error));
 }
 
 static void check_mounts(void) {
@@ -211,16 +147,11 @@ noreturn void launcher_run(struct launch launch, char **command) {
   struct report end = await_end(channel[0]);
   int status = 0;
   waitpid(engine, &status, 0);
-  switch (end.kind) {
-    case REPORT_END: end_like(end.value);
-    case REPORT_NO_COMMAND: end_without_command(command[0], end.value);
-    case REPORT_NO_DIRECTORY:
-      fail(REASON_START, "cannot enter %s in the container: %s", setting("DIRECTORY"), strerror(end.value));
-    case REPORT_NO_SETUP: fail(REASON_DRIVER, "cannot prepare the command in the container: %s", strerror(end.value));
-    case REPORT_READY: break;
-  }
+  if (end.kind == REPORT_END) command_end_like(end.value);
+  if (end.kind != REPORT_READY) command_fail(end, command[0]);
   lseek(messages, 0, SEEK_SET);
   char *message = last_line(read_to_end(messages, NULL));
+  fail_if_about_mount(message);
   if (*message == 0) message = WIFSIGNALED(status) ? strsignal(WTERMSIG(status)) : "it has printed no message";
   fail(REASON_DRIVER, "%s has failed: %s: check the image and the mounts", basename(launch.engine.items[0]), message);
 }

@@ -16,7 +16,7 @@ struct launch {
   /// The engine and its options. The launcher appends the program for the container.
   struct words engine;
   /// Runs in the engine's process just before the engine does. May be NULL.
-  void (*prepare)(const struct launch *);
+  void (*prepare)(void);
   struct stored_image image;
   /// Whether the engine sets the variables of the image.
   bool has_image_variables;

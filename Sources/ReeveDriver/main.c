@@ -37,12 +37,23 @@ static void usage(FILE *to) {
       "  clean ATTEMPT           remove the remains of an attempt\n"
       "  list                    print the attempts that have remains\n"
       "  remove IMAGE            remove an image\n"
-      "Agents start this program. `reeve-driver --list` prints the drivers.\n",
+      "Agents start this program. `reeve-driver --list` prints the drivers.\n"
+      "`reeve-driver --missing` prints those that aren't installed, with the missing part.\n",
       to);
 }
 
 static int list_drivers(void) {
   for (const struct driver *const *driver = drivers; *driver != NULL; driver++) puts((*driver)->name);
+  return 0;
+}
+
+/// One call replaces the checks of all drivers that a node doesn't have.
+static int list_missing(void) {
+  for (const struct driver *const *driver = drivers; *driver != NULL; driver++) {
+    if ((*driver)->prepare != NULL) (*driver)->prepare();
+    const char *part = (*driver)->missing();
+    if (part != NULL) printf("%s %s\n", (*driver)->name, part);
+  }
   return 0;
 }
 
@@ -72,6 +83,7 @@ static int dispatch(int count, char **arguments) {
   if (count == 1 && strcmp(arguments[0], LAUNCHER_INSIDE_OPTION) == 0) return launcher_inside();
   if (count > 3 && strcmp(arguments[0], CALL_OPTION) == 0) return call_main(arguments + 1);
   if (count == 1 && strcmp(arguments[0], "--list") == 0) return list_drivers();
+  if (count == 1 && strcmp(arguments[0], "--missing") == 0) return list_missing();
   if (count == 1 && (strcmp(arguments[0], "--help") == 0 || strcmp(arguments[0], "-h") == 0)) {
     usage(stdout);
     return 0;

@@ -65,7 +65,7 @@ static char *resolve(struct planner *planner, const char *target) {
     is_in_image &= !is_mount_point(planner, next);
     char *link = is_in_image ? link_text(formatted("%s%s", planner->image, next)) : NULL;
     if (link != NULL) {
-      if (++links > LINKS_MAX) fail(REASON_DRIVER, "the image has a loop of links at %s: use another target", target);
+      if (++links > LINKS_MAX) fail(REASON_START, "the image has a loop of links at %s: use another target", target);
       if (*link == '/') *path = 0;
       rest = formatted("%s/%s", link, rest == NULL ? "" : rest);
       continue;
@@ -76,7 +76,7 @@ static char *resolve(struct planner *planner, const char *target) {
     }
     path = next;
   }
-  if (*path == 0) fail(REASON_DRIVER, "a mount at %s would hide the whole image: use another target", target);
+  if (*path == 0) fail(REASON_START, "a mount at %s would hide the whole image: use another target", target);
   return path;
 }
 

@@ -105,6 +105,10 @@ struct words setting_variables(void) {
   return variables;
 }
 
+bool setting_is_default(const char *variable) {
+  return strstr(formatted(" %s ", setting("DEFAULTS")), formatted(" %.*s ", (int)strcspn(variable, "="), variable)) != NULL;
+}
+
 struct words setting_gpus(void) { return words_split(setting("GPUS"), ", "); }
 
 const char *checked_attempt(const char *attempt) {

@@ -51,6 +51,9 @@ struct task_user setting_user(void);
 /// The variables of the task's command, as `NAME=value`.
 struct words setting_variables(void);
 
+/// Whether a value of the image takes precedence over this element of `setting_variables`.
+bool setting_is_default(const char *variable);
+
 /// The indices of the task's GPUs.
 struct words setting_gpus(void);
 
