@@ -327,7 +327,7 @@ let package = Package(
     ),
     .testTarget(
       name: "ReeveNodeTests",
-      dependencies: ["ReeveModel", "ReeveNode", "ReeveTestSupport"],
+      dependencies: ["ReeveModel", "ReeveNode", "ReeveProcess", "ReeveTestSupport"],
       swiftSettings: tests
     ),
     .testTarget(

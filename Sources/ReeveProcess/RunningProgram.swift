@@ -106,6 +106,7 @@ package final class RunningProgram {
     if ending != exit || !program.keepsBackgroundProcesses {
       if exit == nil, program.gracePeriod > .zero { signal(SIGTERM, waiting: program.gracePeriod) }
       signal(SIGKILL, waiting: Self.killTimeout)
+      if ending == .stopped || ending == .timedOut { receive() }
     }
     let survivor = waitpid(pid, nil, WNOHANG) == 0 ? pid : nil
     let ended = ProgramResult(ending: ending, output: output, errors: errors, survivor: survivor)

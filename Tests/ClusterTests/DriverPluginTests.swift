@@ -17,11 +17,12 @@ extension ClusterTests.ParallelTests {
     }
 
     @Test func `tasks with a driver work like other tasks`() async throws {
-      try await withToy { cluster in
+      try await withToy("--health-timeout", "5m") { cluster in
         try await shareOneFetch(cluster)
         try await keepVariablesFromDriver(cluster)
         try await useTaskServices(cluster)
         try await explainFailures(cluster)
+        try await cancelDuringCleanUp(cluster)
       }
     }
 
@@ -63,6 +64,8 @@ extension ClusterTests.ParallelTests {
         grep -c "$PWD	$PWD	rw$\|/work	.*/slots/[0-9]*/work	rw$\|/reeve	/usr/local/bin/reeve	ro$" seen
         mkdir -p inner/sub; reeve run --image app --mount inner:/mnt --directory /mnt/sub -- touch made
         ls inner/sub
+        submit files --image app --mount inner:/mnt --directory /mnt/sub --stdout log -- echo found
+        reeve wait files >/dev/null 2>&1; reeve logs files
         """#,
         prints: """
           evil red none
@@ -72,6 +75,7 @@ extension ClusterTests.ParallelTests {
           REEVE_DRIVER_TASK_MOUNTS=/usr\t/mnt\tro
           3
           made
+          found
           """
       )
     }
@@ -122,6 +126,38 @@ extension ClusterTests.ParallelTests {
       )
     }
 
+    private func cancelDuringCleanUp(_ cluster: TemporaryCluster) async throws {
+      try await cluster.expectToy(
+        #"""
+        touch $TOY/hang-clean; submit late --image app -- true
+        await 'reeve explain late | grep "The command has ended.*node-0.* has cleaned up"'
+        reeve cancel late >/dev/null; rm $TOY/hang-clean
+        result late; field late "t.get('cancelledBy')"
+        """#,
+        prints: "completed None None\nNone"
+      )
+    }
+
+    @Test(arguments: [SIGKILL, SIGTERM])
+    func `no process of a call outlives the agent`(signal: Int32) async throws {
+      try await withToy("--health-timeout", "5m") { cluster in
+        try await cluster.expectToy(
+          #"""
+          touch $TOY/hang-fetch $TOY/hang-clean
+          submit fetches --driver toy --image app -- true; submit cleans --driver toy -- true
+          await '[ -e $TOY/pid-fetch -a -e $TOY/pid-clean ]'
+          touch $TOY/hang-check; await '[ -e $TOY/pid-check ]'
+          pids=$(cat $TOY/pid-* $TOY/detached-*); echo $pids | wc -w
+          parent() { sed -n 's/^PPid:.//p' /proc/$1/status; }
+          kill -\#(signal) $(parent $(parent $(cat $TOY/pid-check)))
+          for pid in $pids; do await "[ ! -e /proc/$pid ]"; done
+          rm $TOY/hang-*
+          """#,
+          prints: "6"
+        )
+      }
+    }
+
     @Test func `a driver that hangs or fails is stopped, and the node keeps running other tasks`()
       async throws
     {
@@ -131,7 +167,7 @@ extension ClusterTests.ParallelTests {
           touch $TOY/hang-fetch $TOY/hang-clean
           submit silent --driver toy --image app -- true; submit dirty --driver toy -- true
           result silent; result dirty
-          await '! kill -0 $(cat $TOY/pid-fetch)'
+          await '! kill -0 $(cat $TOY/pid-fetch) && ! kill -0 $(cat $TOY/detached-fetch)'
           rm $TOY/hang-*; await '! ls $TOY/container-*'
           for way in fail hang; do
             touch $TOY/$way-check; await 'reeve nodes --json > nodes && ! grep toy nodes'

@@ -95,9 +95,10 @@ class EngineTest(unittest.TestCase):
     def expect_failure(self, process, reason, *parts):
         code, output, errors = self.finish(process)
         self.assertEqual(code, 125, output + errors)
-        self.assertEqual(self.report.read_text(), f"{reason} {errors}")
+        self.assertEqual(errors, "")
+        self.assertRegex(self.report.read_text(), f"^{reason} .*\n$")
         for part in parts:
-            self.assertIn(part, errors)
+            self.assertIn(part, self.report.read_text())
 
     def variant(self, name, change):
         """Offers an image with changed files."""
@@ -135,7 +136,7 @@ class HostileUsers(EngineTest):
         linked = self.variant("linked", lambda files: (files / "link").symlink_to("/data"))
         for target in ["/data/nologin", "/link/nologin"]:
             task = self.shell("true", using=linked, mounts=[(foreign, "/data"), (self.work, target)])
-            self.expect_failure(task, "could-not-start", f"at {target}: Permission denied")
+            self.expect_failure(task, "could-not-start", f"at {target}: the target is missing")
         self.assertEqual(list(foreign.iterdir()), [])
 
     def test_inner_mount_stays_in_the_container(self):
@@ -153,7 +154,7 @@ class HostileUsers(EngineTest):
         hostile = self.variant("groups", lambda files: (files / "etc/group").write_text(f"{TEAM}:x:0:\n"))
         code, output, errors = self.finish(self.shell("id -G", using=hostile))
         # Newer engines ignore such names.
-        self.assertTrue(output == f"{GID} {TEAM}\n" or (code == 125 and "/etc/group" in errors), output + errors)
+        self.assertTrue(output == f"{GID} {TEAM}\n" or (code == 125 and "/etc/group" in self.report.read_text()), output + errors)
 
     def test_passwords_of_another_user(self):
         secret = self.directory(self.work / "closed", 0, 0o700) / "config.json"

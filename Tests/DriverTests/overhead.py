@@ -1,7 +1,7 @@
 """Measures the time that a driver adds to a task, against the bare tool. `run --overhead` starts this program.
 
 Both sides run `true` in the same image, with the same mounts, in alternating order. The driver's time is that of its
-verbs `run` and `clean`, because a task needs both.
+verb `run`, and of `clean` if the agent calls it for this driver.
 """
 
 import os
@@ -65,6 +65,8 @@ def main():
     for pair in range(PAIRS + 1):
         attempt = environment["REEVE_DRIVER_ATTEMPT"] = f"overhead-{pair}"
         verbs = [["reeve-driver", DRIVER, "run", image, "true"], ["reeve-driver", DRIVER, "clean", attempt]]
+        if DRIVER in ["bubblewrap", "charliecloud"]:
+            verbs.pop()
         sides = [(bare, [bare_command(image, root, work)]), (driven, verbs)]
         for times, commands in sides if pair % 2 else reversed(sides):
             times.append(milliseconds(*commands))

@@ -94,6 +94,7 @@ final class DriverAttempts: Sendable {
 
   private func clean(_ attempt: AttemptID, _ row: Row) -> String? {
     guard let program = caller.program(row.driver) else { return "the agent no longer has this driver" }
+    guard program.needsCleaning else { return nil }
     do {
       let account = try caller.accounts.account(startedAs: row.user)
       let reply = caller.call(program, "clean", caller.name(of: attempt), for: account)

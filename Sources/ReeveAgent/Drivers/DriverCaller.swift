@@ -16,6 +16,7 @@ struct DriverCaller: Sendable {
   private let suffix: String
   private let variables = ProcessInfo.processInfo.environment
 
+  private static let defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
   /// The beginnings of the agent's variables that configure container tools. Others may be secrets.
   private static let toolPrefixes = [
     "DOCKER_", "CONTAINER", "PODMAN_", "KUBE", "APPTAINER_", "CH_", "SSL_CERT_",
@@ -51,6 +52,26 @@ struct DriverCaller: Sendable {
     } catch { return DriverCall.DriverReply(ending: .broke("\(error)")) }
   }
 
+  /// The built-in drivers that can't work, each with the name of its missing program, socket or setting.
+  func missingTools() -> [String: String] {
+    let visible = variables.filter { name, _ in
+      name == "PATH" || (Self.toolPrefixes + ["REEVE_KUBERNETES_"]).contains(where: name.hasPrefix)
+    }
+    let call = DriverCall(
+      [builtIn, "--missing"],
+      below: builtIn,
+      environment: ["PATH": Self.defaultPath].merging(visible) { $1 },
+      asTaskUser: false,
+      .total(.microseconds(timeout.microseconds))
+    )
+    var missing: [String: String] = [:]
+    for line in call.run().output.split(separator: "\n") {
+      let words = line.split(separator: " ", maxSplits: 1).map(String.init)
+      if words.count == 2 { missing[words[0]] = words[1] }
+    }
+    return missing
+  }
+
   func prepare(
     _ program: DriverProgram,
     _ arguments: [String],
@@ -83,7 +104,7 @@ struct DriverCaller: Sendable {
       return name.uppercased().hasSuffix("_PROXY")
         || (Self.toolPrefixes + [ownPrefix]).contains(where: name.hasPrefix)
     }
-    all["PATH"] = all["PATH"] ?? "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+    all["PATH"] = all["PATH"] ?? Self.defaultPath
     if let runner { (all["HOME"], all["USER"]) = (runner.home, runner.name) }
     let groups = account?.groups ?? Self.ownGroups
     let settings = [

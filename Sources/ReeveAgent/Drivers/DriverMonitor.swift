@@ -8,12 +8,12 @@ import Synchronization
 
 /// Checks the drivers regularly, and reports the results to the agent's core.
 ///
-/// Each driver has its own thread, so that one that hangs doesn't delay the others.
+/// Each driver has its own thread, so that one that hangs doesn't delay the others. A built-in driver gets
+/// its thread only when its tool is installed, because most machines lack most tools.
 final class DriverMonitor: Sendable {
   private struct State {
     /// The drivers that have been checked at least once.
     var checked: Set<String> = []
-    var running: [String: DriverCall] = [:]
     var isStopped = false
   }
 
@@ -25,7 +25,7 @@ final class DriverMonitor: Sendable {
   private let log: Logger
   private let post: @Sendable (AgentEvent) -> Void
 
-  /// The shortest interval for built-in drivers that have never worked, because most machines lack most tools.
+  /// The shortest interval for built-in drivers that have never worked.
   private static let absentInterval = TimeSpan.seconds(10)
   /// The longest delay of the agent's start by a built-in driver. A slower one is announced later.
   private static let builtInWait = TimeSpan.seconds(3)
@@ -42,11 +42,14 @@ final class DriverMonitor: Sendable {
   }
 
   func start() {
-    for program in caller.programs {
-      let thread = Thread { [self] in watch(program) }
-      thread.name = "driver check"
-      thread.start()
-    }
+    for program in caller.programs where !program.isBuiltIn { startThread { $0.watch(program) } }
+    startThread { $0.awaitTools() }
+  }
+
+  private func startThread(_ body: @escaping @Sendable (DriverMonitor) -> Void) {
+    let thread = Thread { [self] in body(self) }
+    thread.name = "driver check"
+    thread.start()
   }
 
   /// Waits for the first results. Otherwise the first jobs would be rejected for lack of a driver.
@@ -63,21 +66,35 @@ final class DriverMonitor: Sendable {
   /// Checks a driver now, because it has failed a task. Otherwise it could fail many more.
   func checkSoon(_ driver: String) { alarms[driver]?.signal() }
 
-  func stop() {
-    state.withLock { state in
-      state.isStopped = true
-      for call in state.running.values { call.stop() }
+  /// Starts no more checks. Those that run end with this process at the latest.
+  func stop() { state.withLock { $0.isStopped = true } }
+
+  private var isStopped: Bool { state.withLock { $0.isStopped } }
+
+  /// Starts to watch each built-in driver when its tool appears.
+  private func awaitTools() {
+    var absent = caller.programs.filter(\.isBuiltIn)
+    while !absent.isEmpty, !isStopped {
+      let missing = caller.missingTools()
+      for program in absent {
+        guard let tool = missing[program.name] else {
+          startThread { $0.watch(program) }
+          continue
+        }
+        guard state.withLock({ $0.checked.insert(program.name).inserted }) else { continue }
+        log.info("driver not available", metadata: ["driver": "\(program.name)", "reason": "\(tool) not found"])
+      }
+      absent.removeAll { missing[$0.name] == nil }
+      _ = MonotonicSemaphore().wait(for: max(interval, Self.absentInterval))
     }
-    // The process may end before the threads have killed the checks.
-    let end = BootClock.boot() + .milliseconds(200)
-    while state.withLock({ !$0.running.isEmpty }), BootClock.boot() < end { usleep(1_000) }
   }
 
   private func watch(_ program: DriverProgram) {
     // `nil`: no check has ended.
     var wasHealthy: Bool?
     var hasWorked = false
-    while let reply = check(program), let alarm = alarms[program.name] {
+    while !isStopped, let alarm = alarms[program.name] {
+      let reply = caller.call(program, "check", for: nil)
       post(.driver(.checked(program.name, reply.hasSucceeded ? DriverAbilities(parsing: reply.output) : nil)))
       state.withLock { _ = $0.checked.insert(program.name) }
       hasWorked = hasWorked || reply.hasSucceeded
@@ -93,26 +110,6 @@ final class DriverMonitor: Sendable {
       _ = alarm.wait(for: isAbsent ? max(interval, Self.absentInterval) : interval)
       while alarm.wait(for: .zero) {}
     }
-  }
-
-  /// - Returns: `nil` if the monitor was stopped.
-  private func check(_ program: DriverProgram) -> DriverCall.DriverReply? {
-    do {
-      let call = try caller.prepare(
-        program,
-        ["check"],
-        for: nil,
-        .total(.microseconds(caller.timeout.microseconds))
-      )
-      let isStopped = state.withLock { state in
-        if !state.isStopped { state.running[program.name] = call }
-        return state.isStopped
-      }
-      guard !isStopped else { return nil }
-      let reply = call.run()
-      state.withLock { $0.running[program.name] = nil }
-      return reply.ending == .stopped ? nil : reply
-    } catch { return DriverCall.DriverReply(ending: .broke("\(error)")) }
   }
 
   private func note(_ reply: DriverCall.DriverReply, of program: DriverProgram, isQuiet: Bool, isFirst: Bool)

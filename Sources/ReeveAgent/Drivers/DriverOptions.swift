@@ -59,4 +59,7 @@ struct DriverProgram: Sendable {
 
   /// Whether the program runs as the agent instead of the task's user.
   var usesEngine: Bool { DriverSettings.usesEngine(name) }
+
+  /// Whether `clean` has anything to do. The containers of these two drivers end with their processes.
+  var needsCleaning: Bool { !isBuiltIn || !["bubblewrap", "charliecloud"].contains(name) }
 }

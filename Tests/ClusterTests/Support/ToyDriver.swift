@@ -3,8 +3,8 @@ import Testing
 
 /// A driver for tests, which runs commands on the node. Files in the directory `toy` make it misbehave.
 ///
-/// While `hang-VERB` exists, that command waits. If `fail-VERB` exists, it prints the file and exits with 1.
-/// All calls except `check` are appended to `calls`.
+/// While `hang-VERB` exists, that command waits, and so does a process that it has detached. If `fail-VERB`
+/// exists, it prints the file and exits with 1. All calls except `check` are appended to `calls`.
 enum ToyDriver {
   /// Writes the program.
   /// - Returns: its path.
@@ -23,6 +23,9 @@ enum ToyDriver {
     verb=$1; shift
     [ $verb = check ] || echo "$verb${1:+ $1}" >> $TOY/calls
     if [ -e $TOY/hang-$verb ]; then
+      if [ $verb != run ]; then
+        (setsid sh -c "trap '' TERM; while [ -e $TOY ]; do sleep 1; done" & echo $! > $TOY/detached-$verb)
+      fi
       echo $$ > $TOY/new-$verb; mv $TOY/new-$verb $TOY/pid-$verb
       while [ -e $TOY/hang-$verb ]; do sleep 0.05; done
     fi
