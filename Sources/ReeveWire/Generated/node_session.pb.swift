@@ -350,14 +350,14 @@ package nonisolated struct Reeve_V1_NodeReport: @unchecked Sendable {
   package mutating func clearAttributes() {_uniqueStorage()._attributes = nil}
 
   /// absent: as before; a session starts with none
-  package var fetching: Reeve_V1_FetchingAttempts {
-    get {_storage._fetching ?? Reeve_V1_FetchingAttempts()}
-    set {_uniqueStorage()._fetching = newValue}
+  package var awaitingDriver: Reeve_V1_AwaitingAttempts {
+    get {_storage._awaitingDriver ?? Reeve_V1_AwaitingAttempts()}
+    set {_uniqueStorage()._awaitingDriver = newValue}
   }
-  /// Returns true if `fetching` has been explicitly set.
-  package var hasFetching: Bool {_storage._fetching != nil}
-  /// Clears the value of `fetching`. Subsequent reads from it will return its default value.
-  package mutating func clearFetching() {_uniqueStorage()._fetching = nil}
+  /// Returns true if `awaitingDriver` has been explicitly set.
+  package var hasAwaitingDriver: Bool {_storage._awaitingDriver != nil}
+  /// Clears the value of `awaitingDriver`. Subsequent reads from it will return its default value.
+  package mutating func clearAwaitingDriver() {_uniqueStorage()._awaitingDriver = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -380,8 +380,8 @@ package nonisolated struct Reeve_V1_ChangedAttributes: Sendable {
   package init() {}
 }
 
-/// All launches that wait on a node for their images.
-package nonisolated struct Reeve_V1_FetchingAttempts: Sendable {
+/// All attempts that wait on a node for a driver: for their images, or for a slow clean-up.
+package nonisolated struct Reeve_V1_AwaitingAttempts: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
@@ -1362,7 +1362,7 @@ nonisolated extension Reeve_V1_HeldClaim: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeReport"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}starts\0\u{1}ends\0\u{1}refused\0\u{2}\u{11}data\0\u{2}\u{14}health\0\u{1}use\0\u{1}resized\0\u{1}attributes\0\u{1}fetching\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}starts\0\u{1}ends\0\u{1}refused\0\u{2}\u{11}data\0\u{2}\u{14}health\0\u{1}use\0\u{1}resized\0\u{1}attributes\0\u{3}awaiting_driver\0")
 
   fileprivate class _StorageClass {
     var _starts: Reeve_V1_StartColumns? = nil
@@ -1373,7 +1373,7 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
     var _use: Reeve_V1_NodeUse? = nil
     var _resized: [Reeve_V1_ResizedAttempt] = []
     var _attributes: Reeve_V1_ChangedAttributes? = nil
-    var _fetching: Reeve_V1_FetchingAttempts? = nil
+    var _awaitingDriver: Reeve_V1_AwaitingAttempts? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1392,7 +1392,7 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
       _use = source._use
       _resized = source._resized
       _attributes = source._attributes
-      _fetching = source._fetching
+      _awaitingDriver = source._awaitingDriver
     }
   }
 
@@ -1419,7 +1419,7 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
         case 41: try { try decoder.decodeSingularMessageField(value: &_storage._use) }()
         case 42: try { try decoder.decodeRepeatedMessageField(value: &_storage._resized) }()
         case 43: try { try decoder.decodeSingularMessageField(value: &_storage._attributes) }()
-        case 44: try { try decoder.decodeSingularMessageField(value: &_storage._fetching) }()
+        case 44: try { try decoder.decodeSingularMessageField(value: &_storage._awaitingDriver) }()
         default: break
         }
       }
@@ -1456,7 +1456,7 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
       try { if let v = _storage._attributes {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 43)
       } }()
-      try { if let v = _storage._fetching {
+      try { if let v = _storage._awaitingDriver {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 44)
       } }()
     }
@@ -1476,7 +1476,7 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._use != rhs_storage._use {return false}
         if _storage._resized != rhs_storage._resized {return false}
         if _storage._attributes != rhs_storage._attributes {return false}
-        if _storage._fetching != rhs_storage._fetching {return false}
+        if _storage._awaitingDriver != rhs_storage._awaitingDriver {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1516,8 +1516,8 @@ nonisolated extension Reeve_V1_ChangedAttributes: SwiftProtobuf.Message, SwiftPr
   }
 }
 
-nonisolated extension Reeve_V1_FetchingAttempts: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".FetchingAttempts"
+nonisolated extension Reeve_V1_AwaitingAttempts: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".AwaitingAttempts"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempts\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
@@ -1539,7 +1539,7 @@ nonisolated extension Reeve_V1_FetchingAttempts: SwiftProtobuf.Message, SwiftPro
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Reeve_V1_FetchingAttempts, rhs: Reeve_V1_FetchingAttempts) -> Bool {
+  package static func ==(lhs: Reeve_V1_AwaitingAttempts, rhs: Reeve_V1_AwaitingAttempts) -> Bool {
     if lhs.attempts != rhs.attempts {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true

@@ -617,10 +617,10 @@ package nonisolated struct Reeve_V1_NodeState: @unchecked Sendable {
   /// Clears the value of `images`. Subsequent reads from it will return its default value.
   package mutating func clearImages() {_uniqueStorage()._images = nil}
 
-  /// attempts that wait there for their images
-  package var fetching: [UInt64] {
-    get {_storage._fetching}
-    set {_uniqueStorage()._fetching = newValue}
+  /// attempts that wait there for their images or their clean-up
+  package var awaitingDriver: [UInt64] {
+    get {_storage._awaitingDriver}
+    set {_uniqueStorage()._awaitingDriver = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1798,7 +1798,7 @@ nonisolated extension Reeve_V1_ShapeFit: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeState"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}name\0\u{1}state\0\u{1}total\0\u{1}free\0\u{1}running\0\u{1}address\0\u{1}attributes\0\u{1}units\0\u{3}units_free\0\u{2}\u{a}data\0\u{2}\u{b}images\0\u{2}\u{9}problem\0\u{1}doubt\0\u{1}use\0\u{1}fetching\0\u{1}interruption\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}name\0\u{1}state\0\u{1}total\0\u{1}free\0\u{1}running\0\u{1}address\0\u{1}attributes\0\u{1}units\0\u{3}units_free\0\u{2}\u{a}data\0\u{2}\u{b}images\0\u{2}\u{9}problem\0\u{1}doubt\0\u{1}use\0\u{3}awaiting_driver\0\u{1}interruption\0")
 
   fileprivate class _StorageClass {
     var _number: UInt32 = 0
@@ -1817,7 +1817,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
     var _doubt: String = String()
     var _use: Reeve_V1_NodeUse? = nil
     var _images: Reeve_V1_NodeImages? = nil
-    var _fetching: [UInt64] = []
+    var _awaitingDriver: [UInt64] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1844,7 +1844,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
       _doubt = source._doubt
       _use = source._use
       _images = source._images
-      _fetching = source._fetching
+      _awaitingDriver = source._awaitingDriver
     }
   }
 
@@ -1878,7 +1878,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
         case 40: try { try decoder.decodeSingularStringField(value: &_storage._problem) }()
         case 41: try { try decoder.decodeSingularStringField(value: &_storage._doubt) }()
         case 42: try { try decoder.decodeSingularMessageField(value: &_storage._use) }()
-        case 43: try { try decoder.decodeRepeatedFixed64Field(value: &_storage._fetching) }()
+        case 43: try { try decoder.decodeRepeatedFixed64Field(value: &_storage._awaitingDriver) }()
         case 44: try { try decoder.decodeSingularStringField(value: &_storage._interruption) }()
         default: break
         }
@@ -1937,8 +1937,8 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
       try { if let v = _storage._use {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 42)
       } }()
-      if !_storage._fetching.isEmpty {
-        try visitor.visitPackedFixed64Field(value: _storage._fetching, fieldNumber: 43)
+      if !_storage._awaitingDriver.isEmpty {
+        try visitor.visitPackedFixed64Field(value: _storage._awaitingDriver, fieldNumber: 43)
       }
       if !_storage._interruption.isEmpty {
         try visitor.visitSingularStringField(value: _storage._interruption, fieldNumber: 44)
@@ -1968,7 +1968,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._doubt != rhs_storage._doubt {return false}
         if _storage._use != rhs_storage._use {return false}
         if _storage._images != rhs_storage._images {return false}
-        if _storage._fetching != rhs_storage._fetching {return false}
+        if _storage._awaitingDriver != rhs_storage._awaitingDriver {return false}
         return true
       }
       if !storagesAreEqual {return false}
