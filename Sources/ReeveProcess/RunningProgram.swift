@@ -49,8 +49,9 @@ package final class RunningProgram {
   /// Sends a signal to the process group, unless the program has ended.
   package func send(_ signal: Int32) { if result == nil { kill(-pid, signal) } }
 
-  /// Waits until the program has ended or was killed. Later calls return the same result.
+  /// Waits until the program has ended or was killed.
   /// - Parameter isStopped: Called every 20 ms. If it returns true, the program is killed.
+  /// - Returns: The same result for each call.
   package func finish(isStopped: () -> Bool = { false }) -> ProgramResult {
     wait(until: isStopped) ?? end(.stopped)
   }

@@ -3,7 +3,8 @@ import ReeveProcess
 import Testing
 
 @Suite("Helper programs", .timeLimit(.minutes(5))) struct HelperProgramTests {
-  private func shell(_ line: String, limit: HelperProgram.TimeLimit = .total(.seconds(200))) -> HelperProgram {
+  private func shell(_ line: String, limit: HelperProgram.TimeLimit = .total(.seconds(200))) -> HelperProgram
+  {
     HelperProgram(["/bin/sh", "-c", line], variables: ["PATH": "/usr/bin:/bin"], timeLimit: limit)
   }
 
@@ -27,7 +28,9 @@ import Testing
   }
 
   @Test func `a missing program is reported`() {
-    #expect(HelperProgram(["/missing"], timeLimit: .total(.seconds(1))).run().ending == .notStarted(errno: ENOENT))
+    #expect(
+      HelperProgram(["/missing"], timeLimit: .total(.seconds(1))).run().ending == .notStarted(errno: ENOENT)
+    )
   }
 
   @Test(arguments: [HelperProgram.OutputLimit.whole(bytes: 10), .tail(bytes: 10)])

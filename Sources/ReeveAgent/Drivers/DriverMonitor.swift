@@ -82,7 +82,10 @@ final class DriverMonitor: Sendable {
           continue
         }
         guard state.withLock({ $0.checked.insert(program.name).inserted }) else { continue }
-        log.info("driver not available", metadata: ["driver": "\(program.name)", "reason": "\(tool) not found"])
+        log.info(
+          "driver not available",
+          metadata: ["driver": "\(program.name)", "reason": "\(tool) not found"]
+        )
       }
       absent.removeAll { missing[$0.name] == nil }
       _ = MonotonicSemaphore().wait(for: max(interval, Self.absentInterval))

@@ -120,7 +120,9 @@ extension ContainerSpec {
   /// The path on the node of a directory in the container.
   package func pathOnNode(of path: String) -> String {
     guard let mount = mount(containing: path) else { return path }
-    return ([mount.source[...]] + path.pathParts.dropFirst(mount.target.pathParts.count)).joined(separator: "/")
+    return ([mount.source[...]] + path.pathParts.dropFirst(mount.target.pathParts.count)).joined(
+      separator: "/"
+    )
   }
 }
 

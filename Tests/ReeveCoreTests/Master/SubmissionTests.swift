@@ -110,7 +110,7 @@ private func cores(_ n: Int64) -> Resources { Resources(cpuMillis: n * 1_000) }
   }
 
   @Test(arguments: [
-    (FailureReason.none, 1, TaskState.succeeded), (.exitCode, 0, .failed), (.exitCode, 1, .cancelled),
+    (FailureReason.none, UInt16(1), TaskState.succeeded), (.exitCode, 0, .failed), (.exitCode, 1, .cancelled),
     (.preempted, 0, .cancelled),
   ])
   mutating func `a container that has finished before a cancel reached it keeps its result`(

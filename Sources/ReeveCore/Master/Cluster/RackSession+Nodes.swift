@@ -11,7 +11,8 @@ extension RackSession {
   }
 
   mutating func remove(_ node: NodeNumber) {
-    for attempt in nodes.removeValue(forKey: node)?.awaitingDriver ?? [] where awaitingDriver[attempt] == node {
+    for attempt in nodes.removeValue(forKey: node)?.awaitingDriver ?? [] where awaitingDriver[attempt] == node
+    {
       awaitingDriver[attempt] = nil
     }
   }

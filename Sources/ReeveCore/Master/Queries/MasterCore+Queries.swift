@@ -178,7 +178,9 @@ extension MasterCore {
     view.labels = shared.labels
     view.inputs = shared.inputs
     view.outputs = shared.outputs
-    view.outputFiles = shared.outputFiles.relative(to: shared.directory.map { shared.container?.pathOnNode(of: $0) ?? $0 })
+    view.outputFiles = shared.outputFiles.relative(
+      to: shared.directory.map { shared.container?.pathOnNode(of: $0) ?? $0 }
+    )
     view.submitted = job.submitted
     return view
   }
@@ -222,7 +224,9 @@ extension MasterCore {
     view.awaitsNode = cluster.state.awaited[view.number] != nil
     view.rack = cluster.state.registry[known.rack].name
     if cluster.state.registry.has(known.node) { view.node = cluster.state.registry[known.node].name }
-    guard view.state == .assigned, let node = cluster.racks[known.rack].awaitingDriver[known.attempt] else { return }
+    guard view.state == .assigned, let node = cluster.racks[known.rack].awaitingDriver[known.attempt] else {
+      return
+    }
     (view.isFetchingImage, view.node) = (true, cluster.state.registry[node].name)
   }
 

@@ -82,7 +82,8 @@ extension MasterCore {
   /// before the kill command reached it, and no retry would follow.
   func outranksCancel(_ end: TaskEnd, of known: ActiveTask) -> Bool {
     guard end.detail?.image != nil else { return false }
-    return end.reason == .none || [.exitCode, .signal].contains(end.reason) && !allowsRetry(after: end, of: known)
+    return end.reason == .none
+      || [.exitCode, .signal].contains(end.reason) && !allowsRetry(after: end, of: known)
   }
 
   private mutating func retry(_ ends: [TaskEnd], at now: Now, into effects: inout [MasterEffect]) {
