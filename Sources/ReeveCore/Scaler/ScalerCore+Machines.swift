@@ -92,6 +92,7 @@ extension ScalerCore {
         since: table.order(entry.key)?.ordered ?? now.wall
       )
       machine.isQueued = entry.state == .queued
+      if machine.phase == .stopping { providers[pool.name]?.unstopped.insert(machine.id) }
       record(.machineSet(machine), into: &effects)
     }
     giveUpEnded(of: pool, in: listing, at: now.boot, into: &effects)
@@ -155,10 +156,11 @@ extension ScalerCore {
       guard machine.phase == .starting, isTaken(machine.node) else { return }
     }
     guard machine.phase != .stopping || !isListed else { return }
-    removeNode(of: machine, into: &effects)
     if isListed {
-      move(machine, to: .stopping, into: &effects)
+      // The provider may keep a machine whose agent has exited.
+      stop(machine, into: &effects)
     } else {
+      removeNode(of: machine, into: &effects)
       record(.machineGone(pool: machine.pool, id: machine.id, at: now.wall), into: &effects)
       providers[machine.pool]?.unstopped.remove(machine.id)
       providers[machine.pool]?.dequeued[machine.id] = nil

@@ -50,7 +50,7 @@ extension ClusterTests.ParallelTests {
           - {name: hangs, provider: ./hangs, cpus: 1, memory: 1GiB}
         END
         cat >forged.yaml <<END
-        pools: [{name: forged, provider: ./local, $size, joinWithin: 5s, $package: '$(printf '%064d' 1)'}]
+        pools: [{name: forged, provider: ./local, $size, $package: '$(printf '%064d' 1)'}]
         END
         """
       )

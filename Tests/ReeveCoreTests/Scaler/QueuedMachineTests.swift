@@ -76,6 +76,7 @@ import Testing
     #expect(scaler.view?.failure == failure && scaler.view?.neverJoined == 1)
     #expect(scaler.core.table.orders.map(\.expected) == [1])
     #expect(scaler.core.table.size == (state == .ended ? 1 : 2))
+    #expect(scaler.calls == (state == .ended ? [] : ["a: stop x"]))
   }
 
   @Test mutating func `a removed pool says why it is still listed`() {
