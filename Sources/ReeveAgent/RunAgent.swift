@@ -46,6 +46,7 @@ package func machineLimits(data: String) throws -> Resources {
   let (supervisor, found) = try Supervisor.connect(
     directory: options.data,
     executable: options.supervisor,
+    isOwned: options.interruptions.plannedEnd != nil,
     onEvents: { early.handle($0) }
   )
   let loop = CoreLoop<AgentCore>(clock: clock)
@@ -218,7 +219,15 @@ extension AgentOptions {
 
   /// Creates the agent's core with the state that an earlier agent has left.
   fileprivate func core(at own: Address, of node: OpenedNode, _ now: Now) -> AgentCore {
-    AgentCore(
+    var settings = AgentSettings(
+      cacheBytes: cacheBytes,
+      drivers: node.drivers.settings,
+      objectInputs: objectInputs
+    )
+    settings.workEnd = interruptions.plannedEnd.map {
+      now.boot + .microseconds($0.drain.microseconds - now.machineWall.microseconds)
+    }
+    return AgentCore(
       name: membership.node,
       address: own.description,
       incarnation: node.life.incarnation,
@@ -231,11 +240,7 @@ extension AgentOptions {
       ends: [],
       data: node.data.store.held,
       images: node.drivers.images.stored,
-      settings: AgentSettings(
-        cacheBytes: cacheBytes,
-        drivers: node.drivers.settings,
-        objectInputs: objectInputs
-      ),
+      settings: settings,
       at: now
     )
   }

@@ -91,7 +91,7 @@ public nonisolated struct Reeve_Api_V1_PoolSpec: @unchecked Sendable {
     set {_uniqueStorage()._name = newValue}
   }
 
-  /// Required. The absolute path of the provider's script on each master.
+  /// Required. "aws", "slurm", or the absolute path of a script on each master.
   public var provider: String {
     get {_storage._provider}
     set {_uniqueStorage()._provider = newValue}

@@ -1,5 +1,6 @@
 import Foundation
 package import ReeveModel
+import ReeveRuntime
 
 /// The ways in which an agent learns that its machine will be taken away.
 package struct InterruptionOptions: Sendable {
@@ -7,8 +8,16 @@ package struct InterruptionOptions: Sendable {
   package var cloud: SpotCloud?
   /// The time that the machine has left after SIGTERM. `nil`: SIGTERM ends only the agent.
   package var shutdownGrace: TimeSpan?
+  /// The known end of the machine, and the earlier time at which the node drains itself. `nil`: it has none.
+  let plannedEnd: (drain: WallTime, deadline: WallTime)?
 
-  package init(cloud: SpotCloud? = nil, shutdownGrace: TimeSpan? = nil) {
+  package init(cloud: SpotCloud? = nil, shutdownGrace: TimeSpan? = nil, endsAt: WallTime? = nil) {
+    plannedEnd = endsAt.map { end in
+      let lifetime = TimeSpan(microseconds: max(0, end.microseconds - WallTime.machine.microseconds))
+      return (
+        WallTime(microseconds: end.microseconds - NodeLifetime.drainTime(of: lifetime).microseconds), end
+      )
+    }
     self.cloud = cloud
     self.shutdownGrace = shutdownGrace
   }

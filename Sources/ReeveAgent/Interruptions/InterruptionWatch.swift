@@ -19,6 +19,7 @@ final class InterruptionWatch: Sendable {
   private let state = Mutex(InterruptionState())
   private let service: NoticeService?
   private let shutdownGrace: TimeSpan?
+  private let plannedEnd: (drain: WallTime, deadline: WallTime)?
   private let file: String
   /// Each new notice wakes the hand-over.
   private let notices = Outbox<Void>()
@@ -51,6 +52,7 @@ final class InterruptionWatch: Sendable {
       NoticeService($0, environment: ProcessInfo.processInfo.environment)
     }
     shutdownGrace = options.interruptions.shutdownGrace
+    plannedEnd = options.interruptions.plannedEnd
     file = "\(options.data)/interruption"
     self.supervision = supervision
     self.checkpoints = checkpoints
@@ -126,6 +128,13 @@ final class InterruptionWatch: Sendable {
     }
   }
 
+  private func awaitPlannedEnd() async {
+    guard let (drain, deadline) = plannedEnd else { return }
+    let wait = Duration.microseconds(max(0, drain.microseconds - WallTime.machine.microseconds))
+    do { try await Task.sleep(for: wait) } catch { return }
+    note(InterruptionNotice(cause: "its time ends", deadline: Date(deadline), endsAgent: true))
+  }
+
   /// Watches the metadata service and hands files over, until cancelled.
   @concurrent func keep() async {
     await withDiscardingTaskGroup { group in
@@ -134,6 +143,7 @@ final class InterruptionWatch: Sendable {
           await self.poll()
         }
       }
+      group.addTask { await self.awaitPlannedEnd() }
       while await notices.next() != nil { await handOverUntilWithdrawn() }
     }
   }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ReeveAgent
 import ReeveModel
+import ReeveRuntime
 
 /// Options for machines that can be taken away.
 struct SpotOptions: ParsableArguments {
@@ -26,7 +27,25 @@ struct SpotOptions: ParsableArguments {
   )
   var shutdownGrace: TimeSpan?
 
+  @Option(
+    help: ArgumentHelp(
+      "End of the machine or its allocation, as from `date +%s`",
+      discussion:
+        "The node takes no task whose time limit doesn't fit, and drains itself before. Its tasks end with the agent.",
+      valueName: "seconds"
+    )
+  )
+  var endsAt: Int64?
+
   func validate() throws {
+    let now = WallTime.machine.wholeSeconds
+    if let endsAt, !(now...now + Limits.timeLimit.microseconds / 1_000_000).contains(endsAt) {
+      throw UsageError.outOfRange(
+        "--ends-at",
+        "\(endsAt)",
+        use: "a future time, such as $(date -d +12hours +%s)"
+      )
+    }
     if let interruptions, SpotCloud(rawValue: interruptions) == nil,
       !["auto", "none"].contains(interruptions)
     {
@@ -42,15 +61,17 @@ struct SpotOptions: ParsableArguments {
 
   /// The names of the given options.
   var names: [String] {
-    [("--interruptions", interruptions != nil), ("--shutdown-grace", shutdownGrace != nil)].filter(\.1).map(
-      \.0
-    )
+    let given: [(String, Any?)] = [
+      ("--interruptions", interruptions), ("--shutdown-grace", shutdownGrace), ("--ends-at", endsAt),
+    ]
+    return given.filter { $0.1 != nil }.map(\.0)
   }
 
   var options: InterruptionOptions {
     InterruptionOptions(
       cloud: interruptions == "auto" ? .detect() : interruptions.flatMap(SpotCloud.init(rawValue:)),
-      shutdownGrace: shutdownGrace
+      shutdownGrace: shutdownGrace,
+      endsAt: endsAt.map { WallTime(microseconds: $0 * 1_000_000) }
     )
   }
 }

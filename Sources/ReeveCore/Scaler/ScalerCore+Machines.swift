@@ -279,5 +279,6 @@ extension PoolMachine {
   /// Whether its node has joined, and the scaler hasn't removed it.
   var hasNode: Bool { phase == .running || phase == .draining }
 
-  fileprivate var isInService: Bool { phase == .running && !isInterrupted }
+  /// Whether it runs and will take further tasks.
+  var isInService: Bool { phase == .running && !isInterrupted }
 }

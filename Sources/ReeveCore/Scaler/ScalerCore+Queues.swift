@@ -25,7 +25,7 @@ extension ScalerCore {
     at now: Now,
     into effects: inout [ScalerEffect]
   ) {
-    let machines = table.machines(of: pool.name).filter { $0.phase == .starting || $0.hasNode }
+    let machines = table.machines(of: pool.name).filter { $0.phase == .starting || $0.isInService }
     let isNeeded = !machines.contains(where: \.isQueued) || demands.contains { pool.canRun($0.shape) }
     let since = isNeeded ? now.boot : providers[pool.name]?.neededAt ?? now.boot
     providers[pool.name]?.neededAt = since

@@ -46,7 +46,7 @@ struct LeaderAPI: ClusterAPI {
     if case .pools(.set(let pools)) = command {
       let known: [PoolView] = if case .pools(let view) = await answer(.pools) { view.pools } else { [] }
       for (i, pool) in pools.enumerated() {
-        try pool.checkProvider(replacing: known.first { $0.pool.name == pool.name }, at: "pools[\(i)].")
+        try await pool.checkProvider(replacing: known.first { $0.pool.name == pool.name }, at: "pools[\(i)].")
       }
     }
     let count = try await runtime.ask(runtime.commands) { .ordered($0, command, what, by: user) }.value.get()

@@ -5,8 +5,10 @@ extension MachinePool {
   /// Makes the provider for one call. `tag` distinguishes the machines of this cluster from all others.
   func makeProvider(tag: String, awsCache: AWSCache) throws(ProviderFailure) -> any MachineProvider {
     switch provider {
-    case "aws": try AWSProvider(self, tag: tag, cache: awsCache)
-    default: ScriptProvider(self, tag: tag)
+    case "aws": return try AWSProvider(self, tag: tag, cache: awsCache)
+    case "slurm":
+      do { return try SlurmProvider(self, tag: tag) } catch { throw ProviderFailure(.invalid, error.message) }
+    default: return ScriptProvider(self, tag: tag)
     }
   }
 
@@ -15,9 +17,13 @@ extension MachinePool {
   ///   - old: The pool that this one replaces. `nil`: it is new.
   ///   - path: The start of the names of fields in errors, such as `pools[0].`.
   /// - Throws: A refusal for the first such setting.
-  func checkProvider(replacing old: PoolView?, at path: String) throws(Refusal) {
+  func checkProvider(replacing old: PoolView?, at path: String) async throws(Refusal) {
     switch provider {
     case "aws": try AWSOptions(of: self, at: path).checkAccount(replacing: old, at: path)
+    case "slurm":
+      let slurm = try SlurmProvider(self, tag: "check", at: path)
+      // A pool that Slurm rejects by now can still be paused.
+      if machinesMax > 0 { try await slurm.check(at: path) }
     default: try ScriptProvider.check(self, at: path)
     }
   }

@@ -12,6 +12,7 @@ extension MachinePool {
     set -eu
     data=${REEVE_DATA:-/var/lib/reeve-agent}
     name=${REEVE_NODE_NAME:-$(uname -n | cut -d . -f 1)}
+    \(machineOptions.joined(separator: "\n"))
     mkdir -p "$data"
     \(packageURL.isEmpty ? "reeve=reeve" : download)
     export REEVE_JOIN=\(invitation.shellWord)
@@ -45,17 +46,32 @@ extension MachinePool {
     """
   }
 
+  /// Commands that add the options which only the machine knows.
+  private var machineOptions: [String] {
+    var commands: [String] = []
+    if let lifetime {
+      let end = "$(($(date +%s) + \(lifetime.microseconds / 1_000_000)))"
+      commands.append(#"set -- --ends-at "${REEVE_ENDS_AT:-\#(end)}" "$@""#)
+    }
+    if let gpus = unnamedGPUs {
+      // Tasks find their GPUs by IDs. A batch system gives a job only some GPUs of the machine.
+      let ids = "${CUDA_VISIBLE_DEVICES:-${ROCR_VISIBLE_DEVICES:-0-\(gpus.count - 1)}}"
+      commands.append(#"set -- --resource "gpu=[\#(ids)]" "$@""#)
+    }
+    return commands
+  }
+
+  private var unnamedGPUs: CustomResourceAmount? {
+    units.first { $0.name == "gpu" && $0.ids.isEmpty && $0.count > 0 }
+  }
+
   /// The node offers exactly the resources for which its machine was ordered.
   private var agentOptions: [String] {
     var words = ["--cpus", Amounts.cpus(resources.cpuMillis), "--memory", "\(resources.memory)B"]
     if resources.disk > 0 { words += ["--disk", "\(resources.disk)B"] }
-    for unit in units {
-      // Tasks find their GPUs by IDs.
-      let needsIDs = unit.name == "gpu" && unit.ids.isEmpty && unit.count > 0
-      words += ["--resource", needsIDs ? "gpu=[0-\(unit.count - 1)]" : unit.text]
-    }
-    // An agent must not claim drivers that it hasn't found.
-    let detected = [ContainerSpec.driverAttribute, ContainerSpec.imagesAttribute]
+    for unit in units where unit != unnamedGPUs { words += ["--resource", unit.text] }
+    // An agent must not claim drivers that it hasn't found, or time that it doesn't have.
+    let detected = [ContainerSpec.driverAttribute, ContainerSpec.imagesAttribute, NodeLifetime.attribute]
     for attribute in nodeAttributes where !detected.contains(attribute.name) {
       words += ["--attribute", "\(attribute.name)=\(attribute.value)"]
     }

@@ -11,4 +11,11 @@ package protocol MachineProvider: Sendable {
 
   /// Stops machines. They may be stopping or gone already.
   func stop(_ ids: [String]) async throws(ProviderFailure)
+
+  /// Whether machines can wait in a queue before they start.
+  var hasQueue: Bool { get }
+}
+
+extension MachineProvider {
+  package var hasQueue: Bool { false }
 }

@@ -34,7 +34,8 @@ extension MasterRuntime {
         "starting machines",
         metadata: ["pool": "\(pool.name)", "count": "\(count)", "key": "\(key)"]
       )
-      let invitation = try await invite(count, to: pool)
+      let queueTime = provider.hasQueue ? MachinePool.queueTimeMax : .zero
+      let invitation = try await invite(count, within: queueTime + pool.joinWithin)
       do throws(ProviderFailure) {
         let userData = pool.userData(invitation: invitation.text)
         let started = try await provider.start(count: count, key: key, userData: userData)
@@ -55,10 +56,10 @@ extension MasterRuntime {
     }
   }
 
-  private func invite(_ count: Int, to pool: MachinePool) async throws(ProviderFailure) -> Invitation {
+  private func invite(_ count: Int, within time: TimeSpan) async throws(ProviderFailure) -> Invitation {
     do throws(Refusal) {
       let addresses = try await publishedAddresses()
-      let lifetime = pool.joinWithin + Self.invitationMargin
+      let lifetime = time + Self.invitationMargin
       let record = CredentialRecord(
         id: CredentialRecord.randomID(),
         .invitation(usesLeft: UInt32(clamping: count)),

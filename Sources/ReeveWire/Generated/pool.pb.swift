@@ -31,7 +31,7 @@ package nonisolated struct Reeve_V1_MachinePool: @unchecked Sendable {
     set {_uniqueStorage()._name = newValue}
   }
 
-  /// the path of a script
+  /// "aws", "slurm" or the path of a script
   package var provider: String {
     get {_storage._provider}
     set {_uniqueStorage()._provider = newValue}

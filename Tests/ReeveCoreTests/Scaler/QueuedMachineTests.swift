@@ -58,6 +58,14 @@ import Testing
     #expect(scaler.calls == ["a: stop y"] && scaler.core.table.orders.map(\.expected) == [1])
   }
 
+  @Test mutating func `the replacement of an interrupted machine stays in the queue`() {
+    scaler.join("x")
+    scaler.observation.nodes[0].status.health = NodeHealth(problem: "ends", interruption: .draining)
+    scaler.wait(2)
+    scaler.change(.poolSet(PoolRecord(.named("a", max: 1))))
+    #expect(scaler.phases == [.running, .starting])
+  }
+
   @Test mutating func `machines are replaced before their invitation expires`() {
     scaler.skip(MachinePool.queueTimeMax)
     #expect(scaler.calls == ["a: start 2 as 1-2", "a: stop x y"])

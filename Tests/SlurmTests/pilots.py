@@ -1,0 +1,160 @@
+"""Tests of pilot jobs. Each has a Slurm of its own. They mostly wait, so they run at the same time."""
+
+import re
+import sys
+import time
+import traceback
+from concurrent.futures import ThreadPoolExecutor
+
+from login_node import BASE, OTHER, LoginNode, prepare, wait_for
+
+# It notes its node, and runs until the file `done` exists.
+WAITS = 'echo $REEVE_NODE >>~/starts; until [ -e ~/done ]; do sleep 0.2; done'
+
+
+def submit(login, name, script, *options):
+    login.reeve("submit", "-q", "--id", name, *options, "--", "sh", "-c", script)
+
+
+def finish(login, name):
+    (login.home / "done").touch()
+    login.reeve("wait", name)
+
+
+def wait_until_empty(login):
+    wait_for("the end of all pilots", lambda: not login.pilots() and not login.rows("pools", "--machines"))
+    assert login.rows("nodes") == []
+    assert [line for pilot in login.pilots("all") for line in login.processes_of(pilot)] == []
+
+
+def test_grows_from_zero_and_shrinks(login):
+    login.set_pool("--resource=gpu=2", partition="batch", setup="echo set up", arguments=["--comment=mine"])
+    submit(login, "a", f"env >~/env-$REEVE_NODE; {WAITS}", "--array=1-2", "--resource=gpu=2")
+    wait_for("two tasks", lambda: len(login.lines("starts")) == 2)
+    pilots = login.pilots()
+    assert sorted(login.lines("starts")) == [f"p-{pilot}" for pilot in pilots]
+    assert len(list(login.home.glob("scratch/*"))) == 2
+    assert login.output("squeue", "-h", "-o", "%P %C %m %l %k").splitlines() == ["batch 1 512M 1:00:00 mine"] * 2
+    assert (login.home / f".local/state/reeve-pilots/p-{pilots[0]}.log").read_text().startswith("set up\n")
+
+    variables = [line for pilot in pilots for line in login.lines(f"env-p-{pilot}")]
+    assert [line for line in variables if re.match("SLURM(?!_CONF)|REEVE_JOIN", line)] == []
+    gpus = sorted(line for line in variables if line.startswith("CUDA_VISIBLE_DEVICES"))
+    assert gpus == ["CUDA_VISIBLE_DEVICES=0,1", "CUDA_VISIBLE_DEVICES=2,3"], gpus
+
+    script = login.output("scontrol", "write", "batch_script", pilots[0], "-")
+    secret = re.search("REEVE_JOIN=(.*)", script)[1].strip("'")
+    look = f"scontrol show job; scontrol write batch_script {pilots[0]} -; cat /proc/*/cmdline /proc/*/environ | tr -cd '[:print:]'"
+    assert secret not in login.run("sh", "-c", look, user=OTHER).stdout
+    assert login.run("grep", "-rlsF", secret, login.home.parent, user=OTHER).stdout == ""
+
+    finish(login, "a")
+    wait_until_empty(login)
+    assert list(login.home.glob("scratch/*")) == []
+
+
+def test_a_task_continues_after_the_end_of_its_allocation(login):
+    login.set_pool("--time=20s", "--max=1", "--cpus=2")
+    script = """cd $REEVE_CHECKPOINT; echo $REEVE_NODE >>~/starts; [ -e state ] && exec cp state ~/restored
+        trap 'echo saved >state' USR1; while :; do sleep 0.2; done"""
+    submit(login, "a", script, "--checkpoint=state", "--checkpoint-warn=USR1@1s")
+    first = wait_for("the first start", lambda: login.lines("starts"))[0]
+
+    def is_too_old():
+        left = [node["attributes"]["time-left"] for node in login.rows("nodes") if node["name"] == first]
+        return not left or int(left[0].rstrip("s")) < 8
+
+    wait_for("a node with less than 8s", is_too_old)
+    submit(login, "b", "echo $REEVE_NODE >~/long", "--time=8s")
+    login.reeve("wait", "a", "b")
+    assert login.lines("restored") == ["saved"]
+    assert first not in login.lines("long") + login.lines("starts")[1:]
+    assert first.removeprefix("p-") in login.pilots("COMPLETED")
+    assert login.processes_of(first.removeprefix("p-")) == []
+
+    rejected = login.run(BASE / "bin/reeve", "submit", "--time=1m", "--", "true")
+    assert "the task needs 1m" in rejected.stderr, rejected.stderr
+
+
+def test_tasks_end_with_a_cancelled_or_killed_pilot(login):
+    login.set_pool("--max=1")
+    submit(login, "a", WAITS)
+    for count, signal in enumerate([["--signal=KILL", "--full"], []], start=1):
+        wait_for(f"start {count}", lambda: len(login.lines("starts")) == count)
+        pilot = login.lines("starts")[-1].removeprefix("p-")
+        assert any("reeve-spawn" in line for line in login.processes_of(pilot))
+        login.output("scancel", *signal, pilot)
+        wait_for("the end of the supervisor and the task", lambda: not login.processes_of(pilot))
+    wait_for("the third start", lambda: len(login.lines("starts")) == 3)
+    finish(login, "a")
+    wait_until_empty(login)
+
+
+def test_wrong_settings_are_reported(login):
+    for words, options, message in [
+        ([], {"partition": "nope"}, "invalid partition"),
+        ([], {"partition": "staff"}, "not permitted"),
+        ([], {"arguments": ["--nonsense"]}, "unrecognized option"),
+        (["--memory=1TiB"], {}, "node configuration is not available"),
+        (["--time=3h"], {}, "time limit"),
+    ]:
+        ended = login.run(*login.pool_command(*words, **options))
+        assert ended.returncode != 0 and message in ended.stderr, ended.stderr
+    assert login.rows("pools") == []
+
+    login.set_pool(setup="no-such-module")
+    submit(login, "a", "true")
+    reason = wait_for("the failure", lambda: login.pool()["reason"] if login.pool()["error"] else None)
+    log = re.search(r"ended before its node joined \(.*see (.*)\)", reason)
+    assert log and "no-such-module" in login.output("cat", log[1]), reason
+
+    login.output("scontrol", "update", "partition=batch", "state=drain", user=0)
+    login.set_pool()
+    wait_for("the drained partition", lambda: login.pool()["error"] == "capacity")
+    assert "partition not available" in login.reeve("explain", "a")
+    login.output("scontrol", "update", "partition=batch", "state=up", user=0)
+    login.set_pool()
+    login.reeve("wait", "a")
+
+
+def test_queued_pilots_outlast_restarts(login):
+    blocker = login.output("sbatch", "--parsable", "-c4", "-o/dev/null", "--wrap=sleep 999", user=OTHER).strip()
+    login.set_pool("--join-within=5s")
+    submit(login, "a", WAITS)
+    wait_for("Slurm's reason", lambda: "queue: Resources" in " ".join(login.reeve("explain", "a").split()))
+    pilots, queued_at = login.pilots(), time.monotonic()
+    wait_for("the end of joinWithin", lambda: time.monotonic() > queued_at + 7)
+    assert "queue: Resources" in login.pool()["reason"] and login.pool()["hours"] == 0
+    login.set_pool("--join-within=3m", "--idle=3m")
+
+    login.stop_reeve()
+    login.controller.terminate()
+    login.controller.wait()
+    login.start_reeve()
+    wait_for("the missing controller", lambda: login.pool()["error"] == "busy")
+    assert "Unable to contact slurm controller" in login.pool()["reason"]
+    login.start_controller()
+    wait_for("the controller", lambda: login.run("scancel", blocker, user=OTHER).returncode == 0)
+    wait_for("the task", lambda: login.lines("starts"))
+    assert login.pilots("all") == pilots and login.lines("starts") == [f"p-{pilots[0]}"]
+
+
+def run(test):
+    started = time.monotonic()
+    login = LoginNode(str(TESTS.index(test)))
+    try:
+        test(login)
+        print(f"passed {test.__name__} in {time.monotonic() - started:.0f}s", file=sys.stderr)
+        return True
+    except Exception:
+        print(f"{login.logs()}\nFAILED {test.__name__}\n{traceback.format_exc()}", file=sys.stderr)
+        return False
+    finally:
+        login.close()
+
+
+PATTERN = "".join(sys.argv[1:])
+TESTS = [test for name, test in list(globals().items()) if name.startswith("test_") and PATTERN in name]
+prepare()
+with ThreadPoolExecutor() as threads:
+    sys.exit(0 if TESTS and all(list(threads.map(run, TESTS))) else 1)
