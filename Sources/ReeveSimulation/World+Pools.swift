@@ -25,6 +25,10 @@ package enum PoolMark: Int, Sendable, CaseIterable {
   case listedLate
   case bootedLate
   case neverBooted
+  /// A machine has waited in its provider's queue.
+  case waitedInQueue
+  /// The provider lists a machine as stopping, because its agent has exited at once.
+  case exitedAtOnce
   case vanished
   /// A machine got a notice, and ended at its deadline.
   case interrupted
@@ -55,6 +59,8 @@ struct SimulatedCloud: Sendable {
     var pool: String
     var key: String
     var listedFrom: Instant
+    var queuedUntil: Instant?
+    var hasExited = false
     var hasBooted = false
     var isStopping = false
     var isGone = false
@@ -151,12 +157,10 @@ extension World {
         guard let machine = cloud.machines[i], machine.pool == pool, machine.listedFrom <= now else {
           return nil
         }
-        return ListedMachine(
-          id: "m\(i)",
-          key: machine.key,
-          node: agents[i].name,
-          isStopping: machine.isStopping
-        )
+        var entry = ListedMachine(id: "m\(i)", key: machine.key, node: agents[i].name)
+        if let end = machine.queuedUntil, now < end { entry.state = .queued }
+        if machine.isStopping || machine.hasExited { entry.state = .stopping }
+        return entry
       }
       return .listed(pool: pool, .success(listed))
     case .start(let count, let key):
@@ -201,9 +205,13 @@ extension World {
     if occurs(.vanished) {
       queue.schedule(.cloud(.vanish(agent: i)), at: now + chance.span(.zero, .seconds(30)))
     }
-    guard !occurs(.neverBooted) else { return }
+    let hasExited = occurs(.exitedAtOnce, times: 0.5)
+    cloud.machines[i]?.hasExited = hasExited
+    guard !hasExited, !occurs(.neverBooted) else { return }
+    let start = occurs(.waitedInQueue) ? now + chance.span(.seconds(1), .seconds(90)) : now
+    cloud.machines[i]?.queuedUntil = start
     let late = occurs(.bootedLate) ? pool.joinWithin : .zero
-    queue.schedule(.cloud(.boot(agent: i)), at: now + late + chance.span(.milliseconds(100), .seconds(5)))
+    queue.schedule(.cloud(.boot(agent: i)), at: start + late + chance.span(.milliseconds(100), .seconds(5)))
   }
 
   /// Gives pools the time to recover from the faults.
