@@ -157,6 +157,12 @@ let package = Package(
     ),
 
     .target(
+      name: "ReeveStorage",
+      dependencies: ["ReeveModel", "ReeveCloud", "ReeveWire", protobuf[1], tls[0]],
+      swiftSettings: house
+    ),
+
+    .target(
       name: "ReeveEtcd",
       dependencies: ["ReeveModel", "ReeveReplication", "ReeveRuntime", "ReeveWire"] + grpc + protobuf,
       swiftSettings: house
@@ -187,7 +193,7 @@ let package = Package(
       dependencies: [
         "ReeveJobFile",
         "ReeveModel", "ReeveCore", "ReeveRuntime", "ReeveWire", "ReeveReplication", "ReeveEtcd",
-        "ReeveGateway", "ReeveAPI", "ReeveOutput", "ReeveProcess", "ReeveCloud",
+        "ReeveGateway", "ReeveAPI", "ReeveOutput", "ReeveProcess", "ReeveCloud", "ReeveStorage",
         collections[0], log, metrics,
       ] + grpc + protobuf
         + nio,
@@ -202,7 +208,8 @@ let package = Package(
     .target(
       name: "ReeveAgent",
       dependencies: [
-        "ReeveModel", "ReeveCore", "ReeveRuntime", "ReeveWire", "ReeveNode", "ReeveCloud", log, metrics,
+        "ReeveModel", "ReeveCore", "ReeveRuntime", "ReeveWire", "ReeveNode", "ReeveCloud", "ReeveStorage",
+        log, metrics,
       ] + grpc + nio,
       swiftSettings: house
     ),

@@ -64,6 +64,7 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
     case .forget(let attempts): tasks.forget(attempts)
     case .fetch(let item, let address): tasks.fetch(item, from: address)
     case .findObjects(let attempt, let names): tasks.findObjects(names, for: attempt)
+    case .searchStorage(let names): tasks.searchStorage(for: names)
     case .dropData(let names): tasks.drop(names)
     case .driver(let effect): tasks.perform(effect)
     case .handOver: tasks.handOver()

@@ -25,6 +25,8 @@ protocol Executor: Sendable {
   func fetch(_ item: DataItem, from address: String)
   /// Asks S3 for the objects that the inputs of a launch name, and informs the core afterwards.
   func findObjects(_ names: [DataName], for attempt: AttemptID)
+  /// Searches the object storage for files, and informs the core of those that it has.
+  func searchStorage(for names: [DataName])
   /// Deletes files from the node's store.
   func drop(_ data: [DataName])
   /// Fetches or removes an image, or stores the table of images.

@@ -10,11 +10,14 @@ import Synchronization
 /// Serves the output of this node's tasks, and its data to other nodes.
 struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
   let sandboxes: Sandboxes
-  let store: DataStore
+  let fetcher: DataFetcher
   let live: RunningTasks
   let cleaner: FileCleaner
   let post: @Sendable (AgentEvent) -> Void
   private let readers = Readers()
+  private let started = WallTime(Date())
+
+  var store: DataStore { fetcher.store }
 
   private static let chunk = 256 << 10
   /// The interval at which the output of a running task is checked.
@@ -22,13 +25,13 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
 
   init(
     sandboxes: Sandboxes,
-    store: DataStore,
+    fetcher: DataFetcher,
     live: RunningTasks,
     cleaner: FileCleaner,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) {
     self.sandboxes = sandboxes
-    self.store = store
+    self.fetcher = fetcher
     self.live = live
     self.cleaner = cleaner
     self.post = post
@@ -39,6 +42,9 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
     response: RPCWriter<Reeve_V1_LogChunk>,
     context: ServerContext
   ) async throws {
+    if request.mayBeStored, request.source.ended < started, !sandboxes.hasFiles(of: request.source) {
+      throw RPCError(code: .notFound, message: "an earlier machine may have run the attempt")
+    }
     if request.hasFiles { return try await readSandbox(request, to: response) }
     var source = request.source
     do {

@@ -196,6 +196,7 @@ final class ProcessExecutor: Executor {
   func fetch(_ item: DataItem, from address: String) { data.fetch(item, from: address) }
 
   func findObjects(_ names: [DataName], for attempt: AttemptID) { data.objects.find(names, for: attempt) }
+  func searchStorage(for names: [DataName]) { data.fetcher.search(names) }
 
   func drop(_ names: [DataName]) { data.store.drop(names) }
 

@@ -60,7 +60,7 @@ package func machineLimits(data: String) throws -> Resources {
   }
   let runtime = AgentRuntime(options.membership, tasks: processes, fence: opened.fence, log: log, post: post)
   let cleaner = FileCleaner(sandboxes, store, options, node: runtime.node, log: log, post: post)
-  let listener = options.listener(for: live, sandboxes, store, cleaner, log: log, post: post)
+  let listener = options.listener(for: live, sandboxes, opened.data.fetcher, cleaner, log: log, post: post)
   let watch = HealthMonitor(options.health, node: node, directory: options.data, log: log, post: post)
   let sandboxWatch = DiskUsageMonitor(processes: processes, sandboxes: sandboxes, post: post)
   let socketDirectories = [options.data, drivers.caller.files.sockets]
@@ -83,6 +83,7 @@ package func machineLimits(data: String) throws -> Resources {
     await withDiscardingTaskGroup { group in
       keep(opened.shared, watch, sandboxWatch, post, in: &group)
       group.addTask { await cleaner.keep() }
+      group.addTask { await sandboxes.saver?.keep(from: sandboxes, store) }
       group.addTask { await live.keep(in: socketDirectories, log: log) }
       group.addTask { await NodeSessionClient(runtime: runtime, log: log).keep() }
     }
@@ -115,15 +116,17 @@ private struct OpenedNode {
     recovered = Recovered(found, archive, missingLimits: options.missingLimits(found, log))
     let store = try DataStore(directory: options.data)
     shared = try SharedData(options.shares, store: store)
+    fence = try FencingRecord(directory: options.data)
+    let saver = try FileSaver(options, fence: fence, log: log)
     sandboxes = try Sandboxes(
       directory: options.data,
       archive: archive,
+      saver: saver,
       accounts: accounts,
       running: recovered.slots,
       log: log
     )
-    fence = try FencingRecord(directory: options.data)
-    data = try TaskData(store, of: options, recovered, found, log: log, post: post)
+    data = try TaskData(store, of: options, recovered, found, saver, log: log, post: post)
     live = try RunningTasks(
       recovered.tags,
       options,
@@ -148,6 +151,7 @@ extension TaskData {
     of options: AgentOptions,
     _ recovered: Recovered,
     _ found: SupervisorState,
+    _ saver: FileSaver?,
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) throws {
@@ -155,8 +159,9 @@ extension TaskData {
       store,
       directory: options.data,
       of: Set(recovered.tags.keys).union(found.ended.map { AttemptID($0.attempt) }),
-      credentials: options.membership.credentials,
       s3: options.s3,
+      membership: options.membership,
+      saver: saver,
       log: log,
       post: post
     )
@@ -181,14 +186,14 @@ extension AgentOptions {
   fileprivate func listener(
     for live: RunningTasks,
     _ sandboxes: Sandboxes,
-    _ store: DataStore,
+    _ fetcher: DataFetcher,
     _ cleaner: FileCleaner,
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) -> Listener {
     let files = NodeFilesService(
       sandboxes: sandboxes,
-      store: store,
+      fetcher: fetcher,
       live: live,
       cleaner: cleaner,
       post: post
@@ -220,6 +225,7 @@ extension AgentOptions {
   /// Creates the agent's core with the state that an earlier agent has left.
   fileprivate func core(at own: Address, of node: OpenedNode, _ now: Now) -> AgentCore {
     var settings = AgentSettings(
+      searchesStorage: true,
       cacheBytes: cacheBytes,
       drivers: node.drivers.settings,
       objectInputs: objectInputs

@@ -68,6 +68,14 @@ extension Sandboxes {
     return OutputLog.Piece(offset: offset, bytes: [])
   }
 
+  /// Whether an ended attempt has left any output or file on this node.
+  func hasFiles(of source: AttemptStream) -> Bool {
+    withLocation(of: source.attempt, name: source.name) { location, isRunning in
+      isRunning || archive.workDirectory(task: source.name, attempt: source.attempt) != nil
+        || OutputLog.Stream.allCases.contains { output.size(of: $0, at: location) > 0 }
+    }
+  }
+
   /// Says why an ended attempt has no files. `nil`: it hasn't left any.
   func absence(of source: AttemptStream) -> String? {
     let attempt = ArchivedAttempt(source.attempt, of: source.name, hasFailed: source.hasFailed)

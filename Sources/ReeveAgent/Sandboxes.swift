@@ -28,6 +28,8 @@ final class Sandboxes: Sendable {
   private let state: Mutex<State>
   /// The files of ended attempts.
   let archive: AttemptArchive
+  /// Copies them to the object storage. `nil`: the agent has none.
+  let saver: FileSaver?
   let output: OutputLog
   /// The time for which files of finished jobs are kept. `nil`: no master has answered yet.
   let keptFor = LatestValue<TimeSpan>()
@@ -36,6 +38,7 @@ final class Sandboxes: Sendable {
   init(
     directory: String,
     archive: AttemptArchive,
+    saver: FileSaver?,
     accounts: TaskAccounts,
     running: [AttemptID: Slot],
     log: Logger
@@ -43,6 +46,7 @@ final class Sandboxes: Sendable {
     self.directory = directory
     self.accounts = accounts
     self.archive = archive
+    self.saver = saver
     let slots = try SlotPool(directory: directory, archive: archive, inUse: Set(running.values))
     state = Mutex(State(slots: slots, running: running))
     output = OutputLog(directory: directory, archive: archive)
@@ -119,6 +123,7 @@ final class Sandboxes: Sendable {
   ///   - name: The name `JOB/TASK`.
   ///   - hasFailed: Whether the attempt has failed.
   func giveBack(_ attempt: AttemptID, _ changes: SlotChanges, name: String, hasFailed: Bool) {
+    let ended = WallTime(Date())
     let readers = state.withLock { state -> [Outbox<Bool>] in
       guard let slot = state.running.removeValue(forKey: attempt) else { return [] }
       let isTold = state.told.remove(attempt) != nil
@@ -134,6 +139,8 @@ final class Sandboxes: Sendable {
       }
       return state.readers.removeValue(forKey: attempt) ?? []
     }
+    // Also without a slot, because an earlier agent may have been killed right after it moved the files.
+    saver?.add(ArchivedAttempt(attempt, of: name, hasFailed: hasFailed), ended: ended)
     for reader in readers { reader.post(true) }
   }
 

@@ -28,6 +28,8 @@ package struct MasterOptions: Sendable {
   package var nodeLosses: UInt8
   /// Agents keep files for this time after the end of their job.
   package var keepFinished: TimeSpan
+  /// The S3 URL to which the machines of pools copy the files of tasks. `nil`: there is none.
+  package var storage: String?
 
   /// The replay of this much takes less than a second.
   package static let defaultSnapshotBytes = 16 << 20
@@ -43,7 +45,8 @@ package struct MasterOptions: Sendable {
     rackSize: Int = Limits.defaultRackSize,
     nodeTimeout: TimeSpan = Limits.defaultNodeTimeout,
     nodeLosses: UInt8 = Limits.defaultNodeLosses,
-    keepFinished: TimeSpan = Limits.defaultFileRetention
+    keepFinished: TimeSpan = Limits.defaultFileRetention,
+    storage: String? = nil
   ) {
     self.address = address
     self.data = data
@@ -56,6 +59,7 @@ package struct MasterOptions: Sendable {
     self.nodeTimeout = nodeTimeout
     self.nodeLosses = nodeLosses
     self.keepFinished = keepFinished
+    self.storage = storage
   }
 
   /// The addresses to try for HTTP, in order of preference. `own` is the address for gRPC.

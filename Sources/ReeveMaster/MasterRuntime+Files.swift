@@ -3,7 +3,7 @@ import ReeveModel
 import ReeveRuntime
 import ReeveWire
 
-// Deletes the files of jobs on their nodes.
+// Deletes the files of jobs on their nodes and in the object storage.
 extension MasterRuntime {
   /// The maximum number of nodes that delete files at the same time.
   private static let deletionsMax = 100
@@ -34,6 +34,8 @@ extension MasterRuntime {
       }
       for await answer in group { take(answer) }
     }
+    // The nodes come first, because they may still be copying.
+    found.formUnion(try await deleteStoredFiles(of: jobs))
     guard silent.isEmpty else {
       throw Refusal(
         .unavailable,
@@ -45,9 +47,25 @@ extension MasterRuntime {
     throw Refusal(
       .notFound,
       field: "job",
-      "no files of job \"\(missing)\" found on any node that is up",
+      "no files of job \"\(missing)\" found on any node that is up\(storage == nil ? "" : " or in the object storage")",
       hint: "if `reeve nodes` shows a lost node, run the command again when it is back"
     )
+  }
+
+  /// - Returns: The jobs that had files in the object storage.
+  @concurrent private func deleteStoredFiles(of jobs: [JobID]) async throws(Refusal) -> [JobID] {
+    guard let storage else { return [] }
+    var found: [JobID] = []
+    do {
+      for job in jobs where try await storage.delete(job) { found.append(job) }
+    } catch {
+      throw Refusal(
+        .unavailable,
+        "files may be left in the object storage: \(error)",
+        hint: "run the command again when the storage works"
+      )
+    }
+    return found
   }
 
   /// - Returns: Whether the node had files of the job. `nil`: it can't be reached.

@@ -16,6 +16,8 @@ extension MasterRuntime {
     case .explained(var explanation):
       explanation.task = complete(explanation.task)
       if explanation.code == .ended { explanation.sentence = explanation.task.sentenceOfEnd }
+      explanation.sentence = ([explanation.sentence] + (storage?.sentences(about: explanation.task) ?? []))
+        .joined(separator: " ")
       explanation.task.details = nil
       return .explained(explanation)
     case .pools(let view): return .pools(complete(view))

@@ -33,6 +33,8 @@ final class MasterRuntime: Sendable {
   let subscribers = LockedDictionary<SessionNumber, PendingSubscription>()
   private let said = LockedDictionary<RequestNumber, PendingRequest>()
   let nodes: NodeChannels
+  /// `nil`: the cluster has no object storage.
+  let storage: ClusterStorage?
   let history: FileHistory
   let commitTimes = CommitTimes()
   let recentCommands = RecentCommands()
@@ -115,6 +117,7 @@ final class MasterRuntime: Sendable {
     logins: LoginIssuer,
     room: JournalCapacity,
     history: FileHistory,
+    storage: ClusterStorage?,
     clock: BootClock,
     log: Logger
   ) {
@@ -123,6 +126,7 @@ final class MasterRuntime: Sendable {
     self.token = token
     self.room = room
     self.history = history
+    self.storage = storage
     self.clock = clock
     self.logins = logins
     certificate = ProcessCertificate(.master, issuedBy: logins.authority)
@@ -320,6 +324,7 @@ final class MasterRuntime: Sendable {
       racks[session]?.post(.refused(reason))
     case .located(let request, let location): locations.remove(request)?.give(location)
     case .provider(let call): callProvider(call)
+    case .saveFiles(let request): saveFiles(request)
     case .holdersFound(let request, let found): holders.remove(request)?.give(found)
     case .submitted(let request, let result): answer(request, result)
     case .obeyed(let request, let result): commands.remove(request)?.give(result)

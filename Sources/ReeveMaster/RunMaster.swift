@@ -104,11 +104,13 @@ private struct MasterEnding {
     logins: logins,
     room: files.journal.room,
     history: files.history,
+    storage: try options.storage.map { try ClusterStorage($0, of: files.cluster) },
     clock: BootClock(),
     log: log
   )
   let compactor = Compactor(files.compaction, after: files.restored, minimum: options.snapshotBytes, log: log)
   let writer = try runtime.start(files, compactor, options.core, under: lease, after: succession.term)
+  runtime.maintainStorage(keptFor: options.keepFinished)
   let replica = succession.replica
   keeper.follow { replica?.isAppending ?? writer.isWriting ? nil : runtime.countTurns() }
   // The standby's proxies release the ports here.
@@ -155,6 +157,7 @@ extension MasterOptions {
     settings.nodeTimeout = nodeTimeout
     settings.lossesMax = nodeLosses
     settings.keepFinished = keepFinished
+    settings.hasStorage = storage != nil
     return settings
   }
 }

@@ -13,7 +13,9 @@ enum Inbound: Sendable {
   case stored([HeldData])
   case fetched(DataItem)
   case fetchFailed(DataItem, from: String)
+  case foundInStorage([DataItem])
   indirect case providerReplied(ProviderReply)
+  indirect case filesSaved(FileSaveRequest, problem: String?)
 }
 
 /// The state that all processes have in common.

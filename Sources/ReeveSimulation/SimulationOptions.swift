@@ -48,8 +48,12 @@ package struct SimulationOptions: Sendable {
   ///
   /// Simulations last for a minute or two. With a short timeout, most of them lose nodes that come back
   /// later.
+  /// Whether the machines of pools have an object storage.
+  var hasStorage: Bool { hasPools && seed.isMultiple(of: 2) }
+
   var master: MasterCore.Settings {
     var settings = MasterCore.Settings()
+    settings.hasStorage = hasStorage
     settings.nodeTimeout = seed % 4 == 0 ? Limits.defaultNodeTimeout : .seconds(10)
     return settings
   }

@@ -25,7 +25,11 @@ extension World {
       running: machine.running.map(recovered),
       ends: machine.ends,
       data: machine.data.values.sorted { $0.item.name < $1.item.name },
-      settings: AgentSettings(needsInputs: !plants(.startsWithoutInputs), cacheBytes: Self.cacheBytes),
+      settings: AgentSettings(
+        needsInputs: !plants(.startsWithoutInputs),
+        searchesStorage: options.hasStorage,
+        cacheBytes: Self.cacheBytes
+      ),
       at: clock(of: .agent(i))
     )
     agents[i].failedChecks = 0
@@ -112,7 +116,8 @@ extension World {
     case .fetched(let item): agents[i].core?.handle(.fetched(item), at: time, into: &effects)
     case .fetchFailed(let item, let address):
       agents[i].core?.handle(.fetchFailed(item, from: address, "as it happens"), at: time, into: &effects)
-    case .providerReplied: break
+    case .foundInStorage(let items): agents[i].core?.handle(.foundInStorage(items), at: time, into: &effects)
+    case .providerReplied, .filesSaved: break
     case .closed(let id): lost(id, i, time, &effects)
     case .heard(let id, let message):
       noteHeard(id, by: .agent(i))
@@ -280,6 +285,7 @@ extension World {
     case .forget(let attempts): forget(attempts, on: i)
     case .fetch(let item, let address): fetch(item, from: address, to: i)
     case .findObjects: preconditionFailure("simulated jobs have no inputs in S3")
+    case .searchStorage(let names): searchStorage(for: names, by: i)
     case .dropData(let names): for name in names { agents[i].machine.data[name] = nil }
     case .disconnect(let session, let why):
       guard session == agents[i].rackSession, let id = agents[i].rack else { return }

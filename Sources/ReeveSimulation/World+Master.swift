@@ -145,6 +145,7 @@ extension World {
       send(.rackRefused, on: id, from: .master)
       close(id, by: .master)
     case .provider(let call): callProvider(call)
+    case .saveFiles(let request): saveFiles(request)
     case .welcomed(let session, let welcome): tell(session, .welcome(welcome))
     case .offered(let session, let offers): tell(session, .offers(offers))
     case .rescinded(let session, let offers, _): tell(session, .rescinded(offers))
@@ -182,7 +183,8 @@ extension World {
       return masterEvent(message, on: id)
     case .closed(let id): return masterClosed(id)
     case .providerReplied(let reply): return .providerReplied(reply)
-    case .born, .ended, .saved, .stored, .fetched, .fetchFailed: return nil
+    case .filesSaved(let request, let problem): return .filesSaved(request, problem: problem)
+    case .born, .ended, .saved, .stored, .fetched, .fetchFailed, .foundInStorage: return nil
     }
   }
 

@@ -1,10 +1,12 @@
 import ReeveCore
 import ReeveModel
 
-/// An event of pools that a simulation counts. All but the first four are faults.
+/// An event of pools that a simulation counts. All but the first six are faults.
 package enum PoolMark: Int, Sendable, CaseIterable {
   case machineStarted
   case machineStopped
+  case savedToStorage
+  case savedToNode
   /// A new leader has repeated a `start`.
   case startRepeated
   /// An agent has started although the master had given up its machine.
@@ -22,6 +24,7 @@ package enum PoolMark: Int, Sendable, CaseIterable {
   case printedGarbage
   case listFailed
   case stopFailed
+  case saveFailed
   case listedLate
   case bootedLate
   case neverBooted
@@ -54,6 +57,8 @@ struct SimulatedCloud: Sendable {
   var faultRate = 0.0
   /// A pool whose orders all fail, even after all other faults have ended. Empty: none.
   var exhausted = ""
+  /// The newest version of each file in the object storage.
+  var bucket: [DataName: DataItem] = [:]
 
   struct CloudMachine: Sendable {
     var pool: String
@@ -77,6 +82,8 @@ enum CloudHappening: Sendable {
   /// A call reaches the provider, even if its master has died meanwhile.
   case call(ProviderCall, life: Int)
   case reply(ProviderReply, life: Int)
+  case save(FileSaveRequest, life: Int)
+  case saveReply(FileSaveRequest, problem: String?, life: Int)
   case boot(agent: Int)
   case vanish(agent: Int)
   case powerOff(agent: Int)
@@ -105,6 +112,11 @@ extension World {
       queue.schedule(.cloud(.reply(reply, life: life)), at: now + delay)
     case .reply(let reply, let life):
       if master.life.isUp, master.life.number == life { post(.providerReplied(reply), to: .master) }
+    case .save(let request, let life): save(request, life: life)
+    case .saveReply(let request, let problem, let life):
+      if master.life.isUp, master.life.number == life {
+        post(.filesSaved(request, problem: problem), to: .master)
+      }
     case .boot(let i):
       guard let machine = cloud.machines[i], !machine.isGone else { return }
       if master.core.state.pools.table.machine("m\(i)", of: machine.pool)?.phase == .stopping {

@@ -73,7 +73,9 @@ extension World {
       noteHeard(id, by: .rack(i))
       return rackEvent(fromNode: message, on: id, i)
     case .closed(let id): return rackClosed(id, i)
-    case .born, .ended, .saved, .stored, .fetched, .fetchFailed, .providerReplied: return nil
+    case .born, .ended, .saved, .stored, .fetched, .fetchFailed, .foundInStorage, .providerReplied,
+      .filesSaved:
+      return nil
     }
   }
 

@@ -34,6 +34,8 @@ REGION = "us-east-1"
 # The access key and the secret key of a user who may do everything, and of one who may only read.
 ADMIN = ("test-admin", "test-admin-secret")
 READER = ("test-reader", "test-reader-secret")
+# Unlike ADMIN, this user doesn't create a missing bucket by writing to it.
+WRITER = ("test-writer", "test-writer-secret")
 SERVICES = ("s3", "master", "volume", "filer")
 PR_SET_PDEATHSIG = 1
 
@@ -78,7 +80,8 @@ class Weed:
         self.process = None
 
     def _start(self):
-        users = [(ADMIN, ["Admin", "Read", "List", "Write"]), (READER, ["Read", "List"])]
+        users = [(ADMIN, ["Admin", "Read", "List", "Write"]), (READER, ["Read", "List"]),
+                 (WRITER, ["Read", "List", "Write"])]
         identities = [{"name": key, "credentials": [{"accessKey": key, "secretKey": secret}], "actions": actions}
                       for (key, secret), actions in users]
         data = Path(tempfile.mkdtemp(dir=self.directory))

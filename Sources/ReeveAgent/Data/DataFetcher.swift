@@ -6,13 +6,19 @@ import ReeveNode
 import ReeveModel
 import ReeveRuntime
 import ReeveWire
+import Synchronization
 
-/// Fetches files from other agents.
+/// Fetches files from other agents and from the object storage.
 struct DataFetcher: Sendable {
   let store: DataStore
-  let credentials: Credentials
+  let membership: AgentMembership
+  /// `nil`: the agent has no object storage.
+  let saver: FileSaver?
   let log: Logger
   let post: @Sendable (AgentEvent) -> Void
+  let activity = FetchActivity()
+
+  var credentials: Credentials { membership.credentials }
 
   func fetch(_ item: DataItem, from address: String) {
     Task(name: "fetch", executorPreference: FileThreads.shared) { await run(item, address) }
@@ -20,7 +26,13 @@ struct DataFetcher: Sendable {
 
   @concurrent private func run(_ item: DataItem, _ address: String) async {
     do {
-      try await receive(item, from: try Address(parsing: address))
+      if address == DataLocation.storage {
+        try await receiveFromStorage(item)
+      } else {
+        try await withChannel(to: try Address(parsing: address), .node, credentials: credentials) {
+          try await receive(item, on: $0)
+        }
+      }
       post(.fetched(item))
     } catch {
       let call = error as? RPCError
@@ -35,27 +47,61 @@ struct DataFetcher: Sendable {
     }
   }
 
-  @concurrent private func receive(_ item: DataItem, from address: Address) async throws {
-    var request = Reeve_V1_ReadDataRequest()
-    request.name = item.name.description
-    request.checksum = Data(item.checksum.bytes)
-    request.offset = UInt64(store.partBytes(of: item))
-    var options = callOptions
-    options.timeout = FetchTimeouts.time(for: item.size)
-    let (asked, limits) = (request, options)
+  /// Takes over the originals of another node, which is going to stop.
+  @concurrent func keep(_ items: [DataItem], from address: Address) async throws {
+    // A repeated request must not write to the same incomplete file.
+    let pass = await activity.keeping.pass()
+    defer { pass.release() }
     try await withChannel(to: address, .node, credentials: credentials) { channel in
-      try await Reeve_V1_NodeFiles.Client(wrapping: channel).readData(asked, options: limits) { answer in
-        try await FetchTimeouts.withoutSilence { heard in
-          var file = try IncomingFile(item, in: store)
-          var isExecutable = false
-          for try await chunk in answer.messages {
-            heard.value = BootClock.boot()
-            try file.append([UInt8](chunk.data), at: Int64(clamping: chunk.offset))
-            isExecutable = chunk.executable
-          }
-          try file.finish(isExecutable: isExecutable)
-        }
+      for item in items {
+        if try store.keep(item) == nil { try await receive(item, on: channel, isKept: true) }
+        post(.stored([try store.keep(item) ?? HeldData(item, isCopy: false)]))
       }
     }
   }
+
+  @concurrent private func receive(_ item: DataItem, on channel: Channel, isKept: Bool = false) async throws {
+    let (request, options) = request(for: item, isKept: isKept)
+    try await Reeve_V1_NodeFiles.Client(wrapping: channel).readData(request, options: options) {
+      try await write($0, of: item, isKept: isKept)
+    }
+  }
+
+  /// Requests the missing part of a file.
+  func request(for item: DataItem, isKept: Bool = false) -> (Reeve_V1_ReadDataRequest, CallOptions) {
+    var request = Reeve_V1_ReadDataRequest()
+    request.name = item.name.description
+    request.checksum = Data(item.checksum.bytes)
+    request.offset = UInt64(store.partBytes(of: item, isKept: isKept))
+    var options = callOptions
+    options.timeout = FetchTimeouts.time(for: item.size)
+    return (request, options)
+  }
+
+  /// Writes the answer to the store.
+  @concurrent func write(
+    _ answer: StreamingClientResponse<Reeve_V1_DataChunk>,
+    of item: DataItem,
+    isKept: Bool = false
+  )
+    async throws
+  {
+    try await FetchTimeouts.withoutSilence { heard in
+      var file = try IncomingFile(item, in: store, isKept: isKept)
+      var isExecutable = false
+      for try await chunk in answer.messages {
+        heard.value = BootClock.boot()
+        try file.append([UInt8](chunk.data), at: Int64(clamping: chunk.offset))
+        isExecutable = chunk.executable
+      }
+      try file.finish(isExecutable: isExecutable, isCopy: !isKept)
+    }
+  }
+}
+
+/// The transfers of a `DataFetcher` that are under way.
+final class FetchActivity: Sendable {
+  /// The files that are being searched in the object storage.
+  let sought = Mutex<Set<DataName>>([])
+  let keeping = AsyncSemaphore(1)
 }

@@ -20,15 +20,16 @@ final class TaskData: Sendable {
   let outputs: PendingOutputs
   let objects: ObjectFetcher
   private let manifests: Manifests
-  private let fetcher: DataFetcher
+  let fetcher: DataFetcher
   private let post: @Sendable (AgentEvent) -> Void
 
   /// - Parameters:
   ///   - store: The data on this node.
   ///   - directory: The node's directory.
   ///   - attempts: The attempts that the supervisor knows.
-  ///   - credentials: The node's credentials, for calls to other agents.
   ///   - s3: The client for inputs in S3.
+  ///   - membership: The node's identity, for calls to other agents and to masters.
+  ///   - saver: Copies data to the object storage. `nil`: the agent has none.
   ///   - log: The agent's log.
   ///   - post: Posts an event to the core.
   /// - Throws: An error of the file system.
@@ -36,8 +37,9 @@ final class TaskData: Sendable {
     _ store: DataStore,
     directory: String,
     of attempts: Set<AttemptID>,
-    credentials: Credentials,
     s3: S3Client,
+    membership: AgentMembership,
+    saver: FileSaver?,
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) throws {
@@ -47,8 +49,8 @@ final class TaskData: Sendable {
       try AttemptFiles(directory: "\(directory)/store/outputs", keeping: attempts),
       of: attempts
     )
-    fetcher = DataFetcher(store: store, credentials: credentials, log: log, post: post)
     objects = ObjectFetcher(s3: s3, store: store, log: log, post: post)
+    fetcher = DataFetcher(store: store, membership: membership, saver: saver, log: log, post: post)
     self.post = post
   }
 
@@ -92,11 +94,16 @@ final class TaskData: Sendable {
     guard publishing, !manifest.outputs.isEmpty else { return nil }
     do throws(DataError) {
       let stored = try store.publish(manifest.outputs, from: sandbox, set: manifest.set, origin: attempt)
-      post(.stored(stored))
+      announce(stored)
       return nil
     } catch {
       return "The command succeeded, but its output couldn't be published: \(error)."
     }
+  }
+
+  private func announce(_ published: [HeldData]) {
+    fetcher.saver?.add(published.map(\.item.name))
+    post(.stored(published))
   }
 
   /// Removes the archives that have been unpacked in a sandbox.
@@ -118,7 +125,7 @@ final class TaskData: Sendable {
     let reply = Promise<Result<Void, Refusal>>()
     queue.async { [self, patterns] in
       do throws(DataError) {
-        post(.stored(try store.publish(patterns, from: sandbox, set: set.text, origin: attempt)))
+        announce(try store.publish(patterns, from: sandbox, set: set.text, origin: attempt))
         reply.give(.success(()))
       } catch { reply.give(.failure(Refusal(.invalid, field: "publish", "\(error)"))) }
     }

@@ -14,6 +14,7 @@ extension NodeFilesService {
       let (taken, new) = try await withTaskExecutorPreference(FileThreads.shared) {
         try store.upload([UInt8](request.data), at: offset, of: archive.item)
       }
+      if taken == archive.size { sandboxes.saver?.add([archive.item.name]) }
       if let new { post(.stored([new])) }
       var reply = Reeve_V1_WriteInputReply()
       (reply.taken, reply.stored) = (UInt64(taken), taken == archive.size)

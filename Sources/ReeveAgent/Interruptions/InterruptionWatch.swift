@@ -28,6 +28,7 @@ final class InterruptionWatch: Sendable {
   private let supervision: SupervisorWatch
   private let checkpoints: TaskCheckpoints
   private let copies: CheckpointCopies?
+  private let saver: FileSaver?
   private let log: Logger
   private let post: @Sendable (AgentEvent) -> Void
 
@@ -45,6 +46,7 @@ final class InterruptionWatch: Sendable {
     _ supervision: SupervisorWatch,
     _ checkpoints: TaskCheckpoints,
     _ copies: CheckpointCopies?,
+    _ saver: FileSaver?,
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) {
@@ -57,6 +59,7 @@ final class InterruptionWatch: Sendable {
     self.supervision = supervision
     self.checkpoints = checkpoints
     self.copies = copies
+    self.saver = saver
     self.log = log
     self.post = post
   }
@@ -168,7 +171,9 @@ final class InterruptionWatch: Sendable {
   /// Copies the files that exist only on this node.
   /// - Returns: Whether none is left.
   private func handOverFiles() async -> Bool {
-    await copies?.handOver(except: checkpoints.tasksBeingCopied) ?? true
+    // An agent with an object storage keeps no copies of checkpoints.
+    if let saver { return await saver.flush() }
+    return await copies?.handOver(except: checkpoints.tasksBeingCopied) ?? true
   }
 
   // MARK: The agent's end

@@ -67,7 +67,15 @@ struct RunningTasks: Sendable {
       signal: { supervisor.signal($0.rawValue, UInt8(clamping: $1)) },
       log: log
     )
-    interruptions = InterruptionWatch(options, supervision, checkpoints, copies, log: log, post: post)
+    interruptions = InterruptionWatch(
+      options,
+      supervision,
+      checkpoints,
+      copies,
+      sandboxes.saver,
+      log: log,
+      post: post
+    )
     resizing = ResizeRequests(uses: uses, post: post)
     desk = TaskRequestHandler(
       running: self.running,

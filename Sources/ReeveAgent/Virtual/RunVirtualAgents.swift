@@ -122,6 +122,18 @@ private struct NoFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
     context: ServerContext
   ) async throws -> Reeve_V1_DeleteFilesReply { Reeve_V1_DeleteFilesReply() }
 
+  @concurrent func saveFiles(
+    request: Reeve_V1_SaveFilesRequest,
+    context: ServerContext
+  ) async throws -> Reeve_V1_SaveFilesReply { Reeve_V1_SaveFilesReply() }
+
+  @concurrent func keepData(
+    request: Reeve_V1_KeepDataRequest,
+    context: ServerContext
+  ) async throws -> Reeve_V1_KeepDataReply {
+    throw RPCError(code: .failedPrecondition, message: "virtual nodes keep no data")
+  }
+
   @concurrent func resize(
     request: Reeve_V1_ResizeRequest,
     context: ServerContext

@@ -45,6 +45,7 @@ final class VirtualExecutor: Sendable {
     func forget(_ attempts: [AttemptID]) {}
     func fetch(_ item: DataItem, from address: String) {}
     func findObjects(_ names: [DataName], for attempt: AttemptID) {}
+    func searchStorage(for names: [DataName]) {}
     func drop(_ data: [DataName]) {}
     func perform(_ effect: DriverEffect) {}
     func handOver() {}

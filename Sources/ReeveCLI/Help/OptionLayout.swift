@@ -36,7 +36,7 @@ struct OptionLayout {
       ("Cluster", "nodes racks masters name join rack address data stop-tasks"),
       ("Resources of nodes", "cpus memory disk resource attribute"),
       ("Tasks", "limits run-as allow-root private-tmp keep-output keep-finished"),
-      ("Data", "share cache checkpoints allow-input"),
+      ("Data", "storage share cache checkpoints allow-input"),
       ("Containers", "driver fetch-timeout keep-images image-cache"),
       ("Network and access", "master token-file advertise local-access http http-name http-cert http-key"),
       ("Monitoring", "log-format metrics health-check health-interval health-timeout min-free-disk"),

@@ -63,7 +63,8 @@ struct AgentRole: Verb {
       )
     }
     if virtual.count != nil,
-      let name = (health.names + limits.names + drivers.names + buckets.names + spot.names).first
+      let name = [health.names, limits.names, drivers.names, buckets.names, spot.names, storage.arguments]
+        .joined().first
     {
       throw UsageError.conflict(name, "--virtual", hint: "leave out \(name): virtual nodes run no processes")
     }
@@ -103,6 +104,7 @@ struct AgentRole: Verb {
   var supervisor: String?
 
   @OptionGroup var ownData: DataOptions
+  @OptionGroup var storage: StorageOption
   @OptionGroup var buckets: BucketOptions
   @OptionGroup var limits: LimitOptions
   @OptionGroup var drivers: NodeDriverOptions
@@ -171,6 +173,7 @@ struct AgentRole: Verb {
       drivers: try drivers.options(),
       keptOutput: limits.keepOutput ?? LimitOptions.usualOutput
     )
+    options.storage = storage.url
     options.allowedInputs = buckets.allowInput
     options.interruptions = spot.options
     try await metrics.tell { [options] in try await runAgent(options) }

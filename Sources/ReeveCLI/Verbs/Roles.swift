@@ -201,6 +201,7 @@ struct MasterRole: Verb {
   @OptionGroup var snapshots: SnapshotOptions
   @OptionGroup var losses: NodeLossOptions
   @OptionGroup var retention: RetentionOptions
+  @OptionGroup var storage: StorageOption
   @OptionGroup var web: WebOptions
   @OptionGroup var local: LocalAccessOption
   @OptionGroup var listening: ListenOption
@@ -229,7 +230,8 @@ struct MasterRole: Verb {
         rackSize: rackSize,
         nodeTimeout: losses.nodeTimeout,
         nodeLosses: losses.nodeLosses,
-        keepFinished: retention.time
+        keepFinished: retention.time,
+        storage: storage.url
       )
     }
   }

@@ -32,6 +32,7 @@ struct ServerRole: Verb {
   @OptionGroup var snapshots: SnapshotOptions
   @OptionGroup var losses: NodeLossOptions
   @OptionGroup var retention: RetentionOptions
+  @OptionGroup var storage: StorageOption
   @OptionGroup var web: WebOptions
   @OptionGroup var local: LocalAccessOption
   @OptionGroup var locality: LocalityOptions
@@ -80,7 +81,7 @@ struct ServerRole: Verb {
 
   private func masterArguments(_ data: String) -> [String] {
     ["master", "--data", data, "--snapshot-every", "\(snapshots.every)B"] + losses.arguments
-      + retention.arguments + web.arguments + local.arguments + common(address)
+      + retention.arguments + storage.arguments + web.arguments + local.arguments + common(address)
   }
 
   private func rackArguments(_ data: String) -> [String] {

@@ -85,6 +85,7 @@ struct Up: Verb {
   @OptionGroup var snapshots: SnapshotOptions
   @OptionGroup var losses: NodeLossOptions
   @OptionGroup var retention: RetentionOptions
+  @OptionGroup var storage: StorageOption
   @OptionGroup var web: WebOptions
   @OptionGroup var local: LocalAccessOption
   @OptionGroup var locality: LocalityOptions
@@ -151,12 +152,14 @@ struct Up: Verb {
       racks: racks,
       share: try share(of: directory),
       attributes: attributesOfNodes,
-      agent: try health.arguments + limits.arguments + drivers.arguments() + buckets.arguments,
+      agent: try health.arguments + limits.arguments + drivers.arguments() + buckets.arguments
+        + storage.arguments,
       units: unitsOfNodes,
       masters: masters,
       addresses: addresses,
       snapshotBytes: snapshots.every,
-      masterOptions: losses.arguments + retention.arguments + web.arguments + local.arguments,
+      masterOptions: losses.arguments + retention.arguments + storage.arguments + web.arguments
+        + local.arguments,
       locality: locality.arguments,
       log: log.arguments,
       stopsTasks: stopTasks

@@ -99,6 +99,8 @@ package struct AgentCore: Core {
     case .fetchFailed(let item, let address, let problem, let isBusy):
       files.staging.failed(item.name, at: address, problem, isBusy: isBusy, at: now.boot)
     case .objectsFound(let attempt, let result): found(result, for: attempt, at: now)
+    case .foundInStorage(let items): for item in items { files.staging.foundInStorage(item) }
+    case .storageFailed(let names, let problem): files.staging.storageFailed(names, problem)
     case .dataLost(let names): lost(names, at: now.boot)
     case .inputsLost(let spawn): prepareAgain(spawn, at: now)
     case .checkpointAsked(let attempt): checkpoints.ask(attempt, at: now.boot)
@@ -307,6 +309,7 @@ extension AgentCore {
     report.data = files.takeReport(at: now)
     report.awaitingDriver = files.takeAwaitingDriver(at: now)
     effects.append(.report(session, report))
+    searchStorage(for: report.data.wanted, into: &effects)
     while files.cache.hasNews {
       var more = NodeReport()
       files.cache.takeNews(into: &more.data)

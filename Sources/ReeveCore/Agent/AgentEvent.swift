@@ -24,6 +24,10 @@ package enum AgentEvent: Sendable {
   case fetchFailed(DataItem, from: String, String, isBusy: Bool = false)
   /// S3 has answered `findObjects`, or has failed to.
   indirect case objectsFound(AttemptID, ObjectSearchResult)
+  /// The object storage has these files.
+  case foundInStorage([DataItem])
+  /// The object storage couldn't be searched for these files.
+  case storageFailed([DataName], String)
   /// Files of the store are missing or damaged.
   case dataLost([DataName])
   /// A launch didn't start, because inputs were missing when its sandbox was prepared. This event comes after
@@ -80,6 +84,8 @@ package enum AgentEffect: Equatable, Sendable {
   case fetch(DataItem, from: String)
   /// Asks S3 for the current objects that the inputs of a launch name.
   case findObjects(AttemptID, [DataName])
+  /// Searches the object storage for files that no node has offered.
+  case searchStorage([DataName])
   /// Deletes files from the store.
   case dropData([DataName])
   indirect case driver(DriverEffect)

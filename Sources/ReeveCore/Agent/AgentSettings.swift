@@ -14,6 +14,8 @@ package struct AgentSettings: Hashable, Sendable {
   package var launchesWait: TimeSpan
   /// Launches wait until their inputs and images are on the node. Virtual nodes need neither.
   package var needsInputs: Bool
+  /// Whether inputs that no node has are searched in the object storage.
+  package var searchesStorage: Bool
   /// The maximum size of fetched files in the store, in bytes.
   package var cacheBytes: Int64
   /// The maximum number of files that are fetched at the same time.
@@ -37,6 +39,7 @@ package struct AgentSettings: Hashable, Sendable {
     gatherInterval: TimeSpan = .milliseconds(100),
     launchesWait: TimeSpan = .seconds(1),
     needsInputs: Bool = true,
+    searchesStorage: Bool = false,
     cacheBytes: Int64 = defaultCacheBytes,
     fetchesMax: Int = 4,
     dataWait: TimeSpan = .seconds(30),
@@ -51,6 +54,7 @@ package struct AgentSettings: Hashable, Sendable {
     self.gatherInterval = gatherInterval
     self.launchesWait = launchesWait
     self.needsInputs = needsInputs
+    self.searchesStorage = searchesStorage
     self.cacheBytes = cacheBytes
     self.fetchesMax = fetchesMax
     self.dataWait = dataWait

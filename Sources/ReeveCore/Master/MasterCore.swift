@@ -24,6 +24,8 @@ package struct MasterCore: Core {
     package var nodeTimeout = Limits.defaultNodeTimeout
     /// Files are kept for this time after the end of their job.
     package var keepFinished = Limits.defaultFileRetention
+    /// Whether machines of pools copy their files and checkpoints to an object storage.
+    package var hasStorage = false
     /// The maximum number of shapes that racks are asked about at a time.
     package var shapesMax = 32
     /// The shortest interval between two progress reports of an unfinished job.
@@ -138,6 +140,8 @@ package struct MasterCore: Core {
     case .frameworkDisconnected(let session): disconnectFramework(session, at: now.boot, into: &effects)
     case .diskChanged(let isLow): leadership.isDiskLow = isLow
     case .providerReplied(let reply): tellScaler(.replied(reply), at: now, into: &effects)
+    case .filesSaved(let request, let problem):
+      membership.observer.saves.note(request, problem: problem, at: now.boot)
     case .closed(let request): subscriptions.close(request)
     }
   }

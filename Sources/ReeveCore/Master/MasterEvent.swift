@@ -46,6 +46,8 @@ package enum MasterEvent: Sendable {
   case diskChanged(isLow: Bool)
   /// The result of an effect `provider`.
   indirect case providerReplied(ProviderReply)
+  /// The answer to an effect `saveFiles`. `problem` says why some files have no copy. `nil`: all have one.
+  indirect case filesSaved(FileSaveRequest, problem: String?)
   /// The client of a watch or follow has gone.
   case closed(RequestNumber)
 }
@@ -83,6 +85,8 @@ package enum MasterEffect: Equatable, Sendable {
   case followRefused(RequestNumber, Refusal)
   /// Calls the provider of a pool, without waiting for it.
   indirect case provider(ProviderCall)
+  /// Asks an agent to copy its files, without waiting for it.
+  indirect case saveFiles(FileSaveRequest)
 }
 
 /// The rack of a node and its rack scheduler.

@@ -105,13 +105,11 @@ struct LeaderAPI: ClusterAPI {
     read.last = wanted.last ?? 0
     read.limit = UInt32(clamping: max(1, wanted.count))
     do {
-      return try await runtime.nodes.call(await runtime.address(ofNode: task.node)) { [read] node in
-        try await node.readLog(read, options: callOptions) { answer in
-          var piece = LogPiece(of: task.attempt, offset: wanted.from, bytes: [], size: 0)
-          for try await chunk in answer.messages { piece = LogPiece(chunk, of: task.attempt) }
-          return piece
-        }
+      let piece = LatestValue<LogPiece>()
+      try await runtime.readLog(read, on: task.node, at: await runtime.address(ofNode: task.node)) {
+        piece.value = LogPiece($0, of: task.attempt)
       }
+      return piece.value ?? LogPiece(of: task.attempt, offset: wanted.from, bytes: [], size: 0)
     } catch let error as RPCError where error.code == .notFound {
       throw Refusal(.notFound, "can't read the output of \(task.job)/\(task.name): \(error.message)")
     } catch {

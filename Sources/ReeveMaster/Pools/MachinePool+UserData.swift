@@ -5,20 +5,23 @@ extension MachinePool {
   /// The shell script that makes a new Linux machine a node of this pool.
   ///
   /// The invitation reaches the agent in a variable, because all users of a machine can read command lines.
-  package func userData(invitation: String) -> String {
-    """
-    #!/bin/sh
-    # Starts the Reeve agent of a machine of the pool \(name). Arguments are passed on to the agent.
-    set -eu
-    data=${REEVE_DATA:-/var/lib/reeve-agent}
-    name=${REEVE_NODE_NAME:-$(uname -n | cut -d . -f 1)}
-    \(machineOptions.joined(separator: "\n"))
-    mkdir -p "$data"
-    \(packageURL.isEmpty ? "reeve=reeve" : download)
-    export REEVE_JOIN=\(invitation.shellWord)
-    exec "$reeve" agent --name "$name" --data "$data" \(agentOptions.map(\.shellWord).joined(separator: " ")) "$@"
+  package func userData(invitation: String, storage: MachineStorage? = nil) -> String {
+    let defaults = (storage?.variables ?? [:]).sorted { $0.key < $1.key }
+      .map { "[ -n \"${\($0.key):-}\" ] || export \($0.key)=\($0.value.shellWord)\n" }
+    let options = (storage.map { ["--storage", $0.url] } ?? []) + agentOptions
+    return """
+      #!/bin/sh
+      # Starts the Reeve agent of a machine of the pool \(name). Arguments are passed on to the agent.
+      set -eu
+      data=${REEVE_DATA:-/var/lib/reeve-agent}
+      name=${REEVE_NODE_NAME:-$(uname -n | cut -d . -f 1)}
+      \(machineOptions.joined(separator: "\n"))
+      mkdir -p "$data"
+      \(packageURL.isEmpty ? "reeve=reeve" : download)
+      \(defaults.joined())export REEVE_JOIN=\(invitation.shellWord)
+      exec "$reeve" agent --name "$name" --data "$data" \(options.map(\.shellWord).joined(separator: " ")) "$@"
 
-    """
+      """
   }
 
   /// It tries several times, because the network of a new machine may not be ready.

@@ -37,7 +37,7 @@ extension MasterRuntime {
       let queueTime = provider.hasQueue ? MachinePool.queueTimeMax : .zero
       let invitation = try await invite(count, within: queueTime + pool.joinWithin)
       do throws(ProviderFailure) {
-        let userData = pool.userData(invitation: invitation.text)
+        let userData = pool.userData(invitation: invitation.text, storage: await storage?.forMachines())
         let started = try await provider.start(count: count, key: key, userData: userData)
         return .started(pool: pool.name, key: key, .success(started))
       } catch {
@@ -83,7 +83,7 @@ extension MasterRuntime {
     throw Refusal(.unavailable, "the master hasn't published its address yet")
   }
 
-  /// Names the master's address for pools whose machines don't join, because the core doesn't know it.
+  /// Adds problems that the core doesn't know: those of the object storage, and of the master's address.
   func complete(_ view: PoolsView) -> PoolsView {
     var view = view
     for i in view.pools.indices where view.pools[i].neverJoined > 0 {
@@ -93,6 +93,11 @@ extension MasterRuntime {
         ? "The master listens only on \(address), so no other machine can reach it. Restart it with --address."
         : "Check that the machines can reach the master at \(address), and read the output of their user data."
       view.pools[i].sentence += (view.pools[i].sentence.isEmpty ? "" : " ") + advice
+    }
+    if let problem = storage?.sentence {
+      for i in view.pools.indices {
+        view.pools[i].sentence += (view.pools[i].sentence.isEmpty ? "" : " ") + problem
+      }
     }
     return view
   }

@@ -227,13 +227,9 @@ struct LogRelay: Sendable {
       read.follow = follows
       if !read.file.isEmpty { read.user = await runtime.owner(ofJob: source.task.job) }
       (read.last, read.lastLines) = (tail.bytes, tail.lines)
-      try await runtime.nodes.call(source.address) { [read] node in
-        try await node.readLog(read, options: callOptions) { answer in
-          for try await chunk in answer.messages {
-            try await told(.output(isStderr: stream == 1, LogPiece(chunk, of: source.attempt)))
-            reached.value = chunk.offset + UInt64(chunk.data.count)
-          }
-        }
+      try await runtime.readLog(read, on: source.node, at: source.address) { chunk in
+        try await told(.output(isStderr: stream == 1, LogPiece(chunk, of: source.attempt)))
+        reached.value = chunk.offset + UInt64(chunk.data.count)
       }
       return Part(stream: stream, offset: reached.value ?? offset, isWhole: true)
     } catch let error as RPCError where error.code == .notFound {

@@ -53,30 +53,26 @@ extension UserCall {
       )
     }
     let node = request.files.node
-    let address = await runtime.address(ofNode: node)
-    if address.isEmpty {
-      if await runtime.isGone(node: node) {
-        throw request.unreachable("is lost", hint: "start its agent, and try again")
-      }
-      throw RPCError(code: .unavailable, message: "its address isn't known yet")
-    }
     // The agent needs the end of the attempt to say whether its files were removed.
     var read = Reeve_V1_ReadLogRequest(task, attempt, on: node, isStderr: false, from: 0)
     read.files = request.files
     do {
-      try await runtime.nodes.call(address) { [read] node in
-        try await node.readLog(read, options: callOptions) { answer in
-          // Agents of older versions send output instead.
-          for try await chunk in answer.messages where chunk.hasFiles {
-            var reply = Reeve_V1_LogsReply()
-            reply.files = chunk.files
-            try await response.write(reply)
-            replies.value = true
-          }
-        }
+      try await runtime.readLog(read, on: node, at: await runtime.address(ofNode: node)) { chunk in
+        // Agents of older versions send output instead.
+        guard chunk.hasFiles else { return }
+        var reply = Reeve_V1_LogsReply()
+        reply.files = chunk.files
+        try await response.write(reply)
+        replies.value = true
       }
     } catch let error as RPCError where error.code == .notFound {
       throw Refusal(.notFound, "\(request.job)/\(request.task): \(error.message)")
+    } catch {
+      if replies.value == nil, await runtime.isGone(node: node) {
+        throw request.unreachable("is lost", hint: "start its agent, and try again")
+      }
+      // An unknown address is a `Refusal`, but another try may help.
+      throw RPCError(code: .unavailable, message: "\(error)")
     }
     if replies.value == nil {
       throw request.unreachable("has an agent of an older version", hint: "restart the agent")

@@ -90,6 +90,9 @@ package struct DataLocation: Hashable, Sendable {
   /// Agents that serve the file, as `host:port`, in the order in which to ask them.
   package var addresses: [String]
 
+  /// Stands for the object storage among the addresses.
+  package static let storage = "the object storage"
+
   package init(_ item: DataItem, at addresses: [String]) {
     self.item = item
     self.addresses = addresses
@@ -105,5 +108,11 @@ package struct HeldData: Hashable, Sendable {
   package init(_ item: DataItem, isCopy: Bool) {
     self.item = item
     self.isCopy = isCopy
+  }
+
+  /// The entry that replaces `old` in a store. An original stays one if a fetch of the same file ends later.
+  package func replacing(_ old: HeldData?) -> HeldData {
+    guard let old, old.item.isSame(as: item) else { return self }
+    return HeldData(item, isCopy: isCopy && old.isCopy)
   }
 }

@@ -50,7 +50,7 @@ extension DataStore {
   }
 
   /// `nil`: the store doesn't have this content.
-  private func whole(_ item: DataItem) -> Row? {
+  func whole(_ item: DataItem) -> Row? {
     guard let row = row(item.name), row.held.item.checksum == item.checksum,
       FileStamp(path: row.path) == row.stamp
     else { return nil }
@@ -58,7 +58,7 @@ extension DataStore {
   }
 
   /// Makes a copy from another node an original, which isn't deleted to free space.
-  private func keepForGood(_ copy: Row) throws(DataError) -> HeldData {
+  func keepForGood(_ copy: Row) throws(DataError) -> HeldData {
     var row = copy
     row.held.isCopy = false
     row.path = part(of: copy.held.item) + "-kept"

@@ -104,6 +104,7 @@ package final class DataStore: Sendable {
           guard rename(staged.path, row.path) == 0 else {
             throw FileError(action: "move \(name) into place", errno: errno)
           }
+          row.held = row.held.replacing(state.rows[name]?.held)
           try state.index.append(DataIndex.Entry(held: row.held, stamp: row.stamp))
           state.rows[name] = row
         }
@@ -167,13 +168,15 @@ package final class DataStore: Sendable {
   }
 
   /// Returns the number of bytes that have arrived of an incomplete file.
-  package func partBytes(of item: DataItem) -> Int64 {
-    min(FileStamp(path: part(of: item))?.size ?? 0, item.size)
+  package func partBytes(of item: DataItem, isKept: Bool = false) -> Int64 {
+    min(FileStamp(path: part(of: item, isKept: isKept))?.size ?? 0, item.size)
   }
 
   /// Returns the path for a file while it is incomplete.
-  package func part(of item: DataItem) -> String {
-    "\(directory)/incoming/\(Self.fileName(of: item.name))-\(item.checksum)"
+  ///
+  /// A file that is kept for another node has a separate one, because a task may fetch it at the same time.
+  package func part(of item: DataItem, isKept: Bool = false) -> String {
+    "\(directory)/incoming/\(Self.fileName(of: item.name))-\(item.checksum)\(isKept ? "-taken" : "")"
   }
 
   // MARK: Reading

@@ -11,6 +11,13 @@ package struct FileReader: ~Copyable, Sendable {
   /// The time of the last write.
   package var modified: WallTime { WallTime(status.st_mtim) }
 
+  var stamp: FileStamp? { FileStamp(file: file) }
+
+  /// Calls `body` with a path that leads to this file, even if it is deleted meanwhile.
+  package func withPath(_ body: (String) async throws -> Void) async rethrows {
+    try await body("/proc/self/fd/\(file)")
+  }
+
   private var status: stat {
     var found = stat()
     _ = fstat(file, &found)

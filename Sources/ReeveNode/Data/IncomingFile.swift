@@ -13,11 +13,12 @@ package struct IncomingFile: ~Copyable, Sendable {
   /// Number of bytes that have arrived.
   package private(set) var offset: Int64
 
+  /// Continues an incomplete file, or begins a new one. `isKept`: the node takes it over from another one.
   /// - Throws: `.system` if the file can't be created or read.
-  package init(_ item: DataItem, in store: DataStore) throws(DataError) {
+  package init(_ item: DataItem, in store: DataStore, isKept: Bool = false) throws(DataError) {
     self.store = store
     self.item = item
-    path = store.part(of: item)
+    path = store.part(of: item, isKept: isKept)
     file = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0o600)
     sum = RunningChecksum()
     offset = 0

@@ -40,7 +40,8 @@ struct MachineOrders: Checker {
   }
 }
 
-/// Checks that a node isn't removed while its machine has a current attempt, or outputs of an unfinished job.
+/// Checks that a node isn't removed while its machine has a current attempt, or the only copy of the
+/// outputs of an unfinished job.
 struct Shrinking: Checker {
   static let invariant = "shrinking loses no work and no outputs"
   /// The attempts that have started on machines that still have their disk.
@@ -55,6 +56,10 @@ struct Shrinking: Checker {
       attempts[spawn.attempt] = (agent, spawn.job, !spawn.template.outputs.isEmpty)
     case .nodeDied(let agent, wiped: true): attempts = attempts.filter { $0.value.agent != agent }
     case .interrupted(let agent): interrupted.insert(agent)
+    case .filesSaved(let agent, let running):
+      for (attempt, known) in attempts where known.agent == agent && !running.contains(attempt) {
+        attempts[attempt]?.hasOutputs = false
+      }
     case .durable(.ended(let ends)): succeeded.formUnion(ends.filter { $0.reason == .none }.map(\.attempt))
     case .durable(.nodeForgotten(let node)): return losses(with: ledger.nodeNames[node] ?? "", ledger)
     default: break

@@ -27,6 +27,8 @@ indirect enum SimulationEvent: Sendable {
   case exited(agent: Int, TaskEnd)
   /// An agent deletes a result.
   case forgotten(agent: Int, AttemptID)
+  /// An agent has copied the files of all its attempts, except the running ones.
+  case filesSaved(agent: Int, running: [AttemptID])
   case nodeDied(agent: Int, wiped: Bool)
   /// A provider has announced that it will take a machine away.
   case interrupted(agent: Int)

@@ -59,11 +59,39 @@ package enum Reeve_V1_Directory: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "FindStored" metadata.
+        package enum FindStored: Sendable {
+            /// Request type for "FindStored".
+            package typealias Input = Reeve_V1_FindStoredRequest
+            /// Response type for "FindStored".
+            package typealias Output = Reeve_V1_FindStoredReply
+            /// Descriptor for "FindStored".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.Directory"),
+                method: "FindStored",
+                type: .unary
+            )
+        }
+        /// Namespace for "ReadStored" metadata.
+        package enum ReadStored: Sendable {
+            /// Request type for "ReadStored".
+            package typealias Input = Reeve_V1_ReadDataRequest
+            /// Response type for "ReadStored".
+            package typealias Output = Reeve_V1_DataChunk
+            /// Descriptor for "ReadStored".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.Directory"),
+                method: "ReadStored",
+                type: .serverStreaming
+            )
+        }
         /// Descriptors for all methods in the "reeve.internal.v1.Directory" service.
         package static let descriptors: [GRPCCore.MethodDescriptor] = [
             Locate.descriptor,
             FindHolders.descriptor,
-            LoginTask.descriptor
+            LoginTask.descriptor,
+            FindStored.descriptor,
+            ReadStored.descriptor
         ]
     }
 }
@@ -147,6 +175,42 @@ extension Reeve_V1_Directory {
             request: GRPCCore.StreamingServerRequest<Reeve_V1_LoginTaskRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_LoginTaskReply>
+
+        /// Handle the "FindStored" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > For agents without access to the object storage: returns the newest version of the files that it has.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Reeve_V1_FindStoredRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Reeve_V1_FindStoredReply` messages.
+        func findStored(
+            request: GRPCCore.StreamingServerRequest<Reeve_V1_FindStoredRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_FindStoredReply>
+
+        /// Handle the "ReadStored" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Sends one of these files.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Reeve_V1_ReadDataRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Reeve_V1_DataChunk` messages.
+        func readStored(
+            request: GRPCCore.StreamingServerRequest<Reeve_V1_ReadDataRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_DataChunk>
     }
 
     /// Service protocol for the "reeve.internal.v1.Directory" service.
@@ -214,6 +278,42 @@ extension Reeve_V1_Directory {
             request: GRPCCore.ServerRequest<Reeve_V1_LoginTaskRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Reeve_V1_LoginTaskReply>
+
+        /// Handle the "FindStored" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > For agents without access to the object storage: returns the newest version of the files that it has.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_FindStoredRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Reeve_V1_FindStoredReply` message.
+        func findStored(
+            request: GRPCCore.ServerRequest<Reeve_V1_FindStoredRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Reeve_V1_FindStoredReply>
+
+        /// Handle the "ReadStored" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Sends one of these files.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_ReadDataRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Reeve_V1_DataChunk` messages.
+        func readStored(
+            request: GRPCCore.ServerRequest<Reeve_V1_ReadDataRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_DataChunk>
     }
 
     /// Simple service protocol for the "reeve.internal.v1.Directory" service.
@@ -279,6 +379,43 @@ extension Reeve_V1_Directory {
             request: Reeve_V1_LoginTaskRequest,
             context: GRPCCore.ServerContext
         ) async throws -> Reeve_V1_LoginTaskReply
+
+        /// Handle the "FindStored" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > For agents without access to the object storage: returns the newest version of the files that it has.
+        ///
+        /// - Parameters:
+        ///   - request: A `Reeve_V1_FindStoredRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Reeve_V1_FindStoredReply` to respond with.
+        func findStored(
+            request: Reeve_V1_FindStoredRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Reeve_V1_FindStoredReply
+
+        /// Handle the "ReadStored" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Sends one of these files.
+        ///
+        /// - Parameters:
+        ///   - request: A `Reeve_V1_ReadDataRequest` message.
+        ///   - response: A response stream of `Reeve_V1_DataChunk` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        func readStored(
+            request: Reeve_V1_ReadDataRequest,
+            response: GRPCCore.RPCWriter<Reeve_V1_DataChunk>,
+            context: GRPCCore.ServerContext
+        ) async throws
     }
 }
 
@@ -314,6 +451,28 @@ extension Reeve_V1_Directory.StreamingServiceProtocol {
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_LoginTaskReply>(),
             handler: { request, context in
                 try await self.loginTask(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Reeve_V1_Directory.Method.FindStored.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_FindStoredRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_FindStoredReply>(),
+            handler: { request, context in
+                try await self.findStored(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Reeve_V1_Directory.Method.ReadStored.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_ReadDataRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_DataChunk>(),
+            handler: { request, context in
+                try await self.readStored(
                     request: request,
                     context: context
                 )
@@ -357,6 +516,28 @@ extension Reeve_V1_Directory.ServiceProtocol {
         )
         return GRPCCore.StreamingServerResponse(single: response)
     }
+
+    package func findStored(
+        request: GRPCCore.StreamingServerRequest<Reeve_V1_FindStoredRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_FindStoredReply> {
+        let response = try await self.findStored(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func readStored(
+        request: GRPCCore.StreamingServerRequest<Reeve_V1_ReadDataRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_DataChunk> {
+        let response = try await self.readStored(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return response
+    }
 }
 
 // Default implementation of methods from 'ServiceProtocol'.
@@ -398,6 +579,36 @@ extension Reeve_V1_Directory.SimpleServiceProtocol {
                 context: context
             ),
             metadata: [:]
+        )
+    }
+
+    package func findStored(
+        request: GRPCCore.ServerRequest<Reeve_V1_FindStoredRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Reeve_V1_FindStoredReply> {
+        return GRPCCore.ServerResponse<Reeve_V1_FindStoredReply>(
+            message: try await self.findStored(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func readStored(
+        request: GRPCCore.ServerRequest<Reeve_V1_ReadDataRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_DataChunk> {
+        return GRPCCore.StreamingServerResponse<Reeve_V1_DataChunk>(
+            metadata: [:],
+            producer: { writer in
+                try await self.readStored(
+                    request: request.message,
+                    response: writer,
+                    context: context
+                )
+                return [:]
+            }
         )
     }
 }
@@ -482,6 +693,52 @@ extension Reeve_V1_Directory {
             deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_LoginTaskReply>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_LoginTaskReply>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "FindStored" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > For agents without access to the object storage: returns the newest version of the files that it has.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_FindStoredRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_FindStoredRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_FindStoredReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func findStored<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_FindStoredRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_FindStoredRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_FindStoredReply>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_FindStoredReply>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "ReadStored" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Sends one of these files.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_ReadDataRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_ReadDataRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_DataChunk` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func readStored<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_ReadDataRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_ReadDataRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_DataChunk>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_DataChunk>) async throws -> Result
         ) async throws -> Result where Result: Sendable
     }
 
@@ -606,6 +863,72 @@ extension Reeve_V1_Directory {
                 onResponse: handleResponse
             )
         }
+
+        /// Call the "FindStored" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > For agents without access to the object storage: returns the newest version of the files that it has.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_FindStoredRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_FindStoredRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_FindStoredReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func findStored<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_FindStoredRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_FindStoredRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_FindStoredReply>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_FindStoredReply>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_V1_Directory.Method.FindStored.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "ReadStored" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Sends one of these files.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_ReadDataRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_ReadDataRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_DataChunk` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func readStored<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_ReadDataRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_ReadDataRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_DataChunk>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_DataChunk>) async throws -> Result
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.serverStreaming(
+                request: request,
+                descriptor: Reeve_V1_Directory.Method.ReadStored.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
     }
 }
 
@@ -694,6 +1017,62 @@ extension Reeve_V1_Directory.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_LoginTaskRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_LoginTaskReply>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "FindStored" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > For agents without access to the object storage: returns the newest version of the files that it has.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_V1_FindStoredRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func findStored<Result>(
+        request: GRPCCore.ClientRequest<Reeve_V1_FindStoredRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_FindStoredReply>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.findStored(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_FindStoredRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_FindStoredReply>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ReadStored" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Sends one of these files.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_V1_ReadDataRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func readStored<Result>(
+        request: GRPCCore.ClientRequest<Reeve_V1_ReadDataRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_DataChunk>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        try await self.readStored(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_ReadDataRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_DataChunk>(),
             options: options,
             onResponse: handleResponse
         )
@@ -796,6 +1175,70 @@ extension Reeve_V1_Directory.ClientProtocol {
             metadata: metadata
         )
         return try await self.loginTask(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "FindStored" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > For agents without access to the object storage: returns the newest version of the files that it has.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func findStored<Result>(
+        _ message: Reeve_V1_FindStoredRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_FindStoredReply>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_V1_FindStoredRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.findStored(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ReadStored" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Sends one of these files.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func readStored<Result>(
+        _ message: Reeve_V1_ReadDataRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_DataChunk>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_V1_ReadDataRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.readStored(
             request: request,
             options: options,
             onResponse: handleResponse

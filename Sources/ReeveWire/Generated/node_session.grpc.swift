@@ -408,6 +408,32 @@ package enum Reeve_V1_NodeFiles: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "SaveFiles" metadata.
+        package enum SaveFiles: Sendable {
+            /// Request type for "SaveFiles".
+            package typealias Input = Reeve_V1_SaveFilesRequest
+            /// Response type for "SaveFiles".
+            package typealias Output = Reeve_V1_SaveFilesReply
+            /// Descriptor for "SaveFiles".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.NodeFiles"),
+                method: "SaveFiles",
+                type: .unary
+            )
+        }
+        /// Namespace for "KeepData" metadata.
+        package enum KeepData: Sendable {
+            /// Request type for "KeepData".
+            package typealias Input = Reeve_V1_KeepDataRequest
+            /// Response type for "KeepData".
+            package typealias Output = Reeve_V1_KeepDataReply
+            /// Descriptor for "KeepData".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.NodeFiles"),
+                method: "KeepData",
+                type: .unary
+            )
+        }
         /// Descriptors for all methods in the "reeve.internal.v1.NodeFiles" service.
         package static let descriptors: [GRPCCore.MethodDescriptor] = [
             ReadLog.descriptor,
@@ -415,7 +441,9 @@ package enum Reeve_V1_NodeFiles: Sendable {
             ReadUse.descriptor,
             Resize.descriptor,
             WriteInput.descriptor,
-            DeleteFiles.descriptor
+            DeleteFiles.descriptor,
+            SaveFiles.descriptor,
+            KeepData.descriptor
         ]
     }
 }
@@ -537,6 +565,42 @@ extension Reeve_V1_NodeFiles {
             request: GRPCCore.StreamingServerRequest<Reeve_V1_DeleteFilesRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_DeleteFilesReply>
+
+        /// Handle the "SaveFiles" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Copies files away, so that the machine can stop.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Reeve_V1_SaveFilesRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Reeve_V1_SaveFilesReply` messages.
+        func saveFiles(
+            request: GRPCCore.StreamingServerRequest<Reeve_V1_SaveFilesRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_SaveFilesReply>
+
+        /// Handle the "KeepData" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Fetches data from another agent and keeps it like own data. Answers when it is stored.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Reeve_V1_KeepDataRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Reeve_V1_KeepDataReply` messages.
+        func keepData(
+            request: GRPCCore.StreamingServerRequest<Reeve_V1_KeepDataRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_KeepDataReply>
     }
 
     /// Service protocol for the "reeve.internal.v1.NodeFiles" service.
@@ -642,6 +706,42 @@ extension Reeve_V1_NodeFiles {
             request: GRPCCore.ServerRequest<Reeve_V1_DeleteFilesRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Reeve_V1_DeleteFilesReply>
+
+        /// Handle the "SaveFiles" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Copies files away, so that the machine can stop.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_SaveFilesRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Reeve_V1_SaveFilesReply` message.
+        func saveFiles(
+            request: GRPCCore.ServerRequest<Reeve_V1_SaveFilesRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Reeve_V1_SaveFilesReply>
+
+        /// Handle the "KeepData" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Fetches data from another agent and keeps it like own data. Answers when it is stored.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_KeepDataRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Reeve_V1_KeepDataReply` message.
+        func keepData(
+            request: GRPCCore.ServerRequest<Reeve_V1_KeepDataRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Reeve_V1_KeepDataReply>
     }
 
     /// Simple service protocol for the "reeve.internal.v1.NodeFiles" service.
@@ -747,6 +847,42 @@ extension Reeve_V1_NodeFiles {
             request: Reeve_V1_DeleteFilesRequest,
             context: GRPCCore.ServerContext
         ) async throws -> Reeve_V1_DeleteFilesReply
+
+        /// Handle the "SaveFiles" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Copies files away, so that the machine can stop.
+        ///
+        /// - Parameters:
+        ///   - request: A `Reeve_V1_SaveFilesRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Reeve_V1_SaveFilesReply` to respond with.
+        func saveFiles(
+            request: Reeve_V1_SaveFilesRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Reeve_V1_SaveFilesReply
+
+        /// Handle the "KeepData" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Fetches data from another agent and keeps it like own data. Answers when it is stored.
+        ///
+        /// - Parameters:
+        ///   - request: A `Reeve_V1_KeepDataRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Reeve_V1_KeepDataReply` to respond with.
+        func keepData(
+            request: Reeve_V1_KeepDataRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Reeve_V1_KeepDataReply
     }
 }
 
@@ -820,6 +956,28 @@ extension Reeve_V1_NodeFiles.StreamingServiceProtocol {
                 )
             }
         )
+        router.registerHandler(
+            forMethod: Reeve_V1_NodeFiles.Method.SaveFiles.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_SaveFilesRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_SaveFilesReply>(),
+            handler: { request, context in
+                try await self.saveFiles(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Reeve_V1_NodeFiles.Method.KeepData.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_KeepDataRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_KeepDataReply>(),
+            handler: { request, context in
+                try await self.keepData(
+                    request: request,
+                    context: context
+                )
+            }
+        )
     }
 }
 
@@ -886,6 +1044,28 @@ extension Reeve_V1_NodeFiles.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_DeleteFilesReply> {
         let response = try await self.deleteFiles(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func saveFiles(
+        request: GRPCCore.StreamingServerRequest<Reeve_V1_SaveFilesRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_SaveFilesReply> {
+        let response = try await self.saveFiles(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func keepData(
+        request: GRPCCore.StreamingServerRequest<Reeve_V1_KeepDataRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_KeepDataReply> {
+        let response = try await self.keepData(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -975,6 +1155,32 @@ extension Reeve_V1_NodeFiles.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Reeve_V1_DeleteFilesReply> {
         return GRPCCore.ServerResponse<Reeve_V1_DeleteFilesReply>(
             message: try await self.deleteFiles(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func saveFiles(
+        request: GRPCCore.ServerRequest<Reeve_V1_SaveFilesRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Reeve_V1_SaveFilesReply> {
+        return GRPCCore.ServerResponse<Reeve_V1_SaveFilesReply>(
+            message: try await self.saveFiles(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func keepData(
+        request: GRPCCore.ServerRequest<Reeve_V1_KeepDataRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Reeve_V1_KeepDataReply> {
+        return GRPCCore.ServerResponse<Reeve_V1_KeepDataReply>(
+            message: try await self.keepData(
                 request: request.message,
                 context: context
             ),
@@ -1116,6 +1322,52 @@ extension Reeve_V1_NodeFiles {
             deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_DeleteFilesReply>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_DeleteFilesReply>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "SaveFiles" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Copies files away, so that the machine can stop.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_SaveFilesRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_SaveFilesRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_SaveFilesReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func saveFiles<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_SaveFilesRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_SaveFilesRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_SaveFilesReply>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_SaveFilesReply>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "KeepData" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Fetches data from another agent and keeps it like own data. Answers when it is stored.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_KeepDataRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_KeepDataRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_KeepDataReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func keepData<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_KeepDataRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_KeepDataRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_KeepDataReply>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_KeepDataReply>) async throws -> Result
         ) async throws -> Result where Result: Sendable
     }
 
@@ -1322,6 +1574,74 @@ extension Reeve_V1_NodeFiles {
                 onResponse: handleResponse
             )
         }
+
+        /// Call the "SaveFiles" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Copies files away, so that the machine can stop.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_SaveFilesRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_SaveFilesRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_SaveFilesReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func saveFiles<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_SaveFilesRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_SaveFilesRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_SaveFilesReply>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_SaveFilesReply>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_V1_NodeFiles.Method.SaveFiles.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "KeepData" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Fetches data from another agent and keeps it like own data. Answers when it is stored.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_KeepDataRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_KeepDataRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_KeepDataReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func keepData<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_KeepDataRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_KeepDataRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_KeepDataReply>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_KeepDataReply>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_V1_NodeFiles.Method.KeepData.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
     }
 }
 
@@ -1477,6 +1797,64 @@ extension Reeve_V1_NodeFiles.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_DeleteFilesRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_DeleteFilesReply>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "SaveFiles" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Copies files away, so that the machine can stop.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_V1_SaveFilesRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func saveFiles<Result>(
+        request: GRPCCore.ClientRequest<Reeve_V1_SaveFilesRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_SaveFilesReply>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.saveFiles(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_SaveFilesRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_SaveFilesReply>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "KeepData" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Fetches data from another agent and keeps it like own data. Answers when it is stored.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_V1_KeepDataRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func keepData<Result>(
+        request: GRPCCore.ClientRequest<Reeve_V1_KeepDataRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_KeepDataReply>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.keepData(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_KeepDataRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_KeepDataReply>(),
             options: options,
             onResponse: handleResponse
         )
@@ -1658,6 +2036,72 @@ extension Reeve_V1_NodeFiles.ClientProtocol {
             metadata: metadata
         )
         return try await self.deleteFiles(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "SaveFiles" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Copies files away, so that the machine can stop.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func saveFiles<Result>(
+        _ message: Reeve_V1_SaveFilesRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_SaveFilesReply>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_V1_SaveFilesRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.saveFiles(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "KeepData" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Fetches data from another agent and keeps it like own data. Answers when it is stored.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func keepData<Result>(
+        _ message: Reeve_V1_KeepDataRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_KeepDataReply>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_V1_KeepDataRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.keepData(
             request: request,
             options: options,
             onResponse: handleResponse

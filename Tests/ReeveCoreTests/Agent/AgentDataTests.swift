@@ -42,6 +42,27 @@ import Testing
     #expect(story.reported.data.wanted == [])
   }
 
+  @Test
+  mutating func `an input that no node offers is searched in the object storage and fetched from there`() {
+    var settings = AgentSettings.ofData
+    settings.searchesStorage = true
+    story = .welcomed(settings: settings)
+    launch(1, reading: "a", at: 0)
+    let searches = [50, 150, 350].map { (time: Int64) in
+      story.at(time, .served(0))
+      return story.effects.contains(.searchStorage([a.name]))
+    }
+    #expect(searches == [false, false, true])
+    story.at(400, .foundInStorage([a]))
+    #expect(fetched == ["a \(DataLocation.storage)"])
+  }
+
+  @Test mutating func `a fetch that ends late doesn't turn an original into a copy`() {
+    var cache = DataCache([HeldData(a, isCopy: false)], cacheBytes: 0)
+    cache.add(HeldData(a, isCopy: true))
+    #expect(cache.makeRoom(for: 1) == [])
+  }
+
   @Test mutating func `a launch fetches its missing inputs and starts when all are local`() {
     story.at(1, .stored([HeldData(a, isCopy: false)]))
     launch(1, reading: "a", "b", "c", at: 2)

@@ -256,7 +256,8 @@ struct RackWorld {
       for i in processes[agent].indices where processes[agent][i].attempt == attempt {
         processes[agent][i].kill = reason
       }
-    case .forget, .obey, .tell, .warn, .save, .resize, .answer, .fetch, .findObjects, .dropData, .driver:
+    case .forget, .obey, .tell, .warn, .save, .resize, .answer, .fetch, .findObjects, .searchStorage,
+      .dropData, .driver, .handOver:
       break
     case .disconnect(let session, _):
       if let i = pipes.firstIndex(where: { $0.session == session }) { cut(i) }

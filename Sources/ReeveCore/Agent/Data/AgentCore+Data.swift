@@ -89,6 +89,13 @@ extension AgentCore {
     }
   }
 
+  /// Searches the object storage for the wanted files that no node seems to have.
+  func searchStorage(for wanted: [DataName], into effects: inout [AgentEffect]) {
+    guard settings.searchesStorage else { return }
+    let names = wanted.filter(files.staging.isUnanswered)
+    if !names.isEmpty { effects.append(.searchStorage(names)) }
+  }
+
   /// Ends a launch that holds resources and hasn't started.
   mutating func abandon(
     _ spawn: AgentEffect.Spawn,

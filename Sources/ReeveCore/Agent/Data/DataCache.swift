@@ -41,6 +41,7 @@ package struct DataCache: Sendable {
   package mutating func add(_ held: HeldData) -> Bool {
     let name = held.item.name
     if let known = rows[name]?.held.item, known.supersedes(held.item) { return false }
+    let held = held.replacing(rows[name]?.held)
     let pins = remove(name)?.pins ?? 0
     uses += 1
     rows[name] = Row(held: held, pins: pins, usedAt: uses)

@@ -26,6 +26,8 @@ package struct InputStaging: Sendable {
     var askAt: Instant
     var pause = InputStaging.firstPause
     var problem = ""
+    /// Why the object storage couldn't be searched. Empty: it could.
+    var storageProblem = ""
 
     /// Whether the rack scheduler must be asked for addresses.
     var isWanted: Bool { location == nil && !isUnderWay && !attempts.isEmpty }
@@ -34,6 +36,8 @@ package struct InputStaging: Sendable {
   /// The interval between two requests to the rack scheduler. It doubles each time, up to `longestPause`.
   private static let firstPause = TimeSpan.milliseconds(50)
   private static let longestPause = TimeSpan.seconds(2)
+  /// The pause after the fourth request, which leaves 350 ms after the first.
+  private static let storagePause = TimeSpan.milliseconds(800)
   /// A file is given up after this number of failures.
   private static let failuresMax = 8
 
@@ -80,6 +84,20 @@ package struct InputStaging: Sendable {
     }
     fetches[location.item.name]?.location = location
     fetches[location.item.name]?.next = 0
+  }
+
+  /// Whether so many requests for a file were in vain that the object storage should be searched.
+  ///
+  /// Nodes come first, because one of them may have a newer version that it hasn't copied yet.
+  package func isUnanswered(_ name: DataName) -> Bool { fetches[name]?.pause ?? .zero >= Self.storagePause }
+
+  /// Notes that the object storage has a file, unless a node has offered it meanwhile.
+  package mutating func foundInStorage(_ item: DataItem) {
+    if fetches[item.name]?.location == nil { located(DataLocation(item, at: [DataLocation.storage])) }
+  }
+
+  package mutating func storageFailed(_ names: [DataName], _ problem: String) {
+    for name in names { fetches[name]?.storageProblem = problem }
   }
 
   /// Starts the next fetches.
@@ -169,6 +187,9 @@ package struct InputStaging: Sendable {
         ? "The input \(name) couldn't be fetched. The last try was from \(fetch.problem)."
         : name.isUpload ? Self.missingUpload : "The input \(name) isn't on any node that is up."
       if name.isObject { message = "An input couldn't be fetched: \(fetch.problem)." }
+      if !fetch.storageProblem.isEmpty {
+        message += " The object storage couldn't be searched: \(fetch.storageProblem)."
+      }
       for attempt in fetch.attempts {
         if let spawn = remove(attempt) {
           found.append(GivenUp(spawn: spawn, reason: reason, message: message))

@@ -5,8 +5,12 @@ extension MasterCore {
   /// The time after its start in which an attempt may still fetch its checkpoint from another node.
   private static let restoreTime = TimeSpan.seconds(360)
 
-  /// Says for each idle node of a pool why it must stay.
-  func noteNeededFiles(on nodes: inout [ObservedNode], at now: WallTime) {
+  /// Says for each idle node of a pool why it must stay, and asks it to copy its files.
+  mutating func noteNeededFiles(
+    on nodes: inout [ObservedNode],
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) {
     let table = cluster.state.pools.table
     var times: [String: TimeSpan] = [:]
     for record in table.records {
@@ -14,41 +18,106 @@ extension MasterCore {
         times[machine.node] = min(record.pool.keepOutputs ?? settings.keepFinished, settings.keepFinished)
       }
     }
-    let idle = nodes.indices.filter { nodes[$0].attempts.isEmpty && times[nodes[$0].status.name] != nil }
+    // An interrupted node can't wait until it is idle.
+    let idle = nodes.indices.filter {
+      (nodes[$0].attempts.isEmpty || nodes[$0].status.health.interruption != nil)
+        && times[nodes[$0].status.name] != nil
+    }
+    let keepers = nodes.filter { $0.staysInCluster && times[$0.status.name] == nil }.map(\.status)
+    membership.observer.saves.review(idle.map { nodes[$0].status }, keepers: Set(keepers.map(\.number)))
     guard !idle.isEmpty else { return }
-    let (inputs, checkpoints) = (inputSets(), checkpointsOfWaitingTasks(at: now))
-    let needsUploads = inputs?.contains(where: DataName.isUploadSet) ?? true
+    let (inputs, checkpoints) = (inputSets(), checkpointsOfWaitingTasks(at: now.wall))
     for i in idle {
       let status = nodes[i].status
-      if let reason = endedFiles(on: status.number, keptFor: times[status.name] ?? .zero, inputs, at: now) {
-        nodes[i].keptBecause = reason
+      let isConfirmed = membership.observer.saves.isConfirmed(status.number)
+      // A lost node may never confirm. Only the files that the journal knows of keep its machine.
+      if settings.hasStorage, isConfirmed || status.state != .lost {
+        if !isConfirmed { nodes[i].keptBecause = saveToStorage(nodes[i], at: now.boot, into: &effects) }
+        continue
+      }
+      let time = times[status.name] ?? .zero
+      if !isConfirmed, let reason = neededData(on: status, keptFor: time, inputs, at: now.wall) {
+        nodes[i].keptBecause = reason + save(nodes[i], to: keepers, at: now.boot, into: &effects)
+      } else if let job = failedJob(withCheckpointsOn: status.number, keptFor: time, at: now.wall) {
+        nodes[i].keptBecause = "has checkpoints of failed tasks of job \(quotedID(of: job))"
       } else if let job = checkpoints[status.number] {
         nodes[i].keptBecause = "may have checkpoints of job \(quotedID(of: job))"
-      } else if needsUploads, status.state != .up || status.data.bytes > status.data.cachedBytes {
-        // The figures of a node don't say which files it has.
-        nodes[i].keptBecause = "may have uploaded files that unfinished tasks need"
       }
     }
   }
 
+  /// Asks a node to copy all its files to the object storage.
+  /// - Returns: the reason why the node must stay meanwhile.
+  private mutating func saveToStorage(
+    _ node: ObservedNode,
+    at now: Instant,
+    into effects: inout [MasterEffect]
+  )
+    -> String
+  {
+    if node.mayBeAsked, let request = membership.observer.saves.ask(node.status, keeper: nil, at: now) {
+      effects.append(.saveFiles(request))
+    }
+    let problem = membership.observer.saves.problem(of: node.status.number)
+    return problem.isEmpty
+      ? "hasn't confirmed yet that its files are in the object storage"
+      : "has files that aren't in the object storage: \(problem)"
+  }
+
+  /// Asks a node to copy its data to the first keeper that has twice the space for it.
+  /// - Returns: the end of the reason why the node must stay meanwhile.
+  private mutating func save(
+    _ node: ObservedNode,
+    to keepers: [NodeStatus],
+    at now: Instant,
+    into effects: inout [MasterEffect]
+  ) -> String {
+    let status = node.status
+    let keeper = keepers.first { $0.state == .up && status.ownBytes <= ($0.use?.diskFree ?? .max) / 2 }
+    if node.mayBeAsked, let keeper,
+      let request = membership.observer.saves.ask(status, keeper: keeper, at: now)
+    {
+      effects.append(.saveFiles(request))
+    }
+    guard let asked = membership.observer.saves.keeper(of: status.number) else { return "" }
+    let (name, problem) = (
+      cluster.state.registry[asked].name, membership.observer.saves.problem(of: status.number)
+    )
+    return problem.isEmpty
+      ? ", and is copying them to node \(name.quoted)"
+      : ", and can't copy them to node \(name.quoted): \(problem)"
+  }
+
   private func quotedID(of job: JobNumber) -> String { cluster.state.jobs[job].spec.id.text.quoted }
 
-  /// Describes the first job that needs files which its ended tasks have left on a node. `nil`: none does.
-  private func endedFiles(
-    on node: NodeNumber,
+  /// Describes the outputs or uploads on a node that are still needed. `nil`: none are.
+  private func neededData(
+    on node: NodeStatus,
     keptFor time: TimeSpan,
     _ inputs: Set<String>?,
     at now: WallTime
-  ) -> String? {
-    guard let files = cluster.state.pools.files[node] else { return nil }
-    if let job = files.outputs.filter({ needsFiles($0, keptFor: time, inputs, at: now) }).min() {
+  )
+    -> String?
+  {
+    let outputs = cluster.state.pools.files[node.number]?.outputs ?? []
+    if let job = outputs.filter({ needsFiles($0, keptFor: time, inputs, at: now) }).min() {
       return "has outputs of job \(quotedID(of: job))"
     }
-    let failed = files.checkpoints.filter { job in
+    // The figures of a node don't say which files it has.
+    guard inputs?.contains(where: DataName.isUploadSet) ?? true, node.state != .up || node.ownBytes > 0 else {
+      return nil
+    }
+    return "may have uploaded files that unfinished tasks need"
+  }
+
+  /// The first job whose failed tasks have left checkpoints on a node that a retry may still need.
+  private func failedJob(withCheckpointsOn node: NodeNumber, keptFor time: TimeSpan, at now: WallTime)
+    -> JobNumber?
+  {
+    cluster.state.pools.files[node]?.checkpoints.filter { job in
       let counts = cluster.state.jobs.counts(of: job)
       return counts[.failed] + counts.unfinished > 0 && needsFiles(job, keptFor: time, [], at: now)
-    }
-    return failed.min().map { "has checkpoints of failed tasks of job \(quotedID(of: $0))" }
+    }.min()
   }
 
   /// Whether a job is unfinished, has ended within a time, or is among the inputs. `nil`: any job may be.
@@ -100,5 +169,16 @@ extension MasterCore {
       !needsFiles($0, keptFor: settings.keepFinished, inputs, at: now)
     }
     if !jobs.isEmpty { commit(.poolChanged(.filesReleased(jobs.sorted())), into: &effects) }
+  }
+}
+
+extension ObservedNode {
+  /// A node with short tasks often seems idle. Each request would cut one of its batches short.
+  fileprivate var mayBeAsked: Bool { !wasUsed || status.health.interruption != nil }
+
+  /// Whether the node is of no pool and in service, so that it can keep the data of others.
+  fileprivate var staysInCluster: Bool {
+    status.state != .lost && status.health.isWell && !isDrained
+      && !status.attributes.contains { $0.name == MachinePool.attribute }
   }
 }

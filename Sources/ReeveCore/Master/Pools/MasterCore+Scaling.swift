@@ -7,7 +7,7 @@ extension MasterCore {
     if membership.observer.takeExpiry(at: now.boot) { releaseExpiredFiles(at: now.wall, into: &effects) }
     var observation = ScalerObservation()
     observation.nodes = membership.observer.observe(cluster, at: now.wall)
-    noteNeededFiles(on: &observation.nodes, at: now.wall)
+    noteNeededFiles(on: &observation.nodes, at: now, into: &effects)
     if !leadership.isDiskLow { observation.demands = backlogDemands() + queueDemands() + frameworkDemands() }
     var decided: [ScalerEffect] = []
     membership.scaler.handle(.observed(observation), at: now, into: &decided)

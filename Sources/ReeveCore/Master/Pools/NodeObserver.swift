@@ -7,6 +7,7 @@ struct NodeObserver: Sendable {
   /// For each drained node, an attempt from which on its rack knows of the drain.
   private var fences: [NodeNumber: AttemptID] = [:]
   private var nextExpiry = Instant(microseconds: .min)
+  var saves = FileSaves()
 
   /// The run time of a task of which no similar one has ended.
   static let unknownRunTime = TimeSpan.seconds(300)
@@ -15,6 +16,7 @@ struct NodeObserver: Sendable {
 
   mutating func note(_ ends: [TaskEnd]) {
     for end in ends { used.insert(end.node) }
+    saves.note(ends)
   }
 
   /// Notes that a node was drained or resumed.

@@ -1,4 +1,4 @@
-import ReeveNode
+import ReeveModel
 import Testing
 
 @Suite("Search for the last lines") struct LineSearchTests {

@@ -1,0 +1,71 @@
+import GRPCCore
+import ReeveCore
+import ReeveModel
+import ReeveNode
+import ReeveRuntime
+import ReeveStorage
+import ReeveWire
+import Synchronization
+
+// Fetches inputs from the object storage. An agent without access to it asks the master.
+extension DataFetcher {
+  /// The maximum number of names per question to the master.
+  private static let namesMax = 1_000
+
+  /// Searches the files for which no search is under way, and posts the result.
+  func search(_ wanted: [DataName]) {
+    let names = activity.sought.withLock { sought in
+      let new = Array(Set(wanted).subtracting(sought).prefix(Self.namesMax))
+      sought.formUnion(new)
+      return new
+    }
+    guard !names.isEmpty else { return }
+    Task(name: "search storage") {
+      do { post(.foundInStorage(try await find(names))) } catch {
+        // Without a master, it is unknown whether the cluster has a storage.
+        if !MasterEndpoints.isGone(error) {
+          post(.storageFailed(names, (error as? RPCError)?.message ?? "\(error)"))
+        }
+      }
+      activity.sought.withLock { $0.subtract(names) }
+    }
+  }
+
+  @concurrent private func find(_ names: [DataName]) async throws -> [DataItem] {
+    if let storage = saver?.storage { return try await storage.find(names) }
+    var request = Reeve_V1_FindStoredRequest()
+    request.names = names.map(\.description)
+    var options = callOptions
+    options.timeout = .seconds(20)
+    return try await membership.masters.withChannel(credentials: credentials) { [request, options] in
+      try [DataItem](
+        wire: await Reeve_V1_Directory.Client(wrapping: $0).findStored(request, options: options).items
+      )
+    }
+  }
+
+  @concurrent func receiveFromStorage(_ item: DataItem) async throws {
+    guard let storage = saver?.storage else {
+      return try await membership.masters.withChannel(credentials: credentials) { channel in
+        try await receive(item, with: Reeve_V1_Directory.Client(wrapping: channel))
+      }
+    }
+    var file = try IncomingFile(item, in: store)
+    var isExecutable = false
+    try await storage.read(item.name, item.checksum, from: file.offset) {
+      try file.append($0, at: $1)
+      isExecutable = $2
+    }
+    try file.finish(isExecutable: isExecutable)
+  }
+
+  @concurrent private func receive(
+    _ item: DataItem,
+    with master: Reeve_V1_Directory.Client<some ClientTransport>
+  )
+    async throws
+  {
+    let (request, options) = request(for: item)
+    try await master.readStored(request, options: options) { try await write($0, of: item) }
+  }
+}

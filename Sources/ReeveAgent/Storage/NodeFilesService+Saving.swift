@@ -1,0 +1,73 @@
+import GRPCCore
+import ReeveCloud
+import ReeveModel
+import ReeveNode
+import ReeveRuntime
+import ReeveWire
+
+// Copies files away before the machine stops, and takes the data of other machines.
+extension NodeFilesService {
+  /// The longest wait for the object storage. After it, the master hears why the machine must stay.
+  private static let storageWait = Duration.seconds(5)
+  /// The number of files per call to the node that takes them.
+  private static let itemsMax = 256
+
+  @concurrent func saveFiles(
+    request: Reeve_V1_SaveFilesRequest,
+    context: ServerContext
+  ) async throws -> Reeve_V1_SaveFilesReply {
+    var reply = Reeve_V1_SaveFilesReply()
+    if request.storage.isEmpty {
+      try await giveData(at: request.address, to: try Address(parsing: request.keeper))
+    } else {
+      reply.problem = try await save(to: S3Location(request.storage))
+    }
+    return reply
+  }
+
+  /// - Returns: why some files aren't stored. Empty: all are.
+  private func save(to storage: S3Location) async -> String {
+    guard let saver = sandboxes.saver, saver.location.appending("x") == storage.appending("x") else {
+      return "its agent doesn't run with --storage \(storage)"
+    }
+    let isSaved = await withTaskGroup { group in
+      group.addTask { await saver.flush() }
+      group.addTask {
+        try? await Task.sleep(for: Self.storageWait)
+        return false
+      }
+      defer { group.cancelAll() }
+      return await group.next() == true
+    }
+    return isSaved ? "" : saver.problem
+  }
+
+  /// Lets another agent fetch all originals from this one, which it reaches at `address`.
+  private func giveData(at address: String, to keeper: Address) async throws {
+    let items = store.originals
+    try await withChannel(to: keeper, .node, credentials: fetcher.credentials) { channel in
+      for start in stride(from: 0, to: items.count, by: Self.itemsMax) {
+        let some = Array(items[start...].prefix(Self.itemsMax))
+        var request = Reeve_V1_KeepDataRequest()
+        (request.items, request.address) = (Reeve_V1_DataColumns(some), address)
+        var options = callOptions
+        options.timeout = FetchTimeouts.time(for: some.reduce(0) { $0 + $1.size }) + .seconds(some.count)
+        _ = try await Reeve_V1_NodeFiles.Client(wrapping: channel).keepData(request, options: options)
+      }
+    }
+  }
+
+  @concurrent func keepData(
+    request: Reeve_V1_KeepDataRequest,
+    context: ServerContext
+  ) async throws -> Reeve_V1_KeepDataReply {
+    let (items, source) = (try [DataItem](wire: request.items), try Address(parsing: request.address))
+    do {
+      // Writing whole files must not block the few threads that serve streams.
+      try await withTaskExecutorPreference(FileThreads.shared) {
+        try await fetcher.keep(items, from: source)
+      }
+    } catch let error as DataError { throw RPCError(error) }
+    return Reeve_V1_KeepDataReply()
+  }
+}

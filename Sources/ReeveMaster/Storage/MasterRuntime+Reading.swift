@@ -1,0 +1,65 @@
+import GRPCCore
+import ReeveCloud
+import ReeveModel
+import ReeveRuntime
+import ReeveStorage
+import ReeveWire
+
+// Reads the output and the files of attempts, wherever they are.
+extension MasterRuntime {
+  typealias ChunkHandler = @concurrent @Sendable (Reeve_V1_LogChunk) async throws -> Void
+
+  /// Reads from the node of an attempt. If that is gone or lacks the files, the object storage answers.
+  /// - Parameters:
+  ///   - request: The request for the agent.
+  ///   - node: The name of the node.
+  ///   - address: The address of its agent. Empty: unknown.
+  ///   - handle: Gets each chunk.
+  /// - Throws: `RPCError` with `notFound` if another try doesn't help.
+  @concurrent func readLog(
+    _ request: Reeve_V1_ReadLogRequest,
+    on node: String,
+    at address: String,
+    _ handle: @escaping ChunkHandler
+  ) async throws {
+    guard let storage, request.endedMicros != 0 else { return try await read(request, at: address, handle) }
+    var first = request
+    first.mayBeStored = true
+    let hasAnswered = LatestValue<Bool>()
+    let isUp: Bool
+    do {
+      return try await read(first, at: address) {
+        hasAnswered.value = true
+        try await handle($0)
+      }
+    } catch {
+      isUp = (error as? RPCError)?.code == .notFound
+      guard hasAnswered.value == nil else { throw error }
+      if !isUp, await !isGone(node: node) { throw error }
+    }
+    var reason = "the object storage has no copy. It was deleted, has expired, or was never made"
+    do {
+      let job = JobID(String(request.keptAs.prefix { $0 != "/" }))
+      if let reader = try await storage.finder.find(AttemptID(request.attempt), of: job, on: node) {
+        var reply = StoredReply(reader, to: request) {
+          hasAnswered.value = true
+          try await handle($0)
+        }
+        return try await reply.send()
+      }
+    } catch let error as CloudError { reason = "the object storage can't be read: \(error)" }
+    // The agent knows best whether the attempt has left nothing, or why its files were removed.
+    if isUp, hasAnswered.value == nil { return try await read(request, at: address, handle) }
+    throw RPCError(code: .notFound, message: "node \(node.quoted) is gone, and \(reason)")
+  }
+
+  private func read(_ request: Reeve_V1_ReadLogRequest, at address: String, _ handle: @escaping ChunkHandler)
+    async throws
+  {
+    try await nodes.call(address) { node in
+      try await node.readLog(request, options: callOptions) { answer in
+        for try await chunk in answer.messages { try await handle(chunk) }
+      }
+    }
+  }
+}

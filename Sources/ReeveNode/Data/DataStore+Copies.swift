@@ -1,0 +1,43 @@
+import Glibc
+package import ReeveModel
+import Synchronization
+
+// Gives files away before the machine stops, and takes those of other machines.
+extension DataStore {
+  /// The files that tasks have written here and users have sent here.
+  package var originals: [DataItem] {
+    rows.filter { !$0.held.isCopy && !$0.isShared(in: directory) }.map(\.held.item)
+  }
+
+  /// Opens the current version of a file, unless it lies in a shared directory.
+  /// - Returns: `nil` if the store doesn't have it any more.
+  /// - Throws: if it can't be opened now.
+  package func openData(_ name: DataName) throws(DataError) -> OpenData? {
+    guard let row = row(name), !row.isShared(in: directory), whole(row.held.item) != nil else { return nil }
+    return OpenData(item: row.held.item, reader: try read(name, row.held.item.checksum))
+  }
+
+  /// The published data that is the same file as one in a sandbox. `nil`: there is none.
+  package func published(_ file: borrowing FileReader, as name: DataName, by attempt: AttemptID) -> DataItem?
+  {
+    guard let row = row(name), row.held.item.origin == attempt, row.stamp == file.stamp else { return nil }
+    return row.held.item
+  }
+
+  /// Keeps a file like an original, if the store has it or a newer version.
+  /// - Returns: the file that the store has. `nil`: it must be fetched.
+  package func keep(_ item: DataItem) throws(DataError) -> HeldData? {
+    try uploading.withLock { (_) throws(DataError) in
+      guard let known = row(item.name)?.held.item, known.isSame(as: item) || known.supersedes(item),
+        let row = whole(known)
+      else { return nil }
+      return row.held.isCopy ? try keepForGood(row) : row.held
+    }
+  }
+}
+
+/// A file of a store. It stays readable if the store drops it.
+package struct OpenData: ~Copyable, Sendable {
+  package let item: DataItem
+  package let reader: FileReader
+}

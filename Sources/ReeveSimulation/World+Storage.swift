@@ -1,0 +1,44 @@
+import ReeveCore
+import ReeveModel
+
+// Copies of the files of idle machines, in the object storage or on a node that stays.
+extension World {
+  mutating func saveFiles(_ request: FileSaveRequest) {
+    let time = now + chance.skewedSpan(.milliseconds(1), .seconds(1))
+    queue.schedule(.cloud(.save(request, life: master.life.number)), at: time)
+  }
+
+  /// Performs a request at its agent. The answer may take so long that more attempts end meanwhile.
+  mutating func save(_ request: FileSaveRequest, life: Int) {
+    let problem = copyFiles(for: request) ? nil : "as it happens"
+    note(.master, 71, "saves the files of node \(request.name): \(problem ?? "done")")
+    let time = now + chance.skewedSpan(.milliseconds(1), .seconds(5))
+    queue.schedule(.cloud(.saveReply(request, problem: problem, life: life)), at: time)
+  }
+
+  private mutating func copyFiles(for request: FileSaveRequest) -> Bool {
+    guard let i = agent(at: request.address), !occurs(.saveFailed) else { return false }
+    let own = agents[i].machine.data.values.filter { !$0.isCopy }.sorted { $0.item.name < $1.item.name }
+    if let address = request.keeper {
+      guard let keeper = agent(at: address), cloud.machines[keeper] == nil else { return false }
+      let new = own.filter { agents[keeper].machine.data[$0.item.name]?.item.supersedes($0.item) != true }
+      for data in new { agents[keeper].machine.data[data.item.name] = data }
+      post(.stored(new), to: .agent(keeper))
+    } else {
+      for data in own where cloud.bucket[data.item.name]?.supersedes(data.item) != true {
+        cloud.bucket[data.item.name] = data.item
+      }
+    }
+    promises.tally[request.keeper == nil ? .savedToStorage : .savedToNode] += 1
+    see(.filesSaved(agent: i, running: agents[i].machine.running.map(\.spawn.attempt)))
+    return true
+  }
+
+  /// The running agent with an address.
+  private func agent(at address: String) -> Int? { agents.firstIndex { $0.name == address && $0.life.isUp } }
+
+  mutating func searchStorage(for names: [DataName], by i: Int) {
+    let found = names.compactMap { cloud.bucket[$0] }
+    if !found.isEmpty { post(.foundInStorage(found), to: .agent(i)) }
+  }
+}
