@@ -17,10 +17,10 @@ struct Pages: Sendable {
 
   func add(to router: Router<WebContext>) {
     // If a browser couldn't load a module, it requests the module again under another path. See `load` in
-    // app.js.
-    for path in ["web/{name}", "web/{try}/{name}"] as [RouterPath] {
+    // app.js. Debug builds of the router require the same name for the first part of both paths.
+    for path in ["web/{first}", "web/{first}/{second}"] as [RouterPath] {
       router.get(path) { request, context in
-        let name = context.parameters.get("name") ?? ""
+        let name = context.parameters.get("second") ?? context.parameters.get("first") ?? ""
         guard let file = WebFiles.all[name] else {
           throw Refusal(.notFound, field: "path", "file \(name.quoted) not found")
         }
