@@ -110,10 +110,10 @@ class Cluster:
         (self.directory / "shared").chmod(0o777)
         self.variables = {"PATH": f"{BASE}/bin:{PATH}", "HOME": BASE, "REEVE_DATA": self.directory / "data"}
         self.variables["AWS_ENDPOINT_URL_EC2"] = f"http://{HOST}:4566"
+        self.variables["REEVE_ADDRESS"] = f"{HOST}:{port}"
         with open(self.directory / "log", "w") as log:
             command = ["reeve", "server", "--address", f"{HOST}:{port}"]
             self.server = subprocess.Popen(command, env=self.variables, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        wait_for("the server", lambda: self.attempt("pools").returncode == 0)
 
     def attempt(self, *words, input=None):
         options = {"env": self.variables, "cwd": self.directory / "shared", "timeout": PATIENCE_SECONDS}
@@ -151,4 +151,4 @@ class Cluster:
         """The texts that help to understand a failure."""
         consoles = [f"{id}:\n{each.console[-1500:]}" for id, each in self.cloud.instances.items() if not each.halted]
         log = (self.directory / "log").read_text()[-3000:]
-        return "\n".join([*consoles[-3:], log, self.attempt("pools").stdout, self.attempt("ps").stdout])
+        return "\n".join([*consoles[-3:], log, *(each.stdout + each.stderr for each in map(self.attempt, ["pools", "ps"]))])

@@ -250,6 +250,7 @@ def slow_test_systemd_restarts_an_agent_and_its_task_continues(cloud, cluster):
 def passes(test, cloud):
     began, cluster = time.monotonic(), Cluster(cloud)
     try:
+        wait_for("the server", lambda: cluster.attempt("pools").returncode == 0)
         test(cloud, cluster)
         print(f"ok in {time.monotonic() - began:.1f} s: {test.__name__}")
         return True
