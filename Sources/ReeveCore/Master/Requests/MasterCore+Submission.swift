@@ -61,7 +61,9 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) throws(Refusal) {
     if let refusal = leadership.isDiskLow || !hasRoom ? Self.diskLow : neverFits(spec) { throw refusal }
-    let job = try submitted(spec, at: now.wall)
+    var job = try submitted(spec, at: now.wall)
+    // Tasks of frameworks don't get this, because they must keep the shape of their offer.
+    job.needsTimeLeft = needsTimeLeft(spec)
     commit(.jobSubmitted(job), into: &effects)
     data.ask(about: spec, in: &cluster, at: now.boot)
     // Subscribers of an open job are notified about added tasks.
@@ -84,8 +86,7 @@ extension MasterCore {
       submitted: wall,
       spec: spec,
       externalTargets: try externalTargets(of: spec),
-      constraints: constraints,
-      needsTimeLeft: needsTimeLeft(spec)
+      constraints: constraints
     )
   }
 

@@ -56,9 +56,8 @@ package struct SlurmProvider: MachineProvider {
     var started = try await list().count { $0.key == key }
     if let problem = makeLogDirectory() { throw ProviderFailure(.invalid, problem) }
     let programs = Bundle.main.executableURL?.deletingLastPathComponent().path ?? "/usr/bin"
-    let (script, deadline) = (
-      pilot.script(userData: userData, programs: programs), ContinuousClock.now + Self.timeout
-    )
+    let script = pilot.script(userData: userData, programs: programs)
+    let deadline = ContinuousClock.now + Self.timeout
     while started < count, ContinuousClock.now < deadline {
       do {
         _ = try await run("sbatch", pilot.arguments(jobName: namePrefix + key), input: script)
@@ -116,8 +115,7 @@ package struct SlurmProvider: MachineProvider {
       (machine.state, machine.reason) = (.queued, reason == "None" ? "" : reason)
     case "COMPLETING", "STAGE_OUT": (machine.state, machine.reason) = (.stopping, "see \(pilot.log(of: id))")
     case "BOOT_FAIL", "CANCELLED", "COMPLETED", "DEADLINE", "FAILED", "NODE_FAIL", "OUT_OF_MEMORY",
-      "PREEMPTED",
-      "TIMEOUT":
+      "PREEMPTED", "TIMEOUT":
       (machine.state, machine.reason) = (.ended, "\(state), see \(pilot.log(of: id))")
     default: break
     }
@@ -130,9 +128,7 @@ package struct SlurmProvider: MachineProvider {
     _ arguments: [String],
     input: String = "",
     within time: Duration = timeout
-  )
-    async throws(ProviderFailure) -> String
-  {
+  ) async throws(ProviderFailure) -> String {
     let result = await HelperProgram(
       ["/usr/bin/env", command] + arguments,
       variables: variables,
