@@ -1,4 +1,5 @@
 import FoundationEssentials
+import ReeveProcess
 
 /// The sources of credentials, in the order of the AWS command line.
 extension AWSSession {
@@ -79,6 +80,9 @@ extension AWSSession {
     }
     let names = ["aws_access_key_id", "aws_secret_access_key", "aws_session_token"]
     if let keys = try Self.keys(in: profile, named: names) { return keys }
+    if let command = profile.setting("credential_process") {
+      return try await credentials(fromProcess: command)
+    }
     guard profile.setting("sso_session", "sso_start_url", "login_session") != nil else { return nil }
     throw CloudError(
       .credentials,
@@ -86,6 +90,26 @@ extension AWSSession {
       hint:
         "use a second profile with `credential_process = aws configure export-credentials --profile \(name)`"
     )
+  }
+
+  private func credentials(fromProcess command: String) async throws -> AWSCredentials {
+    let program = HelperProgram(
+      ["/bin/sh", "-c", command],
+      variables: environment,
+      timeLimit: .total(Self.processTimeLimit)
+    )
+    let result = await program.result()
+    guard result.ending == .exited(0) else {
+      // Standard output is left out, because it may contain secrets.
+      let lastError = String(decoding: result.errors, as: UTF8.self).split(whereSeparator: \.isNewline).last
+      let problem = result.ending == .timedOut ? "didn't end in time" : "failed"
+      throw CloudError(
+        .credentials,
+        "the credential_process \(problem)\(lastError.map { " (\($0))" } ?? "")",
+        hint: "run it by hand as the user of Reeve"
+      )
+    }
+    return try AWSCredentials(json: result.output, from: "the credential_process")
   }
 
   private func source(
