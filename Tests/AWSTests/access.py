@@ -35,7 +35,11 @@ def make_role(name, without=None):
     IAM.put_role_policy(name, "reeve", json.dumps({**POLICY, "Statement": plain}))
     session = sts_backends[ACCOUNT]["aws"].assume_role("eu-west-1", "test", role.arn, None, 3600, None)
     policies[session.access_key_id] = statements
-    return {"AccessKeyId": session.access_key_id, "SecretAccessKey": session.secret_access_key, "Token": session.session_token}
+    return {
+        "AccessKeyId": session.access_key_id,
+        "SecretAccessKey": session.secret_access_key,
+        "Token": session.session_token,
+    }
 
 
 def key_and_region(request):
@@ -65,7 +69,10 @@ def require(key, action, resource="*", context=None):
         if (
             action in statement["Action"]
             and any(fnmatchcase(resource, pattern) for pattern in listed(statement["Resource"]))
-            and all(name in (context or {}) and any(fnmatchcase(context[name], p) for p in listed(patterns)) for name, patterns in conditions)
+            and all(
+                name in (context or {}) and any(fnmatchcase(context[name], p) for p in listed(patterns))
+                for name, patterns in conditions
+            )
         ):
             return used_actions.add(action)
     raise unauthorized(action)

@@ -39,7 +39,9 @@ def take(shape, path, form):
     if not any(name == path or name.startswith(path + ".") or not path for name in form):
         return None
     if shape.type_name == "structure":
-        values = {name: take(member, f"{path}.{key_of(name, member)}".lstrip("."), form) for name, member in shape.members.items()}
+        values = {
+            name: take(member, f"{path}.{key_of(name, member)}".lstrip("."), form) for name, member in shape.members.items()
+        }
         return {name: value for name, value in values.items() if value is not None}
     if shape.type_name == "list":
         items = []
@@ -47,7 +49,12 @@ def take(shape, path, form):
             items.append(item)
         return items
     text = form.pop(path)
-    if getattr(shape, "enum", None) and text not in shape.enum or shape.type_name == "boolean" and text not in ("true", "false"):
+    if (
+        getattr(shape, "enum", None)
+        and text not in shape.enum
+        or shape.type_name == "boolean"
+        and text not in ("true", "false")
+    ):
         raise Rejected("InvalidParameterValue", f"Invalid value '{text}' for {path}")
     if re.search("UserData$", path) and len(base64.b64decode(text, validate=True)) > 16384:
         raise Rejected("InvalidParameterValue", "User data is limited to 16384 bytes")

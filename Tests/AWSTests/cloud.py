@@ -87,7 +87,9 @@ class Cloud:
         """Its program notes the start of an agent, and runs the real one. Unpacking that would take seconds."""
         program = BASE / "reeve-0.1.0/bin/reeve"
         program.parent.mkdir(parents=True)
-        program.write_text(f'#!/bin/sh\necho $(date +%s.%N) $$ >>{BASE}/$REEVE_NODE_NAME/starts\nexec {BASE}/bin/reeve "$@"\n')
+        program.write_text(
+            f'#!/bin/sh\necho $(date +%s.%N) $$ >>{BASE}/$REEVE_NODE_NAME/starts\nexec {BASE}/bin/reeve "$@"\n'
+        )
         program.chmod(0o755)
         return subprocess.run(["tar", "-cz", "-C", BASE, "reeve-0.1.0"], check=True, capture_output=True).stdout
 

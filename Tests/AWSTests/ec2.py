@@ -32,6 +32,8 @@ class Faults:
     flickers: bool = False
     # Each instance ends at once, for this reason.
     dies_of: str = None
+    # The client token of this key was used long ago.
+    known_key: str = None
     # A function that runs after a launch, before the answer is sent.
     before_answer: object = None
 
@@ -134,10 +136,11 @@ class EC2:
         return self.moto({**{name: value for name, value in form.items() if value != "first"}, "MaxResults": "2"})
 
     def launch(self, key, form, parsed, faults):
-        if known := self.tokens.get(parsed["ClientToken"]):
-            if known[0] != parsed:
-                raise Rejected("IdempotentParameterMismatch", "Arguments on this idempotent request are inconsistent")
-            return known[1]
+        earlier, answer = self.tokens.get(parsed["ClientToken"], (parsed, None))
+        if earlier != parsed or parsed["ClientToken"].endswith(f"-{faults.known_key}"):
+            raise Rejected("IdempotentParameterMismatch", "Arguments on this idempotent request are inconsistent")
+        if answer:
+            return answer
         if faults.late_templates:
             faults.late_templates -= 1
             raise Rejected("InvalidLaunchTemplateId.NotFound", "The specified launch template does not exist.")
@@ -200,5 +203,7 @@ def refuse(code, is_fleet):
     """A fleet succeeds with an error for each type and subnet. Its first zone doesn't have the type."""
     if not is_fleet:
         raise Rejected(code, "The launch has failed.", 500 if code.startswith("Insufficient") else 400)
-    errors = "".join(f"<item><errorCode>{each}</errorCode><errorMessage>No.</errorMessage></item>" for each in ["Unsupported", code])
+    errors = "".join(
+        f"<item><errorCode>{each}</errorCode><errorMessage>No.</errorMessage></item>" for each in ["Unsupported", code]
+    )
     return f"<CreateFleetResponse><errorSet>{errors}</errorSet><fleetInstanceSet/></CreateFleetResponse>"

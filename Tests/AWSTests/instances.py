@@ -36,12 +36,25 @@ class Instance:
         (self.directory / "user-data").chmod(0o700)
         screen, self.terminal = os.openpty()
         threading.Thread(target=self.read_console, args=[screen], daemon=True).start()
-        command = ["unshare", "--mount", "--net", "--uts", "--ipc", "--cgroup", "--pid", "--fork", "--kill-child", "--mount-proc"]
+        command = [
+            "unshare",
+            "--mount",
+            "--net",
+            "--uts",
+            "--ipc",
+            "--cgroup",
+            "--pid",
+            "--fork",
+            "--kill-child",
+            "--mount-proc",
+        ]
         command += [BASE / "boot", self.directory, os.ttyname(self.terminal), "systemd" if has_systemd else "plain"]
         if has_systemd:
             Path(GROUP, self.id).mkdir()
             command = ["sh", "-c", f'echo 0 >{GROUP}/{self.id}/cgroup.procs && exec "$@"', "sh", *command]
-        self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=self.terminal, stderr=self.terminal, env={"PATH": PATH})
+        self.process = subprocess.Popen(
+            command, stdin=subprocess.PIPE, stdout=self.terminal, stderr=self.terminal, env={"PATH": PATH}
+        )
         while os.readlink(f"/proc/{self.process.pid}/ns/net") == os.readlink("/proc/self/ns/net"):
             time.sleep(0.002)
         ip(f"link add v{number} type veth peer name eth0 netns {self.process.pid}", f"link set v{number} master vpc up")
@@ -65,7 +78,9 @@ class Instance:
 
     def run(self, *command):
         first = Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text().strip()
-        return subprocess.run(["nsenter", "--all", "--target", first, *command], check=True, capture_output=True, text=True).stdout
+        return subprocess.run(
+            ["nsenter", "--all", "--target", first, *command], check=True, capture_output=True, text=True
+        ).stdout
 
     def announce_interruption(self):
         self.notice = json.dumps({"action": "terminate", "time": timestamp(time.time() + 120)})

@@ -29,7 +29,7 @@ def contains(text, part):
 
 def test_a_machine_comes_and_goes_in_time(cloud, cluster):
     options = {**SMALL, "subnets": cloud.subnets[0], "securityGroups": [cloud.group], "instanceProfile": "reeve-node"}
-    options |= {"tags": {"team": "a&b <c>"}, "setup": "echo \"it's ready\" >/run/setup"}
+    options |= {"tags": {"team": "a&b <c>"}, "setup": 'echo "it\'s ready" >/run/setup'}
     cluster.set_pools(cluster.pool("timed", options, idle="2s", disk="1GiB"))
     times = cluster.directory / "shared/times"
     submitted = time.time()
@@ -85,9 +85,11 @@ def test_500_tasks_survive_two_interruptions(cloud, cluster):
     with open(shared / "gate", "w") as gate:
         fcntl.flock(gate, fcntl.LOCK_EX)
         cluster.submit("big", "--array", "1-500", "--checkpoint", "state", "--retries", "0", script=script)
-        wait_for("32 tasks in the middle", lambda: sum(int(index) > 250 for index, in notes("begun")) == 32)
+        wait_for("32 tasks in the middle", lambda: sum(int(index) > 250 for (index,) in notes("begun")) == 32)
         victims = {machine.id: machine for machine in cloud.living("spot")[:2]}
-        moved = {task["index"] for task in cluster.json("ps", "big") if task["node"] in victims and task["state"] == "running"}
+        moved = {
+            task["index"] for task in cluster.json("ps", "big") if task["node"] in victims and task["state"] == "running"
+        }
         equal(len(moved), 16)
         for machine in victims.values():
             machine.announce_interruption()
@@ -104,7 +106,10 @@ def test_500_tasks_survive_two_interruptions(cloud, cluster):
     for name in ["begun", "ended"]:
         equal(sorted(int(words[0]) for words in notes(name)), list(range(1, 501)))
     equal({int(index) for index, first, last in notes("ended") if first != last}, moved)
-    equal({task["index"]: task["attempts"] for task in cluster.json("ps", "big") if task["attempts"] != 1}, dict.fromkeys(moved, 2))
+    equal(
+        {task["index"]: task["attempts"] for task in cluster.json("ps", "big") if task["attempts"] != 1},
+        dict.fromkeys(moved, 2),
+    )
     cluster.reeve("pools", "set", "spot", "--idle", "1s")
     cluster.wait_until_empty("spot")
     equal((cluster.json("nodes"), cluster.status("spot")["error"], len(cloud.machines("spot"))), ([], None, 6))
@@ -203,7 +208,9 @@ def test_wrong_options_are_rejected(cloud, cluster):
         ({"template": "mine", "image": OWN_IMAGE}, {}, "image can't be combined with a template"),
         (SMALL, {"package": "", "packageSHA256": ""}, "the default image doesn't contain Reeve"),
     ]:
-        ended = cluster.attempt("pools", "set", "-f", "-", input=json.dumps({"pools": [cluster.pool("bad", options, **settings)]}))
+        ended = cluster.attempt(
+            "pools", "set", "-f", "-", input=json.dumps({"pools": [cluster.pool("bad", options, **settings)]})
+        )
         assert ended.returncode != 0, options
         for part in parts:
             contains(ended.stderr, part)
@@ -216,7 +223,9 @@ def slow_test_a_new_leader_starts_nothing_twice(cloud, cluster):
 
     def kill_master():
         faults.before_answer = None
-        pids = [pid for file in Path(f"/proc/{cluster.server.pid}/task").glob("*/children") for pid in file.read_text().split()]
+        pids = [
+            pid for file in Path(f"/proc/{cluster.server.pid}/task").glob("*/children") for pid in file.read_text().split()
+        ]
         (master,) = [pid for pid in pids if "master" in Path(f"/proc/{pid}/cmdline").read_text().split("\0")]
         os.kill(int(master), signal.SIGKILL)
 
@@ -227,6 +236,15 @@ def slow_test_a_new_leader_starts_nothing_twice(cloud, cluster):
     cluster.reeve("wait", "two")
     wait_for("the deletion of both templates", lambda: not templates_of(cloud, "repeated"))
     equal((len(cloud.machines("repeated")), cluster.status("repeated")["error"]), (2, None))
+
+
+def slow_test_a_key_of_a_lost_journal_is_used_again(cloud, cluster):
+    """EC2 knows the client token of the first order, but has no machines for it."""
+    cloud.ec2.faults["forgetful"].known_key = "1-1"
+    cluster.set_pools(cluster.pool("forgetful", SMALL))
+    cluster.submit("one")
+    cluster.reeve("wait", "one")
+    equal([launch.tags["reeve:key"] for launch in cloud.ec2.launches_of("forgetful")], ["1-1"])
 
 
 def slow_test_systemd_restarts_an_agent_and_its_task_continues(cloud, cluster):
@@ -264,7 +282,9 @@ def passes(test, cloud):
 def main(*arguments):
     prefixes = ("test_", "slow_test_") if "--all" in arguments else "test_"
     patterns = [word for word in arguments if word != "--all"]
-    tests = [test for name, test in globals().items() if name.startswith(prefixes) and all(part in name for part in patterns)]
+    tests = [
+        test for name, test in globals().items() if name.startswith(prefixes) and all(part in name for part in patterns)
+    ]
     assert tests, "no test matches"
     cloud = Cloud()
     # The first test measures times, so it runs alone.
@@ -275,7 +295,9 @@ def main(*arguments):
     assert all(results)
     if not patterns:
         # The manual's policy allows nothing that isn't needed.
-        equal(access.used_actions, {action for each in access.POLICY["Statement"] for action in access.listed(each["Action"])})
+        equal(
+            access.used_actions, {action for each in access.POLICY["Statement"] for action in access.listed(each["Action"])}
+        )
 
 
 if __name__ == "__main__":

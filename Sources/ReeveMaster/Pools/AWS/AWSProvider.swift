@@ -84,11 +84,13 @@ struct AWSProvider: MachineProvider {
     do {
       return try await client.launch(launch)
     } catch let error as CloudError where error.code == "IdempotentParameterMismatch" {
-      for pause in [0, 1, 2, 4] {
+      var instances: [EC2Instance] = []
+      // EC2 may need some seconds to list them all.
+      for pause in [0, 1, 2, 4] where instances.count < launch.count {
         await MonotonicTimer.shared.sleep(for: Duration.seconds(pause))
-        let instances = try await client.instances(tagged: tags(of: key), in: Self.aliveStates)
-        if !instances.isEmpty { return instances.map(\.id) }
+        instances = try await client.instances(tagged: tags(of: key), in: Self.aliveStates)
       }
+      if !instances.isEmpty { return instances.map(\.id) }
       // The key has no machines. A cluster that has lost its journal uses its keys again.
       var launch = launch
       launch.clientToken = "\(tag)-\(UInt64.random(in: .min ... .max))"
