@@ -13,7 +13,7 @@ from pathlib import Path
 BASE = Path("/run/tests")
 OWNER, OTHER = 47011, 47012
 # Only a failing test waits this long.
-PATIENCE_SECONDS = 180
+PATIENCE_SECONDS = 60
 ports = itertools.count(21000, 100)
 
 
@@ -70,8 +70,9 @@ class LoginNode:
 
     def __init__(self, name):
         self.slurm, self.home, self.port = BASE / name / "slurm", BASE / name / "home", next(ports)
-        self.home.mkdir(parents=True)
-        os.chown(self.home, OWNER, OWNER)
+        for directory in [self.home, self.home / "checkpoints"]:
+            directory.mkdir(parents=True)
+            os.chown(directory, OWNER, OWNER)
         self.slurm.mkdir()
         self.configure()
         self.environment = dict(os.environ, SLURM_CONF=f"{self.slurm}/slurm.conf", HOME=str(self.home))
@@ -120,7 +121,12 @@ class LoginNode:
         environment = dict(self.environment, SQUEUE_PARTITION="staff", SLURM_JOB_ID="999", TMPDIR=str(self.home))
         with open(self.slurm / "up.log", "w") as log:
             self.up = subprocess.Popen(command, env=environment, stdout=log, stderr=log, **self.identity(OWNER))
-        wait_for("the cluster", lambda: "ready" in (self.slurm / "up.log").read_text())
+        wait_for("the cluster", self.is_ready)
+
+    def is_ready(self):
+        log = (self.slurm / "up.log").read_text()
+        assert self.up.poll() is None, log
+        return "ready" in log
 
     def stop_reeve(self):
         self.up.send_signal(signal.SIGINT)
@@ -187,4 +193,4 @@ class LoginNode:
     def logs(self):
         files = [self.slurm / "up.log", *self.home.glob(".local/state/reeve-pilots/*"), *self.home.glob("*/*/*/log/master*")]
         state = [self.run(BASE / "bin/reeve", word).stdout for word in ["pools", "nodes", "ps"]]
-        return "".join(f"--- {file}\n{file.read_text()[-2500:]}" for file in files) + "".join(state)
+        return "".join(f"--- {file}\n{file.read_text()[-1500:]}" for file in files) + "".join(state)

@@ -119,11 +119,11 @@ def test_wrong_settings_are_reported(login):
 
 def test_queued_pilots_outlast_restarts(login):
     blocker = login.output("sbatch", "--parsable", "-c4", "-o/dev/null", "--wrap=sleep 999", user=OTHER).strip()
-    login.set_pool("--join-within=5s")
+    login.set_pool()
     submit(login, "a", WAITS)
     wait_for("Slurm's reason", lambda: "queue: Resources" in " ".join(login.reeve("explain", "a").split()))
-    pilots, queued_at = login.pilots(), time.monotonic()
-    wait_for("the end of joinWithin", lambda: time.monotonic() > queued_at + 7)
+    pilots = login.pilots()
+    login.set_pool("--join-within=1s")
     assert "queue: Resources" in login.pool()["reason"] and login.pool()["hours"] == 0
     login.set_pool("--join-within=3m", "--idle=3m")
 
