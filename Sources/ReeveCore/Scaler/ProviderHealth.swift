@@ -15,6 +15,8 @@ struct ProviderHealth: Sendable {
   /// Why machines are queued, and when others left the queue, by ID.
   private(set) var queueReasons: [String: String] = [:]
   var dequeued: [String: Instant] = [:]
+  /// IDs of the machines whose nodes have joined, but have never reported.
+  var unheard: Set<String> = []
   /// The last time at which a task could have used the queued machines.
   var neededAt: Instant?
   var listFailure: ProviderFailure?

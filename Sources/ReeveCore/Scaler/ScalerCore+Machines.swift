@@ -151,8 +151,13 @@ extension ScalerCore {
     into effects: inout [ScalerEffect]
   ) {
     let isListed = entry?.state == .stopping
-    // A wrong list must not end tasks. A machine that is really gone loses its node, too.
-    if machine.phase != .stopping, let node = nodes[machine.node], node.status.state != .lost {
+    let words = Self.words(ended: machine.id, because: entry?.reason ?? "")
+    if entry != nil, let node = nodes[machine.node], node.status.state != .up, node.attempts.isEmpty,
+      providers[machine.pool]?.unheard.remove(machine.id) != nil
+    {
+      giveUp(1, of: machine.pool, words, at: now.boot)
+    } else if machine.phase != .stopping, let node = nodes[machine.node], node.status.state != .lost {
+      // A wrong list must not end tasks. A machine that is really gone loses its node, too.
       guard machine.phase == .starting, isTaken(machine.node) else { return }
     }
     guard machine.phase != .stopping || !isListed else { return }
@@ -170,7 +175,7 @@ extension ScalerCore {
     else { return }
     order.expected -= 1
     update(order, into: &effects)
-    giveUp(1, of: machine.pool, Self.words(ended: machine.id, because: entry?.reason ?? ""), at: now.boot)
+    giveUp(1, of: machine.pool, words, at: now.boot)
   }
 
   private mutating func giveUp(_ count: Int, of pool: String, _ message: String, at now: Instant) {
@@ -188,10 +193,21 @@ extension ScalerCore {
     where machine.phase == .starting && nodes[machine.node] != nil && !isTaken(machine.node) {
       note(isQueued: false, of: &machine, at: now)
       move(machine, to: .running, into: &effects)
-      providers[pool.name]?.noteJoin(at: now.boot)
+      providers[pool.name]?.unheard.insert(machine.id)
       guard var order = table.order(machine.key) else { continue }
       order.expected -= 1
       update(order, into: &effects)
+    }
+    noteReports(of: pool.name, at: now.boot)
+  }
+
+  /// Counts a join as a success once the node has reported, because its agent may crash before.
+  private mutating func noteReports(of pool: String, at now: Instant) {
+    for id in providers[pool]?.unheard ?? [] {
+      let state = table.machine(id, of: pool).flatMap { nodes[$0.node] }?.status.state
+      guard state != .unknown, state != .lost else { continue }
+      providers[pool]?.unheard.remove(id)
+      if state != nil { providers[pool]?.noteJoin(at: now) }
     }
   }
 

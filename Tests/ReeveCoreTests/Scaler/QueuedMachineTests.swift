@@ -87,6 +87,16 @@ import Testing
     #expect(scaler.calls == (state == .ended ? [] : ["a: stop x"]))
   }
 
+  @Test mutating func `an agent that crashes before its first report fails at once`() {
+    scaler.join("x")
+    scaler.observation.nodes[0].status.state = .unknown
+    scaler.wait()
+    list(.ended, .queued)
+    scaler.wait(2)
+    #expect(scaler.phases == [.starting] && scaler.observation.nodes.isEmpty)
+    #expect(scaler.view?.failure?.cause == .notJoined)
+  }
+
   @Test mutating func `a removed pool says why it is still listed`() {
     scaler = ScalerStory(.named("a"))
     scaler.demand(1)
