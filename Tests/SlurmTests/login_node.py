@@ -179,13 +179,13 @@ class LoginNode:
         return (self.home / name).read_text().splitlines() if (self.home / name).exists() else []
 
     def processes_of(self, pilot):
-        """The command lines of all processes that have the name of a pilot's node in their environment."""
-        found = []
+        """The command lines of the processes that have the name of a pilot's node in their environment, by ID."""
+        found = {}
         for directory in Path("/proc").glob("[0-9]*"):
             try:
                 variables = (directory / "environ").read_text(errors="replace").split("\0")
                 if f"HOME={self.home}" in variables and any(each.endswith(f"=p-{pilot}") for each in variables):
-                    found.append((directory / "cmdline").read_text().replace("\0", " "))
+                    found[int(directory.name)] = (directory / "cmdline").read_text().replace("\0", " ")
             except OSError:
                 continue
         return found

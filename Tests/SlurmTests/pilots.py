@@ -1,6 +1,8 @@
 """Tests of pilot jobs. Each has a Slurm of its own. They mostly wait, so they run at the same time."""
 
+import os
 import re
+import signal
 import sys
 import time
 import traceback
@@ -24,7 +26,7 @@ def finish(login, name):
 def wait_until_empty(login):
     wait_for("the end of all pilots", lambda: not login.pilots() and not login.rows("pools", "--machines"))
     assert login.rows("nodes") == []
-    assert [line for pilot in login.pilots("all") for line in login.processes_of(pilot)] == []
+    assert not any(login.processes_of(pilot) for pilot in login.pilots("all"))
 
 
 def test_grows_from_zero_and_shrinks(login):
@@ -70,7 +72,7 @@ def test_a_task_continues_after_the_end_of_its_allocation(login):
     assert login.lines("restored") == ["saved"]
     assert first not in login.lines("long") + login.lines("starts")[1:]
     assert first.removeprefix("p-") in login.pilots("COMPLETED")
-    assert login.processes_of(first.removeprefix("p-")) == []
+    assert not login.processes_of(first.removeprefix("p-"))
 
     rejected = login.run(BASE / "bin/reeve", "submit", "--time=1m", "--", "true")
     assert "the task needs 1m" in rejected.stderr, rejected.stderr
@@ -79,15 +81,20 @@ def test_a_task_continues_after_the_end_of_its_allocation(login):
 def test_tasks_end_with_a_cancelled_or_killed_pilot(login):
     login.set_pool("--max=1")
     submit(login, "a", WAITS)
-    for count, signal in enumerate([["--signal=KILL", "--full"], []], start=1):
+    for count, how in enumerate(["scancel --signal=KILL --full {}", "scancel {}"], start=1):
         wait_for(f"start {count}", lambda: len(login.lines("starts")) == count)
         pilot = login.lines("starts")[-1].removeprefix("p-")
-        assert any("reeve-spawn" in line for line in login.processes_of(pilot))
-        login.output("scancel", *signal, pilot)
+        assert any("reeve-spawn" in line for line in login.processes_of(pilot).values())
+        login.output(*how.format(pilot).split())
         wait_for("the end of the supervisor and the task", lambda: not login.processes_of(pilot))
     wait_for("the third start", lambda: len(login.lines("starts")) == 3)
-    finish(login, "a")
+
+    pilot = login.lines("starts")[-1].removeprefix("p-")
+    agents = [pid for pid, line in login.processes_of(pilot).items() if line.startswith("reeve agent")]
+    login.reeve("pools", "set", "p", "--max=0")
+    os.kill(agents[0], signal.SIGKILL)
     wait_until_empty(login)
+    assert "REEVE_JOIN" not in (login.home / f".local/state/reeve-pilots/p-{pilot}.log").read_text()
 
 
 def test_wrong_settings_are_reported(login):

@@ -144,12 +144,12 @@ package struct SlurmPilot: Sendable {
       REEVE_DATA=$(mktemp -d "$parent/reeve-XXXXXX")
       REEVE_NODE_NAME=\(node(of: "$SLURM_JOB_ID"))
       export PATH REEVE_ENDS_AT REEVE_DATA REEVE_NODE_NAME
-      set +e
+      set +aevx
+      # Bash prints a command that a signal has killed, so that one must not contain the invitation.
+      user_data=\(userData.shellWord)
       # Slurm signals the agent, too. This shell stays, so that the allocation lasts until the tasks have ended.
       trap : TERM INT
-      sh -s -- --interruptions none\(noGPUs) <<'END_OF_USER_DATA'
-      \(userData)
-      END_OF_USER_DATA
+      sh -s -- --interruptions none\(noGPUs) <<<"$user_data"
       status=$?
       # The supervisor holds this lock until it exits.
       flock -w 20 "$REEVE_DATA/agent/$REEVE_NODE_NAME/spawn.pid" true 2>/dev/null
