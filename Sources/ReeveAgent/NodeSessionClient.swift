@@ -30,14 +30,7 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask {
           try await withChannel(to: address, .rack, credentials: runtime.membership.credentials) { channel in
-            try await open(
-              on: channel,
-              within: timeout,
-              pass,
-              location: location,
-              cluster: cluster,
-              orphaned: orphaned
-            )
+            try await open(on: channel, within: timeout, pass, location: location, orphaned: orphaned)
           }
         }
         group.addTask { try await awaitSuccessor(of: location, orphaned) }
@@ -98,7 +91,6 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
     within timeout: TimeSpan,
     _ pass: AsyncSemaphore.Pass?,
     location: Reeve_V1_LocateReply,
-    cluster: ClusterID,
     orphaned: Outbox<Void>
   ) async throws {
     let session = SessionNumber(runtime.sessions.next())
@@ -119,7 +111,7 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
       try await Reeve_V1_NodeSession.Client(wrapping: channel).open(
         options: callOptions,
         requestProducer: { writer in
-          try await pump(outbox) { try await writer.write($0) { $0.wire(at: location, cluster) } }
+          try await pump(outbox) { try await writer.write($0) { $0.wire(at: location) } }
         },
         onResponse: { response in
           answered.value = true
@@ -153,13 +145,13 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
 }
 
 extension NodeUpMessage {
-  fileprivate func wire(at location: Reeve_V1_LocateReply, _ cluster: ClusterID) -> Reeve_V1_NodeUp {
+  fileprivate func wire(at location: Reeve_V1_LocateReply) -> Reeve_V1_NodeUp {
     var up = Reeve_V1_NodeUp()
     switch self {
     case .statement(let statement):
       up.statement = Reeve_V1_NodeStatement(statement)
       up.statement.`protocol` = protocolVersion
-      up.statement.cluster = .init(cluster.bytes)
+      up.statement.cluster = location.cluster
       up.statement.rack = location.rack
       up.statement.ticket = location.ticket
     case .report(let report): up.report = Reeve_V1_NodeReport(report)
