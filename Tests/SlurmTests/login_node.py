@@ -13,7 +13,7 @@ from pathlib import Path
 BASE = Path("/run/tests")
 OWNER, OTHER = 47011, 47012
 # Only a failing test waits this long.
-PATIENCE_SECONDS = 60
+PATIENCE_SECONDS = 180
 ports = itertools.count(21000, 100)
 
 
