@@ -1,10 +1,13 @@
 #!/usr/bin/env python3
 """Tests checkpoints and inputs in S3 with real clusters and a real server. It tests the `reeve` of your PATH."""
+import http.server
 import json
 import os
+import ssl
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 import unittest
 from pathlib import Path
@@ -163,6 +166,28 @@ class NodesWithFailingBucket(unittest.TestCase):
             task = cluster.ended("job", "true", "--checkpoint", "state")
             self.assertIn("the credentials were rejected", task["message"])
             self.assertEqual(cluster.output("echo fine"), "fine\n")
+
+
+class ServerWithTLS(unittest.TestCase):
+    def test_only_a_trusted_certificate_with_the_right_name_is_accepted(self):
+        directory = self.enterContext(tempfile.TemporaryDirectory())
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                        "-keyout", "key", "-out", "ca", "-subj", "/CN=localhost"], cwd=directory, check=True,
+                       capture_output=True)
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(f"{directory}/ca", f"{directory}/key")
+        # This server answers each request with the status 501.
+        server = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), http.server.BaseHTTPRequestHandler))
+        server.socket = context.wrap_socket(server.socket, server_side=True)
+        threading.Thread(target=server.serve_forever).start()
+        self.addCleanup(server.shutdown)
+        cases = [("localhost", f"{directory}/ca", "HTTP status 501"), ("localhost", "", "TLS handshake"),
+                 ("127.0.0.1", f"{directory}/ca", "TLS handshake")]
+        for host, bundle, text in cases:
+            variables = {"AWS_ENDPOINT_URL_S3": f"https://{host}:{server.server_port}", "AWS_CA_BUNDLE": bundle}
+            result = subprocess.run(["reeve", "bench", "s3", "--bucket", "s3://data"], text=True, timeout=120,
+                                    env=os.environ | s3.environment | variables, capture_output=True)
+            self.assertIn(text, result.stderr)
 
 
 if __name__ == "__main__":
