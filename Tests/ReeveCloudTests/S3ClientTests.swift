@@ -66,6 +66,7 @@ struct S3ClientTests {
     let head = try #require(try await s3.head(root.appending(names[0])))
     #expect(listed.contains { ($0.key, $0.size, $0.etag) == (head.key, 5, head.etag) && $0.modified != nil })
     #expect(abs(try #require(head.modified).timeIntervalSinceNow) < 300)
+    #expect(try await s3.head(root.appending("d")) == nil)
     #expect(try await s3.directories(under: root) == ["d"])
     for _ in 0..<2 { try await s3.delete(root.appending(names[0])) }
     #expect(try await s3.head(root.appending(names[0])) == nil)

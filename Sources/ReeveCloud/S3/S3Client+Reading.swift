@@ -89,14 +89,7 @@ extension S3Client {
   func describe(_ location: S3Location) async throws -> (object: S3Object, checksum: PartChecksum?) {
     let call = S3Call("HEAD", location)
     return try await retrying(call) {
-      let response: CloudResponse
-      do { response = try await send(call) } catch let error as CloudError
-        where error.status != nil && !error.isTransient
-      {
-        // An answer to HEAD has no body with the reason.
-        _ = try await send(S3Call("GET", location, headers: ["range": Self.header(for: 0..<1)]))
-        response = try await send(call)
-      }
+      let response = try await sendExplained(head: call)
       guard let size = response.headers["content-length"].flatMap({ Int64($0) }), size >= 0 else {
         throw CloudError(.invalid, "the answer has no size", status: response.status)
       }
@@ -106,6 +99,24 @@ extension S3Client {
         S3Object(key: location.key, size: size, etag: etag, modified: modified),
         PartChecksum(in: response, size: size)
       )
+    }
+  }
+
+  /// Sends HEAD. If that is rejected, GET finds the reason, because an answer to HEAD has no body.
+  private func sendExplained(head call: S3Call) async throws -> CloudResponse {
+    do { return try await send(call) } catch var error as CloudError
+      where error.status != nil && !error.isTransient
+    {
+      do {
+        _ = try await send(S3Call("GET", call.location, headers: ["range": Self.header(for: 0..<1)]))
+      } catch let reason as CloudError where reason.status == 416 {
+        // The object is empty.
+      }
+      // GET may have corrected the region or the credentials.
+      guard error.status == 404 else { return try await send(call) }
+      // SeaweedFS answers GET for a prefix without its slash.
+      error.code = "NoSuchKey"
+      throw error
     }
   }
 

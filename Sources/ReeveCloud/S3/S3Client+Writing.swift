@@ -1,7 +1,8 @@
 import Crypto
 import Glibc
 
-// Writes objects. The signature of each request covers the SHA-256 of its body, which the server verifies.
+// Writes objects. The signature of each request covers the SHA-256 of its body.
+// AWS verifies it. SeaweedFS doesn't, so there only a download notices damage.
 extension S3Client {
   /// Some servers are silent while they join the parts of an upload.
   private static let completionPatience = 8
