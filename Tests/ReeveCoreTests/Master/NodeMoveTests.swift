@@ -107,7 +107,7 @@ import Testing
   }
 
   @Test mutating func `a launch that the old rack has forgotten can wait for a moved node that is lost`() {
-    var spec = JobSpec.of(1)
+    var spec = JobSpec.of(1, id: "waits")
     spec.templates[0].onNodeLoss = .wait
     master.submit(spec)
     master.offer(.cores(1), on: 1)
