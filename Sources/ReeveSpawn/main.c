@@ -24,11 +24,14 @@
 #include "log.h"
 #include "protocol.h"
 #include "senders.h"
+#include "strays.h"
 #include "tasks.h"
 #include "victims.h"
 
 #define TERM_GRACE_MS 5000
 #define OWNER_CHECK_MS 200
+// A process that waits for a dead disk can't be killed.
+#define ORPHAN_ROUNDS 200
 
 static struct {
   const char *directory;
@@ -167,6 +170,17 @@ static uint64_t check_owner(void) {
   return UINT64_MAX;
 }
 
+static bool is_orphan(pid_t pid, pid_t session) {
+  (void)session;
+  struct process_look look = process_look(pid);
+  return look.runs && pid != getpid() && look.parent > 0 && (look.parent == getpid() || look.parent == guard_pid());
+}
+
+/// Kills the daemons that tasks have left. Their children are then adopted, too, and killed in the next round.
+static void kill_orphans(void) {
+  for (int round = 0; round < ORPHAN_ROUNDS && kill_chosen(is_orphan); round++) usleep(5000);
+}
+
 static void arm(uint64_t at_ms) {
   // A timer that rings early does no harm, and setting it in every turn costs a call.
   if (at_ms >= armed_for_ms) return;
@@ -213,6 +227,7 @@ int main(int count, char **arguments) {
   // The first turn comes at once: there may be no agent, and tasks of the supervisor before.
   arm(boot_ms());
   while (!turn()) continue;
+  if (options.owner != 0) kill_orphans();
   hierarchies_close();
   unlink("spawn.sock");
   note("ended");

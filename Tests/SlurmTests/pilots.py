@@ -80,7 +80,7 @@ def test_a_task_continues_after_the_end_of_its_allocation(login):
 
 def test_tasks_end_with_a_cancelled_or_killed_pilot(login):
     login.set_pool("--max=1", "--agent-argument=--shutdown-grace=3s")
-    submit(login, "a", WAITS)
+    submit(login, "a", f"setsid sh -c 'sleep 999; :' & {WAITS}")
     for count, how in enumerate(["scancel --signal=KILL --full {}", "scancel {}"], start=1):
         wait_for(f"start {count}", lambda: len(login.lines("starts")) == count)
         pilot = login.lines("starts")[-1].removeprefix("p-")
