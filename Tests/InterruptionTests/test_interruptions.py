@@ -251,13 +251,28 @@ class InterruptionTests(unittest.TestCase):
         self.reeve("wait", "job")
         self.assertEqual(self.outcomes("job"), ["completed"])
 
-    def test_only_machine_of_a_pool(self):
+    def add_pool(self):
         provider = shutil.copy(REPOSITORY / "Examples/pools/local", self.directory)
         os.chmod(provider, 0o755)
         self.reeve(
-            *("pools", "set", "spot", "--provider", provider, "--cpus", "1", "--memory", "1GiB", "--max", "1"),
+            *("pools", "set", "spot", "--provider", provider, "--cpus", "2", "--memory", "1GiB", "--max", "1"),
             *("--attribute", "works=yes", "--agent-argument=--shutdown-grace=80s"),
         )
+
+    def test_outputs_of_a_pool(self):
+        self.start_agent("holder", runs_tasks=False)
+        self.add_pool()
+        # The machine is never idle, so only the interruption makes it copy the output.
+        self.submit(saves="on-term")
+        self.reeve("run", "--id", "made", "--constraint", "works=yes", "--output", "result", "--", "sh", "-c", "echo 42 >result")
+        self.reeve("pools", "set", "spot", "--max", "0")
+        (machine,) = self.directory.glob(".local/state/reeve-machines/*/spot/*")
+        self.signal_all(machine, signal.SIGTERM)
+        self.wait_for("the end of the machine", lambda: not self.processes(machine))
+        self.assertEqual(self.reeve("run", "--input", "made:result", "--", "cat", "result"), "42\n")
+
+    def test_only_machine_of_a_pool(self):
+        self.add_pool()
         self.submit()
         (first,) = self.nodes()
         for pid in self.processes(self.directory):

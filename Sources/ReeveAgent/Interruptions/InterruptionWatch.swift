@@ -2,6 +2,7 @@ import Foundation
 import Logging
 import ReeveCore
 import ReeveModel
+import ReeveNode
 import ReeveRuntime
 import Synchronization
 
@@ -29,6 +30,10 @@ final class InterruptionWatch: Sendable {
   private let checkpoints: TaskCheckpoints
   private let copies: CheckpointCopies?
   private let saver: FileSaver?
+  /// The node's data, if the master may ask for its transfer to another node. It does so for nodes of pools.
+  private let transferable: DataStore?
+  /// The number of such transfers that are under way.
+  private let transfers = Mutex(0)
   private let log: Logger
   private let post: @Sendable (AgentEvent) -> Void
 
@@ -38,6 +43,8 @@ final class InterruptionWatch: Sendable {
   private static let pause = (done: Duration.milliseconds(100), failed: Duration.seconds(1))
   /// The time for the last report to leave.
   private static let reportWait = Duration.milliseconds(100)
+  /// The time for the master to ask for a transfer of data. It looks at its nodes once a second.
+  private static let requestWait = Duration.seconds(3)
   /// The agent ends its supervisor this long before the deadline, because it may be killed then.
   private static let exitTime = TimeSpan.milliseconds(500)
 
@@ -47,6 +54,7 @@ final class InterruptionWatch: Sendable {
     _ checkpoints: TaskCheckpoints,
     _ copies: CheckpointCopies?,
     _ saver: FileSaver?,
+    _ store: DataStore,
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) {
@@ -60,6 +68,8 @@ final class InterruptionWatch: Sendable {
     self.checkpoints = checkpoints
     self.copies = copies
     self.saver = saver
+    let isOfPool = options.membership.attributes.contains { $0.name == MachinePool.attribute }
+    transferable = isOfPool && saver == nil ? store : nil
     self.log = log
     self.post = post
   }
@@ -176,6 +186,13 @@ final class InterruptionWatch: Sendable {
     return await copies?.handOver(except: checkpoints.tasksBeingCopied) ?? true
   }
 
+  /// Keeps an interrupted agent from exiting while it transfers its data to another node.
+  func stay(during transfer: () async throws -> Void) async rethrows {
+    transfers.withLock { $0 += 1 }
+    defer { transfers.withLock { $0 -= 1 } }
+    try await transfer()
+  }
+
   // MARK: The agent's end
 
   /// Returns when the agent should exit: after SIGTERM, or when a notice ends it.
@@ -212,11 +229,16 @@ final class InterruptionWatch: Sendable {
 
   /// Waits until all files have a second copy and the master has all results, or until the deadline.
   private func awaitHandOver() async -> Bool {
-    func isComplete() -> Bool { state.withLock { $0.isHandedOver } && supervision.areResultsStored }
+    var completeSince: ContinuousClock.Instant?
     while state.withLock({ $0.notice?.timeLeft ?? .zero }) > Self.exitTime {
-      let wasComplete = isComplete()
+      let isComplete =
+        state.withLock { $0.isHandedOver } && supervision.areResultsStored && transfers.withLock { $0 == 0 }
+      completeSince = isComplete ? completeSince ?? .now : nil
+      if let completeSince {
+        let wait = transferable?.originals.isEmpty == false ? Self.requestWait : Self.reportWait
+        if .now - completeSince >= wait { return true }
+      }
       do { try await Task.sleep(for: Self.reportWait) } catch { break }
-      if wasComplete, isComplete() { return true }
     }
     return false
   }

@@ -18,7 +18,8 @@ extension NodeFilesService {
   ) async throws -> Reeve_V1_SaveFilesReply {
     var reply = Reeve_V1_SaveFilesReply()
     if request.storage.isEmpty {
-      try await giveData(at: request.address, to: try Address(parsing: request.keeper))
+      let keeper = try Address(parsing: request.keeper)
+      try await live.interruptions.stay { try await giveData(at: request.address, to: keeper) }
     } else {
       reply.problem = try await save(to: S3Location(request.storage))
     }

@@ -73,6 +73,7 @@ struct RunningTasks: Sendable {
       checkpoints,
       copies,
       sandboxes.saver,
+      data.store,
       log: log,
       post: post
     )

@@ -7,7 +7,7 @@ extension ClusterTests.ParallelTests {
     @Test(arguments: [
       "aws", "gcp", "azure", "sigterm_to_all_processes", "restart_after_sigterm",
       "without_master_and_rack_scheduler", "holder_of_the_only_copy", "plain_sigterm_and_withdrawn_notice",
-      "only_machine_of_a_pool",
+      "outputs_of_a_pool", "only_machine_of_a_pool",
     ])
     func `an interrupted node passes its tasks on`(test: String) async throws {
       try await TemporaryCluster.prepare { files in
