@@ -106,7 +106,7 @@ class Cluster:
     ports = itertools.count(7000, 100)
 
     def __init__(self, cloud):
-        self.cloud, port = cloud, next(self.ports)
+        self.cloud, self.pools, port = cloud, set(), next(self.ports)
         self.directory = BASE / f"cluster-{port}"
         (self.directory / "shared").mkdir(parents=True)
         (self.directory / "shared").chmod(0o777)
@@ -136,6 +136,7 @@ class Cluster:
         return {"name": name, **defaults, "options": options, **settings}
 
     def set_pools(self, *pools):
+        self.pools.update(pool["name"] for pool in pools)
         self.reeve("pools", "set", "-f", "-", input=json.dumps({"pools": pools}))
 
     def status(self, name):
@@ -149,8 +150,17 @@ class Cluster:
         phases = ["ordered", "starting", "running", "stopping"]
         wait_for(f"an empty pool {pool}", lambda: not any(map(self.status(pool).get, phases)))
 
+    @property
+    def machines(self):
+        return [machine for pool in self.pools for machine in self.cloud.living(pool)]
+
+    def end(self):
+        self.server.terminate()
+        for machine in self.machines:
+            self.cloud.ec2.end(machine.id)
+
     def report(self):
         """The texts that help to understand a failure."""
-        consoles = [f"{id}:\n{each.console[-1500:]}" for id, each in self.cloud.instances.items() if not each.halted]
+        consoles = [f"{each.id}:\n{each.console[-1500:]}" for each in self.machines]
         log = (self.directory / "log").read_text()[-3000:]
         return "\n".join([*consoles[-3:], log, *(each.stdout + each.stderr for each in map(self.attempt, ["pools", "ps"]))])

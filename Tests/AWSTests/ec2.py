@@ -51,7 +51,7 @@ class Launch:
 
     @property
     def user_data(self):
-        return base64.b64decode(self.settings["UserData"])
+        return base64.b64decode(str(self.settings["UserData"]))
 
 
 class EC2:
@@ -64,6 +64,8 @@ class EC2:
         self.launches, self.tokens, self.crashes = [], {}, []
         self.lists = collections.Counter()
         self.lock = threading.RLock()
+        # moto needs seconds for its first answer.
+        self.moto({"Action": "DescribeInstances", "Version": "2016-11-15"})
 
     def __call__(self, environ, start_response):
         request = Request(environ)

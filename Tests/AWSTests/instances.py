@@ -1,5 +1,6 @@
 """Makes a machine of each instance: namespaces on a bridge, which run its user data and have a metadata service."""
 
+import contextlib
 import json
 import os
 import signal
@@ -81,6 +82,15 @@ class Instance:
         return subprocess.run(
             ["nsenter", "--all", "--target", first, *command], check=True, capture_output=True, text=True
         ).stdout
+
+    def kill_agent(self):
+        self.run("sh", "-c", f"kill -KILL {self.agent_starts[-1][1]}")
+
+    def shut_down(self):
+        """Stops the agent as the shutdown of a system does. The master may terminate the instance at any moment."""
+        pid = self.agent_starts[-1][1]
+        with contextlib.suppress(subprocess.CalledProcessError, FileNotFoundError):
+            self.run("sh", "-c", f"kill -TERM {pid}; while kill -0 {pid}; do sleep 0.1; done")
 
     def announce_interruption(self):
         self.notice = json.dumps({"action": "terminate", "time": timestamp(time.time() + 120)})

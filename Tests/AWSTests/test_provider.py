@@ -69,7 +69,8 @@ def test_500_tasks_survive_two_interruptions(cloud, cluster):
     cloud.ec2.faults["spot"].late_templates = 1
     cloud.ec2.faults["spot"].flickers = True
     options = {**CHOICE, "subnets": cloud.subnets}
-    cluster.set_pools(cluster.pool("spot", options, cpus=8, max=4, attributes={"lifecycle": "spot"}))
+    # With the default time, two machines would be enough for such short tasks.
+    cluster.set_pools(cluster.pool("spot", options, cpus=8, max=4, finishWithin="1s", attributes={"lifecycle": "spot"}))
     shared = cluster.directory / "shared"
     script = f"""
         cd "$REEVE_CHECKPOINT"
@@ -98,8 +99,9 @@ def test_500_tasks_survive_two_interruptions(cloud, cluster):
             return not any(task["node"] in victims and task["state"] == "running" for task in cluster.json("ps", "big"))
 
         wait_for("the end of the interrupted attempts", have_left)
-        for id in victims:
-            cloud.ec2.end(id)
+        for machine in victims.values():
+            machine.shut_down()
+            cloud.ec2.end(machine.id)
         wait_for("two new machines", lambda: len(cloud.living("spot")) == 4)
     cluster.reeve("wait", "big")
 
@@ -152,10 +154,12 @@ def test_each_failure_has_its_reason_and_the_next_pool_gets_the_order(cloud, clu
     cluster.reeve("pools", "limit", "--machines", "50")
     broken = [cluster.pool(name, options, attributes={"state": "broken"}) for name, (options, *_) in reasons.items()]
     spare = cluster.pool("spare", {**SMALL, "image": OWN_IMAGE, "volume": "40GB", "spot": True})
-    cluster.set_pools(*broken, spare)
+    # The last two pools have no capacity.
+    cluster.set_pools(*broken[-2:], spare)
     cluster.submit("falls-over")
     cluster.reeve("wait", "falls-over")
 
+    cluster.set_pools(*broken[:-2])
     cluster.submit("waits", "--constraint", "state=broken")
     wait_for("all failures", lambda: sum(bool(pool["error"]) for pool in cluster.json("pools")) == len(reasons))
     pools, table = {pool["name"]: pool for pool in cluster.json("pools")}, cluster.reeve("pools")
@@ -257,7 +261,7 @@ def slow_test_systemd_restarts_an_agent_and_its_task_continues(cloud, cluster):
         cluster.submit("lasts", script=f"touch {shared}/begun; flock --shared {shared}/gate true")
         wait_for("the task", (shared / "begun").exists)
         (machine,) = cloud.machines("restarted")
-        machine.run("sh", "-c", f"kill -KILL {machine.agent_starts[0][1]}")
+        machine.kill_agent()
         wait_for("the second agent", lambda: len(machine.agent_starts) == 2)
     cluster.reeve("wait", "lasts")
     equal(cluster.json("ps", "lasts")[0]["attempts"], 1)
@@ -276,7 +280,7 @@ def passes(test, cloud):
         print(f"{cluster.report()}\nFAILED: {test.__name__}\n{traceback.format_exc()}", file=sys.stderr)
         return False
     finally:
-        cluster.server.terminate()
+        cluster.end()
 
 
 def main(*arguments):
@@ -289,7 +293,7 @@ def main(*arguments):
     cloud = Cloud()
     # The first test measures times, so it runs alone.
     results = [passes(tests[0], cloud)]
-    with ThreadPoolExecutor() as threads:
+    with ThreadPoolExecutor(2) as threads:
         results += threads.map(lambda test: passes(test, cloud), tests[1:])
     assert not cloud.ec2.crashes, cloud.ec2.crashes[0]
     assert all(results)
