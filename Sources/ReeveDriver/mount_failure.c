@@ -38,13 +38,23 @@ static bool names_path(const char *message, const char *path) {
   return false;
 }
 
+/// The number of characters of a mount's paths in the message. The target of one mount can be the source of another.
+static size_t fit_of(const struct task_mount *mount, const char *message) {
+  if (!names_path(message, mount->target)) return 0;
+  bool names_source = strcmp(mount->source, mount->target) != 0 && names_path(message, mount->source);
+  return strlen(mount->target) + (names_source ? strlen(mount->source) : 0);
+}
+
 void fail_if_about_mount(const char *message) {
   if (plain_words(message) == NULL) return;
   struct task_mounts own = setting_own_mounts();
   const struct task_mount *found = NULL;
+  size_t best = 0;
   for (const struct task_mount *mount = own.items; mount < own.items + own.count; mount++) {
-    bool is_longer = found == NULL || strlen(mount->target) > strlen(found->target);
-    if (is_longer && names_path(message, mount->target)) found = mount;
+    size_t fit = fit_of(mount, message);
+    if (fit <= best) continue;
+    best = fit;
+    found = mount;
   }
   if (found != NULL) fail_to_mount(found, message);
   // The engine may name the end of a link, or a parent of the target.

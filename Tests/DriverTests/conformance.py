@@ -176,6 +176,8 @@ class Commands(TaskTest):
         # The example leaves this to its shell.
         if DRIVER != "example":
             self.assertEqual(task["reason"], "could-not-start")
+            ended = self.reeve("run", "--driver", DRIVER, "--image", image, "--", "no-such-command")
+            self.assertEqual(ended.stderr.count("not found"), 1, ended.stderr)
 
     def test_user_and_rights(self):
         (self.work / "of-team").write_text("readable\n")
@@ -210,6 +212,16 @@ class Commands(TaskTest):
             task = self.expect(job, state="failed")
             self.assertIn(source, f"{task['message']} {task['stderrTail']}")
         self.assertFalse((self.work / "started").exists() or (self.work / "missing").exists())
+
+    @unittest.skipIf(DRIVER == "example", "the example doesn't report reasons")
+    def test_mounts_that_do_not_fit_the_image(self):
+        (self.work / "file").touch()
+        mounts = {"file-on-directory": (self.work / "file", "/etc"), "directory-on-file": (self.work, "/etc/image-name")}
+        for job, (source, target) in mounts.items():
+            self.submit("true", "--mount", f"{source}:{target}", job=job)
+        for job, (source, target) in mounts.items():
+            message = self.expect(job, reason="could-not-start")["message"]
+            self.assertIn(f"cannot mount {source} at {target}: a file can only replace a file", message)
 
     def test_network(self):
         script = f"wget -q -O - http://127.0.0.1:{public.server_port}/v2/ || echo unreachable"
@@ -349,6 +361,11 @@ class Images(TaskTest):
         self.assertIn(digest, json.dumps(self.result()))
 
     @needs_registry
+    def test_variables_of_the_image_precede_inherited_ones(self):
+        command = ["reeve", "run", "--env-all", "--driver", DRIVER, "--image", image, "--", "sh", "-c", "echo $FROM_IMAGE $OTHER"]
+        self.assertEqual(self.output(self.start(*command, FROM_IMAGE="inherited", OTHER="kept")), "two words kept\n")
+
+    @needs_registry
     def test_no_command_in_the_image(self):
         self.submit(None, using=public.push("silent", root)[0])
         self.assertIn("command", self.expect(state="failed")["message"])
@@ -413,4 +430,4 @@ class Images(TaskTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    machine.run_tests()

@@ -65,7 +65,7 @@ class EngineTest(unittest.TestCase):
     def start(self, *words, mounts=(), variables={}, account={}, **changes):
         lines = "\n".join(f"{source}\t{target}\trw" for source, target in [(self.work, self.work), *mounts])
         settings = {"NODE": "n1", "CACHE": BASE / "cache", "ATTEMPT": self.attempt, "ERROR": self.report, "HOME": HOME}
-        settings.update(UID=UID, GID=GID, GROUPS=f"{GID},{TEAM}", DIRECTORY=self.work, MOUNTS=lines)
+        settings.update(UID=UID, GID=GID, GROUPS=f"{GID},{TEAM}", DIRECTORY=self.work, MOUNTS=lines, TASK_MOUNTS=lines)
         settings.update({f"SET_{name}": value for name, value in variables.items()}, VARIABLES=" ".join(variables))
         environment = {f"REEVE_DRIVER_{name}": str(value) for name, value in {**settings, **changes}.items()}
         self.report.write_text("")
@@ -209,6 +209,12 @@ class Containers(EngineTest):
         finally:
             daemon.start()
 
+    def test_mounts_that_the_engine_cannot_attach(self):
+        # For tasks of the agent's own user, the engine attaches the mounts.
+        (self.work / "file").touch()
+        for mount, problem in [((self.work / "file", "/etc"), "a file can only"), ((self.work, "/sys/new"), "the target is missing")]:
+            self.expect_failure(self.shell("true", mounts=[mount], UID=0), "could-not-start", f"at {mount[1]}: {problem}")
+
     def test_missing_directory(self):
         self.expect_failure(self.shell("true", DIRECTORY=self.work / "missing"), "could-not-start", "cannot enter")
         self.assertFalse((self.work / "missing").exists())
@@ -281,4 +287,4 @@ class Registries(EngineTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2, failfast=True)
+    machine.run_tests(failfast=True)

@@ -7,6 +7,7 @@ import shutil
 import socket
 import subprocess
 import time
+import unittest
 from pathlib import Path
 
 import images
@@ -170,3 +171,20 @@ class Cluster:
             return node["state"] == "up" and DRIVER in str(node["attributes"].get("driver"))
 
         wait_for(lambda: f"the driver on two nodes: {nodes()}", lambda: sum(map(has_driver, nodes())) == 2)
+
+
+class TimedResult(unittest.TextTestResult):
+    """Prints the duration of each test that passes."""
+
+    def startTest(self, test):
+        super().startTest(test)
+        self.start = time.monotonic()
+
+    def addSuccess(self, test):
+        self.stream.write(f"{time.monotonic() - self.start:.1f} s ")
+        super().addSuccess(test)
+
+
+def run_tests(**options):
+    runner = unittest.TextTestRunner(verbosity=2, descriptions=False, resultclass=TimedResult, **options)
+    unittest.main(testRunner=runner)
