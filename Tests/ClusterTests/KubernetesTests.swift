@@ -2,21 +2,20 @@ import Foundation
 import Testing
 
 extension ClusterTests.ParallelTests {
-  /// Runs the parts of `Tests/KubernetesTests/run`. `Scripts/test` installs Kubernetes and sets the variables.
+  /// Runs the parts of `Tests/KubernetesTests/run`. `Scripts/test --all` installs Kubernetes and sets the variable.
   @Suite(
     "Kubernetes",
     .timeLimit(.minutes(30)),
     .enabled(
       if: ProcessInfo.processInfo.environment["REEVE_TEST_KUBERNETES"] != nil && Network.isAllowed,
-      "needs root, and kubernetes-server from conda-forge"
+      "runs with --all, and needs root and kubernetes-server from conda-forge"
     )
   ) struct KubernetesTests {
     @Test func `the driver and the manifests work with the real API server`() async throws {
       try await expectSuccess(of: "api")
     }
 
-    @Test(.enabled(if: ProcessInfo.processInfo.environment["REEVE_TEST_KUBELET"] != nil, "runs with --all"))
-    func `tasks and nodes run as pods of the real kubelet`() async throws {
+    @Test func `tasks and nodes run as pods of the real kubelet`() async throws {
       try await expectSuccess(of: "kubelet")
     }
 

@@ -10,14 +10,23 @@ from pathlib import Path
 
 import images
 import machine
-from machine import AS_USER, BASE, DRIVER, GID, HOME, TEAM, UID, wait_for
+from machine import AS_USER, BASE, DRIVER, GID, HOME, RUNS_ALL, TEAM, UID, wait_for
 
 HAS_DAEMON = DRIVER in ["docker", "podman"]
 PULLS = DRIVER != "example"
 needs_registry = unittest.skipUnless(PULLS, "the driver takes only directories")
 needs_cache = unittest.skipUnless(PULLS and not HAS_DAEMON, "the driver has no cache of its own")
+
+
+def usually_with(*drivers):
+    """Marks a test that the other drivers run only with --all."""
+    return unittest.skipUnless(RUNS_ALL or DRIVER in drivers, "runs with --all")
+
+
+# Docker and Podman share most of their code, and so do the other built-in drivers.
+shared_code = usually_with("bubblewrap", "docker")
 # A script that says that it runs, and then waits for the test.
-PAUSE = "touch started; until [ -e continue ]; do sleep 0.1; done"
+PAUSE = "touch started; until [ -e continue ]; do sleep 0.05; done"
 
 
 def mount_points():
@@ -135,6 +144,7 @@ class Contract(TaskTest):
         self.assertRegex(output, r"\n\d\d passed, 0 failed\n$")
 
     @unittest.skipUnless(DRIVER == "example", "one driver is enough")
+    @usually_with()
     def test_reeve_driver_test_finds_defects(self):
         source = (BASE / "examples/driver/chroot").read_text()
         for right, wrong, claim in [
@@ -160,6 +170,7 @@ class Commands(TaskTest):
         self.assertIn("problem\n", ended.stderr)
 
     @unittest.skipIf(DRIVER == "example", "the example doesn't report reasons")
+    @shared_code
     def test_exit_code_125_is_the_commands_own(self):
         self.submit("exit 125")
         self.expect(reason="exit-code", exitCode=125)
@@ -168,6 +179,7 @@ class Commands(TaskTest):
         self.submit("kill -SEGV $$; sleep 100")
         self.expect(reason="signal", signal=signal.SIGSEGV)
 
+    @shared_code
     def test_missing_command(self):
         self.submit(["no-such-command"])
         task = self.expect(state="failed")
@@ -193,6 +205,7 @@ class Commands(TaskTest):
         made = (self.work / "made").stat()
         self.assertEqual((made.st_uid, made.st_gid), (UID, GID))
 
+    @shared_code
     def test_mounts(self):
         for name in ["a, b", "results"]:
             (self.work / name).mkdir()
@@ -203,6 +216,7 @@ class Commands(TaskTest):
         self.expect_output("protected\n")
         self.assertEqual((self.work / "results/file").read_text(), "content\n")
 
+    @shared_code
     def test_mounts_that_are_missing_or_closed(self):
         closed = self.work / "closed"
         (closed / "open").mkdir(parents=True)
@@ -223,6 +237,7 @@ class Commands(TaskTest):
             message = self.expect(job, reason="could-not-start")["message"]
             self.assertIn(f"cannot mount {source} at {target}: a file can only replace a file", message)
 
+    @shared_code
     def test_network(self):
         script = f"wget -q -O - http://127.0.0.1:{public.server_port}/v2/ || echo unreachable"
         self.submit(script)
@@ -242,6 +257,7 @@ class Limits(TaskTest):
         self.submit("sleep 1000", "--time", "1s", "--grace", "1s")
         self.expect(reason="timed-out")
 
+    @shared_code
     def test_cancel_waits_for_the_handler(self):
         self.submit("trap 'sleep 0.3; touch saved; exit 3' TERM; " + PAUSE, "--grace", "100s")
         self.await_file()
@@ -250,6 +266,7 @@ class Limits(TaskTest):
         self.assertTrue((self.work / "saved").exists())
 
     @unittest.skipIf(HAS_DAEMON or DRIVER == "example", "the command already leads its process group")
+    @shared_code
     def test_signals_reach_a_command_in_its_own_process_group(self):
         self.submit(["setsid", "sh", "-c", "trap 'exit 3' TERM; " + PAUSE], "--grace", "100s")
         self.await_file()
@@ -263,7 +280,7 @@ class Limits(TaskTest):
         self.expect(state="cancelled", signal=signal.SIGKILL)
 
     def test_many_at_once(self):
-        count = int(os.environ["CONTAINERS_AT_ONCE"])
+        count = 100 if RUNS_ALL else 30
         barrier = self.work / "barrier"
         os.mkfifo(barrier)
         os.chown(barrier, UID, GID)
@@ -290,6 +307,7 @@ class Faults(TaskTest):
         (self.work / "continue").touch()
         self.expect(exitCode=5, attempts=1, stdoutTail="before\nafter\n")
 
+    @shared_code
     def test_driver_killed(self):
         self.submit(PAUSE)
         self.await_file()
@@ -299,7 +317,7 @@ class Faults(TaskTest):
     @unittest.skipUnless(HAS_DAEMON, "the engine has no daemon")
     def test_engine_killed_and_restarted(self):
         # The output is larger than a pipe, so the task would block if it passed through the engine.
-        self.submit(f"{PAUSE}; seq 100000; touch written; until [ -e end ]; do sleep 0.1; done; exit 5")
+        self.submit(f"{PAUSE}; seq 100000; touch written; until [ -e end ]; do sleep 0.05; done; exit 5")
         self.await_file()
         daemon.kill()
         try:
@@ -338,12 +356,14 @@ class Faults(TaskTest):
 
 
 class Images(TaskTest):
+    @shared_code
     def test_missing_image(self):
         for job, name in [(self.job, image.replace("busybox", "missing")), ("no-registry", "localhost:1/busybox:1")]:
             self.submit("true", using=name, job=job)
             task = self.expect(job, reason="image-missing")
             self.assertIn(name.removesuffix(":1"), task["message"])
 
+    @usually_with("bubblewrap", "example")
     def test_image_without_a_driver(self):
         self.assertEqual(self.reeve("run", "--image", image, "--", "cat", "/etc/image-name").stdout, "busybox\n")
         if not PULLS:
@@ -361,16 +381,19 @@ class Images(TaskTest):
         self.assertIn(digest, json.dumps(self.result()))
 
     @needs_registry
+    @shared_code
     def test_variables_of_the_image_precede_inherited_ones(self):
         command = ["reeve", "run", "--env-all", "--driver", DRIVER, "--image", image, "--", "sh", "-c", "echo $FROM_IMAGE $OTHER"]
         self.assertEqual(self.output(self.start(*command, FROM_IMAGE="inherited", OTHER="kept")), "two words kept\n")
 
     @needs_registry
+    @shared_code
     def test_no_command_in_the_image(self):
         self.submit(None, using=public.push("silent", root)[0])
         self.assertIn("command", self.expect(state="failed")["message"])
 
     @needs_registry
+    @usually_with("bubblewrap")
     def test_pull_policies(self):
         name, _ = public.push("moving", root, Cmd=["echo", "old"])
         self.submit(None, "--pull", "never", using=name, job="never")
@@ -382,6 +405,7 @@ class Images(TaskTest):
         self.expect_output("new\n")
 
     @needs_registry
+    @usually_with("bubblewrap")
     def test_password_of_the_user(self):
         name, _ = private.push("private", root)
         ended = subprocess.run(["reeve", "run", "-n", "--driver", DRIVER, "--image", name, "--", "true"], capture_output=True)
@@ -390,6 +414,7 @@ class Images(TaskTest):
         self.expect_output("allowed\n")
 
     @needs_cache
+    @usually_with("bubblewrap")
     def test_parallel_fetches_share_one_download(self):
         name, expected = public.push("parallel", root)
         cache = {"REEVE_DRIVER_CACHE": str(self.work), "REEVE_DRIVER_ATTEMPT": "direct"}
@@ -406,11 +431,13 @@ class Images(TaskTest):
         self.assertEqual(list(self.work.glob("*/images/*")), [])
 
     @needs_cache
+    @usually_with("bubblewrap")
     def test_directory_as_image(self):
         self.submit("cat /etc/image-name /bin/new/image-name", "--mount", f"{root}/etc:/bin/new:ro", using=str(root))
         self.expect_output("busybox\nbusybox\n")
 
     @unittest.skipUnless(DRIVER == "apptainer", "only Apptainer takes these files")
+    @usually_with()
     def test_sif_file_as_image(self):
         machine.call("apptainer", "--silent", "build", self.work / "image.sif", f"docker://{image}")
         self.submit(None, using=f"{self.work}/image.sif")
@@ -423,6 +450,7 @@ class Images(TaskTest):
         self.assertEqual(ended.stdout, f"{self.job}\n42\nprotected\n", ended.stderr)
 
     @needs_registry
+    @usually_with("bubblewrap")
     def test_python_example(self):
         name, _ = public.push("python", images.make_python(BASE / "python"))
         output = self.output(self.start(f"{BASE}/examples/containers/run", name, DRIVER))

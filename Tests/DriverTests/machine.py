@@ -14,6 +14,8 @@ import images
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 DRIVER = os.environ["DRIVER"]
+RUNS_ALL = bool(os.environ["RUNS_ALL"])
+GROUPS_FILE = Path(os.environ["GROUPS_FILE"])
 BASE = Path("/run/tests")
 HOME = BASE / "home"
 USER, UID, GID, TEAM = "driver-tester", 47001, 47002, 47003
@@ -77,9 +79,8 @@ def prepare():
     if apptainer:
         bind(Path(apptainer).resolve().parents[1], BASE / "apptainer")
         path += f":{BASE}/apptainer/bin"
-    kept = {name: os.environ[name] for name in ["GROUPS_FILE", "CONTAINERS_AT_ONCE"]}
     os.environ.clear()
-    os.environ.update(kept, PATH=path, HOME=str(BASE), LANG="C.UTF-8", REEVE_DATA=str(BASE / "data"))
+    os.environ.update(PATH=path, HOME=str(BASE), LANG="C.UTF-8", REEVE_DATA=str(BASE / "data"))
     os.chdir(BASE)
 
 
@@ -152,7 +153,7 @@ class Cluster:
             self.process = subprocess.Popen(["reeve", "up", *options], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         wait_for("the cluster", self.is_ready)
         self.groups = [Path(line) for file in BASE.glob("data/agent/*/groups") for line in file.read_text().split()]
-        Path(os.environ["GROUPS_FILE"]).write_text("".join(f"{group}\n" for group in self.groups))
+        GROUPS_FILE.write_text("".join(f"{group}\n" for group in self.groups))
         self.wait_for_driver()
 
     def is_ready(self):
