@@ -128,7 +128,9 @@ struct Up: Verb {
       ("--attribute", !attributes.texts.isEmpty), ("--resource", !units.texts.isEmpty),
     ]
     guard let name = (given.filter(\.1).map(\.0) + others).first else { return }
-    throw UsageError.conflict(name, "--nodes 0", hint: "leave out \(name): it only applies to local nodes")
+    let forPools = others.contains(name) && name != "--stop-tasks"
+    let step = forPools ? "put \(name) into the agentArguments of your pools" : "leave out \(name)"
+    throw UsageError.conflict(name, "--nodes 0", hint: "\(step): it only applies to local nodes")
   }
 
   private var nodeCount: Int { virtual.count ?? nodes ?? 1 }

@@ -68,6 +68,16 @@ import Testing
     #expect(story.effects.count == 1 && story.reported.ends.map(\.reason) == [.dataUnavailable])
   }
 
+  @Test func `a rejection names the missing slash, or the narrowest prefix to allow`() throws {
+    let hints = [
+      ("s3://b/open", "End it with a slash."), ("s3://b/c/d", "`--allow-input s3://b/c`"),
+      ("s3://b/c/", "`--allow-input s3://b/c`"), ("s3://b/", "`--allow-input s3://b`"),
+    ]
+    for (url, hint) in hints {
+      #expect(try Self.rule.problem(with: DataName(parsing: url))?.contains(hint) == true)
+    }
+  }
+
   @Test(arguments: [
     ("s3://b/open/", true), ("s3://b/open/a/b", true), ("s3://all/reeve-2/a", true), ("s3://all/ree", true),
     ("s3://b/open", false), ("s3://b/opener", false), ("s3://b/", false), ("s3://all2/a", false),

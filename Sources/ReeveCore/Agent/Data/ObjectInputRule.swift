@@ -24,8 +24,13 @@ package struct ObjectInputRule: Hashable, Sendable {
         + "Use another prefix, or name the output of a job as JOB:PATH."
     }
     guard !allowed.contains(where: { url.starts(with: $0.utf8) }) else { return nil }
+    if allowed.contains("\(input.url)/") {
+      return "The input \(input.url) names a prefix. End it with a slash."
+    }
     let others = allowed.isEmpty ? "" : " It allows \(allowed.joined(separator: ", "))."
+    let parent = input.url.split(separator: "/", omittingEmptySubsequences: false).dropLast()
     return "The node doesn't allow the input \(input.url).\(others) "
-      + "Start `reeve agent` or `reeve up` with `--allow-input \(input.set)`, or with a prefix in this bucket."
+      + "Add `--allow-input \(parent.joined(separator: "/"))` to `reeve agent`, to `reeve up`, "
+      + "or to the agentArguments of the node's pool."
   }
 }
