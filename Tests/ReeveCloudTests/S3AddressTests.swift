@@ -57,4 +57,12 @@ import Testing
     for _ in 0..<2 { #expect(try await s3.get(S3Location("s3://b/k")) == Array("here".utf8)) }
     #expect(server.requests.count == 3)
   }
+
+  @Test func `a web page as the answer doesn't count as a stored object`() async throws {
+    let server = ScriptedServer { _, _ in .status(200, "<html>Log in</html>") }
+    let s3 = S3Client(session: AWSSession(environment: .withKeys + ["AWS_ENDPOINT_URL": server.url]))
+    let error = try await failure { try await s3.put([1], to: S3Location("s3://b/k")) }
+    #expect(error.description.hasPrefix("can't write s3://b/k: the answer has no ETag: check"))
+    #expect(server.requests.count == 1)
+  }
 }

@@ -85,7 +85,12 @@ extension S3Client {
       try await retrying(call) {
         tries += 1
         let response = try await send(call)
-        if call.method == "POST" { _ = try XMLTree(response, root: "CompleteMultipartUploadResult") }
+        if call.method == "POST" {
+          _ = try XMLTree(response, root: "CompleteMultipartUploadResult")
+        } else if response.headers["etag"] == nil {
+          // A web server or a login page may answer with 200 and store nothing.
+          throw CloudError(.invalid, "the answer has no ETag", status: response.status)
+        }
       }
     } catch let error as CloudError where tries > 1 && [.alreadyExists, .notFound].contains(error.cause) {
       // An earlier try may have succeeded, although its answer was lost.
