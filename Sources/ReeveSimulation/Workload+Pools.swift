@@ -28,6 +28,7 @@ extension Workload {
     clients.append(errands)
     var cloud = SimulatedCloud()
     cloud.faultRate = chance.pick([0, 0.1, 0.3])
+    cloud.noticesLeft = chance.pick([0, 2, 5])
     if chance.chance(0.2) { cloud.exhausted = "small" }
     return cloud
   }

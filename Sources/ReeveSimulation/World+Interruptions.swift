@@ -20,9 +20,14 @@ enum InterruptionHappening: Sendable {
 
 // Machines of pools that their provider takes away after a notice.
 extension World {
+  /// May plan a notice when a machine boots or starts an attempt. Many machines do so only after the other faults.
   mutating func planInterruption(of i: Int) {
-    guard !faults.isHealed, chance.chance(cloud.faultRate * 2) else { return }
-    schedule(.notice, of: i, at: now + chance.skewedSpan(.milliseconds(1), .seconds(20)))
+    guard cloud.machines[i]?.wasChosenForNotice == false, cloud.noticesLeft > 0, chance.chance(0.2) else {
+      return
+    }
+    cloud.machines[i]?.wasChosenForNotice = true
+    cloud.noticesLeft -= 1
+    schedule(.notice, of: i, at: now + chance.skewedSpan(.milliseconds(1), .seconds(3)))
   }
 
   private mutating func schedule(_ happening: InterruptionHappening, of i: Int, at time: Instant) {
@@ -50,11 +55,14 @@ extension World {
     )
     see(.interrupted(agent: i))
     promises.tally[.interrupted] += 1
+    // A machine that ends before its node has joined pauses its pool.
+    if faults.isHealed { faults.deadline = faults.deadline + .seconds(1_000) }
     schedule(.deadline, of: i, at: now + time)
-    if chance.chance(0.2) {
+    if chance.chance(0.3) {
       schedule(.termination, of: i, at: now + chance.skewedSpan(.milliseconds(1), time))
     }
-    guard occurs(.reclaimedEarly) else { return }
+    guard chance.chance(0.2) else { return }
+    promises.tally[.reclaimedEarly] += 1
     queue.schedule(.cloud(.vanish(agent: i)), at: now + chance.span(.zero, time))
   }
 
@@ -66,7 +74,8 @@ extension World {
     {
       find("an interrupted node is empty by its deadline", "node \(i) still runs \(process.spawn.attempt)")
     }
-    guard occurs(.noticeWithdrawn) else { return happen(CloudHappening.vanish(agent: i)) }
+    guard chance.chance(0.2) else { return happen(CloudHappening.vanish(agent: i)) }
+    promises.tally[.noticeWithdrawn] += 1
     cloud.machines[i]?.notice = nil
   }
 

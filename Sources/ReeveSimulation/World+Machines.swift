@@ -29,6 +29,7 @@ extension World {
     see(.spawned(agent: i, spawn, under: generation, used: used, total: agents[i].total))
     checkInputs(of: spawn, on: i)
     checkInterruption(before: spawn, on: i)
+    planInterruption(of: i)
     queue.schedule(.born(agent: i, serial: serial), at: now + chance.skewedSpan(.zero, .milliseconds(20)))
     let life =
       process.isSwallowed

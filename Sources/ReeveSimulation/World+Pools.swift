@@ -55,6 +55,8 @@ struct SimulatedCloud: Sendable {
   var keys: [String: Int] = [:]
   /// The probability of each fault while faults last.
   var faultRate = 0.0
+  /// The number of machines that may still be interrupted.
+  var noticesLeft = 0
   /// A pool whose orders all fail, even after all other faults have ended. Empty: none.
   var exhausted = ""
   /// The newest version of each file in the object storage.
@@ -69,6 +71,7 @@ struct SimulatedCloud: Sendable {
     var hasBooted = false
     var isStopping = false
     var isGone = false
+    var wasChosenForNotice = false
     var notice: SimulatedNotice?
   }
 
