@@ -59,6 +59,12 @@ struct SetPools: Verb {
         line: zip(pools, isNew).map { "\($1 ? "added" : "updated") pool \($0.name)" }.joined(separator: "\n")
       )
       if !output.json, isNew.contains(true) { await Self.warnIfUnreachable(client) }
+      if !output.json, zip(pools, isNew).contains(where: { $1 && $0.provider == "aws" }) {
+        StandardError.notice(
+          "the credentials and the instance types aren't checked with AWS yet",
+          hint: "run `reeve pools` after your first submission to see any errors"
+        )
+      }
       return ExitStatus.done
     }
   }

@@ -27,4 +27,17 @@ extension MachinePool {
     default: try ScriptProvider.check(self, at: path)
     }
   }
+
+  /// Machines download the package with curl or wget.
+  private func checkPackageScheme(at path: String) throws(Refusal) {
+    guard let end = packageURL.firstRange(of: "://")?.lowerBound else { return }
+    let scheme = packageURL[..<end].lowercased()
+    guard !["http", "https", "ftp", "file"].contains(scheme) else { return }
+    throw Refusal(
+      .invalid,
+      field: path + "package",
+      "machines can't download a package with the scheme \(scheme.quoted)",
+      hint: "use an http or https URL that needs no login"
+    )
+  }
 }
