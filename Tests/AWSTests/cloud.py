@@ -112,7 +112,7 @@ class Cluster:
         (self.directory / "shared").chmod(0o777)
         self.variables = {"PATH": f"{BASE}/bin:{PATH}", "HOME": BASE, "REEVE_DATA": self.directory / "data"}
         self.variables["AWS_ENDPOINT_URL_EC2"] = f"http://{HOST}:4566"
-        self.variables["REEVE_ADDRESS"] = f"{HOST}:{port}"
+        self.variables |= {"REEVE_ADDRESS": f"{HOST}:{port}", "REEVE_CONNECT_TIMEOUT": "2m"}
         with open(self.directory / "log", "w") as log:
             command = ["reeve", "server", "--address", f"{HOST}:{port}"]
             self.server = subprocess.Popen(command, env=self.variables, stdin=subprocess.DEVNULL, stdout=log, stderr=log)

@@ -161,14 +161,21 @@ def test_each_failure_has_its_reason_and_the_next_pool_gets_the_order(cloud, clu
 
     cluster.set_pools(*broken[:-2])
     cluster.submit("waits", "--constraint", "state=broken")
-    wait_for("all failures", lambda: sum(bool(pool["error"]) for pool in cluster.json("pools")) == len(reasons))
+
+    # While a pool is retried, the explanation names its order instead.
+    def explain_all():
+        text = " ".join(cluster.reeve("explain", "waits").split())
+        explained.update(name for name, (*_, reason) in reasons.items() if reason in text)
+        return len(explained) == len(reasons)
+
+    explained = set()
+    wait_for("all reasons in `reeve explain`", explain_all)
     pools, table = {pool["name"]: pool for pool in cluster.json("pools")}, cluster.reeve("pools")
-    explanation = cluster.reeve("explain", "waits")
     for name, (_, error, reason) in reasons.items():
         equal((name, pools[name]["error"]), (name, error))
-        for text in [pools[name]["reason"], table, explanation]:
+        for text in [pools[name]["reason"], table]:
             contains(" ".join(text.split()), reason)
-        equal(templates_of(cloud, name), [])
+        wait_for(f"the deletion of the templates of {name}", lambda: not templates_of(cloud, name))
     assert access.ACCOUNT not in table
 
     (launch,), (machine,) = cloud.ec2.launches_of("spare"), cloud.machines("spare")
@@ -210,6 +217,7 @@ def test_wrong_options_are_rejected(cloud, cluster):
         ({**SMALL, "volume": "50GiB"}, {"disk": "50GiB"}, "more than the pool's disk"),
         ({**SMALL, "tags": {"reeve:pool": "other"}}, {}, "is reserved"),
         ({"template": "mine", "image": OWN_IMAGE}, {}, "image can't be combined with a template"),
+        (SMALL, {"package": "s3://bucket/reeve.tar.gz"}, "use an http or https URL"),
         (SMALL, {"package": "", "packageSHA256": ""}, "the default image doesn't contain Reeve"),
     ]:
         ended = cluster.attempt(
