@@ -18,6 +18,7 @@ extension MachinePool {
   ///   - path: The start of the names of fields in errors, such as `pools[0].`.
   /// - Throws: A refusal for the first such setting.
   func checkProvider(replacing old: PoolView?, at path: String) async throws(Refusal) {
+    try checkPackageScheme(at: path)
     switch provider {
     case "aws": try AWSOptions(of: self, at: path).checkAccount(replacing: old, at: path)
     case "slurm":
