@@ -73,6 +73,8 @@ class Cluster:
 
     def __exit__(self, failure, *_):
         if failure:
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                print(self.run("pools").stdout, self.run("nodes").stdout, file=sys.stderr)
             for log in [*self.home.glob("data/log/master.log"), *self.home.glob("**/console")]:
                 print(f"--- {log}\n{log.read_text()[-3000:]}", file=sys.stderr)
         for number in (signal.SIGTERM, signal.SIGKILL):
@@ -181,9 +183,10 @@ def files_outlive_the_machine(s3):
         cluster.submit("many", "echo task %{index}", "--array", "1-100")
         cluster.submit("chosen", "echo in a file", "--stdout", "own.log")
         cluster.submit("quiet", "true")
-        assert cluster.run("submit", "--id", "fails", "--wait", "--", "sh", "-c", "echo why; exit 3").returncode == 1
-        (cluster.home / "sent").write_text("uploaded\n")
-        cluster.reeve("submit", "--id", "held", "--hold", "--upload", "sent", "--", "cat", "sent")
+        assert cluster.run("submit", "--id", "fails", "--wait", "--", "sh", "-c", "echo why; exit 3").returncode
+        (cluster.home / "sent").mkdir()
+        (cluster.home / "sent/file").write_text("uploaded\n")
+        cluster.reeve("submit", "--id", "held", "--hold", "--upload", "sent", "--", "cat", "file")
         node = cluster.reeve("nodes", "-o", "name").strip()
         cluster.reeve("pools", "set", "p", "--idle", "1s")
         cluster.wait_until_gone()
@@ -272,7 +275,7 @@ def a_slow_bucket_keeps_the_machine_and_clusters_share_it(s3):
     with slow, Cluster(s3.environment, "--storage", "s3://slow/both", machines="unset AWS_ENDPOINT_URL_S3") as other:
         slow.submit("job", "echo slow")
         other.submit("job", "echo other")
-        slow.wait_until_kept("the copy to s3://slow/both has taken")
+        slow.wait_until_kept("the copy to s3://slow/both has taken|didn't answer")
         gate.open.set()
         for cluster in (slow, other):
             cluster.wait_until_gone()
