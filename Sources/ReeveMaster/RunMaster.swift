@@ -110,6 +110,7 @@ private struct MasterEnding {
   )
   let compactor = Compactor(files.compaction, after: files.restored, minimum: options.snapshotBytes, log: log)
   let writer = try runtime.start(files, compactor, options.core, under: lease, after: succession.term)
+  runtime.compareStorage(in: options.data)
   runtime.maintainStorage(keptFor: options.keepFinished)
   let replica = succession.replica
   keeper.follow { replica?.isAppending ?? writer.isWriting ? nil : runtime.countTurns() }

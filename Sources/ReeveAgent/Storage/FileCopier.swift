@@ -127,7 +127,7 @@ struct FileCopier: Sendable {
     }
   }
 
-  /// Copies a file of a sandbox. If it was published under `name`, the storage has it already.
+  /// Copies a file of a sandbox. If it was published under `name`, it has an object of its own.
   private func copy(
     _ file: consuming FileReader,
     called name: DataName?,

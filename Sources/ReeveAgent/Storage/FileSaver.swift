@@ -150,11 +150,30 @@ final class FileSaver: Sendable {
       try await copier.storage.checkMarker()
       state.withLock { $0.hasSeenMarker = true }
     }
-    // Data comes first, because the sandboxes refer to it.
+    // A large or failing file must not hold the output back.
+    async let data: Void = copyData(items, copier, saved)
+    var failure: (any Error)?
+    do { try await copyAttempts(items, copier, saved) } catch { failure = error }
+    try await data
+    if let failure { throw failure }
+  }
+
+  @concurrent private func copyData(
+    _ items: [UnsavedFiles.Numbered],
+    _ copier: FileCopier,
+    _ saved: SavedSerials
+  ) async throws {
     _ = try await items.filter { $0.item.data != nil }.concurrentMap(atMost: Self.copiesMax) { entry in
       if let name = entry.item.data { try await copier.save(name) }
       saved.all.withLock { _ = $0.insert(entry.serial) }
     }
+  }
+
+  @concurrent private func copyAttempts(
+    _ items: [UnsavedFiles.Numbered],
+    _ copier: FileCopier,
+    _ saved: SavedSerials
+  ) async throws {
     let jobs = Dictionary(grouping: items.filter { $0.item.data == nil }, by: \.item.job)
     _ = try await Array(jobs).concurrentMap(atMost: Self.copiesMax) { job in
       var rest = job.value[...]

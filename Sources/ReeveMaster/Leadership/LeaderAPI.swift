@@ -110,8 +110,11 @@ struct LeaderAPI: ClusterAPI {
         piece.value = LogPiece($0, of: task.attempt)
       }
       return piece.value ?? LogPiece(of: task.attempt, offset: wanted.from, bytes: [], size: 0)
-    } catch let error as RPCError where error.code == .notFound {
-      throw Refusal(.notFound, "can't read the output of \(task.job)/\(task.name): \(error.message)")
+    } catch let error as RPCError where error.finalCode != nil {
+      throw Refusal(
+        error.finalCode ?? .notFound,
+        "can't read the output of \(task.job)/\(task.name): \(error.message)"
+      )
     } catch {
       throw Refusal(
         .unavailable,

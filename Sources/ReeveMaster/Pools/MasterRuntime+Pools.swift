@@ -94,10 +94,8 @@ extension MasterRuntime {
         : "Check that the machines can reach the master at \(address), and read the output of their user data."
       view.pools[i].sentence += (view.pools[i].sentence.isEmpty ? "" : " ") + advice
     }
-    if let problem = storage?.sentence {
-      for i in view.pools.indices {
-        view.pools[i].sentence += (view.pools[i].sentence.isEmpty ? "" : " ") + problem
-      }
+    if let problem = storage?.sentence, let i = view.pools.indices.first {
+      view.pools[i].sentence += (view.pools[i].sentence.isEmpty ? "" : " ") + problem
     }
     return view
   }

@@ -39,6 +39,7 @@ struct LogRelay: Sendable {
     var isWhole = false
     /// Why a file with output can't be read, although its node answers. Empty: it can.
     var problem = ""
+    var code = Refusal.Code.notFound
     var tries = 0
     /// The part of each stream to start with.
     var tail = LogTail()
@@ -46,7 +47,7 @@ struct LogRelay: Sendable {
     mutating func add(_ part: Part) {
       offsets[part.stream] = part.offset
       isWhole = isWhole && part.isWhole
-      if problem.isEmpty { problem = part.problem }
+      if problem.isEmpty { (problem, code) = (part.problem, part.code) }
     }
   }
 
@@ -57,6 +58,7 @@ struct LogRelay: Sendable {
     var offset: UInt64
     var isWhole: Bool
     var problem = ""
+    var code = Refusal.Code.notFound
   }
 
   /// An attempt whose output is read.
@@ -163,7 +165,7 @@ struct LogRelay: Sendable {
         hint: "run `reeve logs \(name)` when the node is back"
       )
     } else if !relayed.problem.isEmpty {
-      missing = Refusal(.notFound, "the output of \(name) is incomplete: \(relayed.problem)")
+      missing = Refusal(relayed.code, "the output of \(name) is incomplete: \(relayed.problem)")
     } else if source.task.state == .succeeded, source.attempt == .none {
       missing = Refusal(
         .unavailable,
@@ -232,8 +234,14 @@ struct LogRelay: Sendable {
         reached.value = chunk.offset + UInt64(chunk.data.count)
       }
       return Part(stream: stream, offset: reached.value ?? offset, isWhole: true)
-    } catch let error as RPCError where error.code == .notFound {
-      return Part(stream: stream, offset: reached.value ?? offset, isWhole: true, problem: error.message)
+    } catch let error as RPCError where error.finalCode != nil {
+      return Part(
+        stream: stream,
+        offset: reached.value ?? offset,
+        isWhole: true,
+        problem: error.message,
+        code: error.finalCode ?? .notFound
+      )
     } catch {
       return Part(stream: stream, offset: reached.value ?? offset, isWhole: false)
     }

@@ -12,16 +12,14 @@ final class NodeChannels: Sendable {
 
   init(_ certificate: ProcessCertificate) { credentials = Credentials(certificate) }
 
-  /// The maximum time for an agent to show that it is alive.
-  private static let answerTime = Duration.seconds(1)
-
   /// Calls the agent at an address.
   ///
-  /// If a call takes longer than a second, a second call checks that the agent is alive. Otherwise the
+  /// If a call takes longer than `answerTime`, a second call checks that the agent is alive. Otherwise the
   /// transport could wait forever while it connects (grpc-swift-nio-transport 2.9). After an error, the next
   /// call opens a new connection, because the old one may have been cut without notice.
   func call<R: Sendable>(
     _ address: String,
+    answerTime: Duration = .seconds(1),
     _ body:
       @escaping @concurrent @Sendable (Reeve_V1_NodeFiles.Client<HTTP2ClientTransport.Posix>)
       async throws -> R
@@ -33,9 +31,9 @@ final class NodeChannels: Sendable {
       return try await withThrowingTaskGroup(of: R?.self) { group in
         group.addTask { try await body(node) }
         group.addTask {
-          try await Task.sleep(for: Self.answerTime)
+          try await Task.sleep(for: answerTime)
           var options = callOptions
-          options.timeout = Self.answerTime
+          options.timeout = answerTime
           _ = try await node.readUse(Reeve_V1_ReadUseRequest(), options: options)
           return nil
         }

@@ -65,8 +65,8 @@ extension UserCall {
         try await response.write(reply)
         replies.value = true
       }
-    } catch let error as RPCError where error.code == .notFound {
-      throw Refusal(.notFound, "\(request.job)/\(request.task): \(error.message)")
+    } catch let error as RPCError where error.finalCode != nil {
+      throw Refusal(error.finalCode ?? .notFound, "\(request.job)/\(request.task): \(error.message)")
     } catch {
       if replies.value == nil, await runtime.isGone(node: node) {
         throw request.unreachable("is lost", hint: "start its agent, and try again")

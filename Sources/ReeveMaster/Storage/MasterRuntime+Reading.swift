@@ -15,7 +15,7 @@ extension MasterRuntime {
   ///   - node: The name of the node.
   ///   - address: The address of its agent. Empty: unknown.
   ///   - handle: Gets each chunk.
-  /// - Throws: `RPCError` with `notFound` if another try doesn't help.
+  /// - Throws: `RPCError` with a `finalCode` if another try doesn't help.
   @concurrent func readLog(
     _ request: Reeve_V1_ReadLogRequest,
     on node: String,
@@ -37,6 +37,7 @@ extension MasterRuntime {
       guard hasAnswered.value == nil else { throw error }
       if !isUp, await !isGone(node: node) { throw error }
     }
+    var code = RPCError.Code.notFound
     var reason = "the object storage has no copy. It was deleted, has expired, or was never made"
     do {
       let job = JobID(String(request.keptAs.prefix { $0 != "/" }))
@@ -47,10 +48,12 @@ extension MasterRuntime {
         }
         return try await reply.send()
       }
-    } catch let error as CloudError { reason = "the object storage can't be read: \(error)" }
+    } catch let error as CloudError {
+      (code, reason) = (.failedPrecondition, "the object storage can't be read: \(error)")
+    }
     // The agent knows best whether the attempt has left nothing, or why its files were removed.
     if isUp, hasAnswered.value == nil { return try await read(request, at: address, handle) }
-    throw RPCError(code: .notFound, message: "node \(node.quoted) is gone, and \(reason)")
+    throw RPCError(code: code, message: "node \(node.quoted) is gone, and \(reason)")
   }
 
   private func read(_ request: Reeve_V1_ReadLogRequest, at address: String, _ handle: @escaping ChunkHandler)
@@ -61,5 +64,12 @@ extension MasterRuntime {
         for try await chunk in answer.messages { try await handle(chunk) }
       }
     }
+  }
+}
+
+extension RPCError {
+  /// The code for users of an error of `readLog`. `nil`: another try may help.
+  var finalCode: Refusal.Code? {
+    code == .notFound ? .notFound : code == .failedPrecondition ? .unavailable : nil
   }
 }

@@ -1,3 +1,4 @@
+import Foundation
 import GRPCCore
 import Logging
 import ReeveCloud
@@ -27,7 +28,9 @@ extension MasterRuntime {
     Task.detached { [self, request, options] in
       var problem: String?
       do {
-        let reply = try await nodes.call(wanted.address) { try await $0.saveFiles(request, options: options) }
+        let reply = try await nodes.call(wanted.address, answerTime: Self.saveTimeout) {
+          try await $0.saveFiles(request, options: options)
+        }
         if !reply.problem.isEmpty { problem = reply.problem }
       } catch { problem = (error as? RPCError)?.message ?? "\(error)" }
       if let problem {
@@ -38,6 +41,20 @@ extension MasterRuntime {
       }
       post(.filesSaved(wanted, problem: problem))
     }
+  }
+
+  /// Warns if the last leader with this data directory had another storage, and notes the present one.
+  func compareStorage(in data: String) {
+    let (path, url) = ("\(data)/storage", storage?.location.description ?? "")
+    let last = (try? String(contentsOfFile: path, encoding: .utf8)) ?? ""
+    guard last != url else { return }
+    if !last.isEmpty {
+      log.warning(
+        "object storage changed, earlier files not readable",
+        metadata: ["earlier": "--storage \(last)"]
+      )
+    }
+    if !url.isEmpty { try? writeWhole(url, to: path) }
   }
 
   /// Checks the object storage and removes its expired files, until the process ends.
