@@ -44,10 +44,10 @@ extension MasterRuntime {
       )
     }
     guard let missing = jobs.first(where: { !found.contains($0) }) else { return }
+    let places = "on any node that is up\(storage == nil ? "" : " or in the object storage")"
     throw Refusal(
       .notFound,
-      field: "job",
-      "no files of job \"\(missing)\" found on any node that is up\(storage == nil ? "" : " or in the object storage")",
+      "no files of job \"\(missing)\" found \(places)",
       hint: "if `reeve nodes` shows a lost node, run the command again when it is back"
     )
   }

@@ -185,7 +185,9 @@ package struct InputStaging: Sendable {
       var message =
         fetch.failures > 0
         ? "The input \(name) couldn't be fetched. The last try was from \(fetch.problem)."
-        : name.isUpload ? Self.missingUpload : "The input \(name) isn't on any node that is up."
+        : name.isUpload
+          ? Self.missingUpload
+          : "The input \(name) isn't on any node that is up. It may have been deleted, or have expired."
       if name.isObject { message = "An input couldn't be fetched: \(fetch.problem)." }
       if !fetch.storageProblem.isEmpty {
         message += " The object storage couldn't be searched: \(fetch.storageProblem)."
