@@ -15,12 +15,14 @@ extension ScalerCore {
   ) {
     providers[pool]?.startingSince = nil
     providers[pool]?.watch(from: now)
-    guard var order = table.order(key), !order.isAccepted else { return }
-    switch result {
-    case .failure(let failure):
+    // The order may have been closed while the call hung. Users still need the reason.
+    if case .failure(let failure) = result, table.order(key)?.isAccepted != true {
       providers[pool]?.fail(failure, at: now)
       if failure.cause == .failed { providers[pool]?.expectLateMachines(from: now) }
-      order.expected = 0
+    }
+    guard var order = table.order(key), !order.isAccepted else { return }
+    switch result {
+    case .failure: order.expected = 0
     case .success(let count) where count < order.count:
       let message = "the provider started \(max(0, count)) of \(Self.words(machines: order.count))"
       providers[pool]?.fail(ProviderFailure(.capacity, message), at: now)
@@ -229,6 +231,11 @@ extension ScalerCore {
       update(order, into: &effects)
       for machine in starting where !delayed.contains(machine) { stop(machine, into: &effects) }
       guard !record.isRemoved else { continue }
+      guard order.isAccepted else {
+        let message = "it didn't answer an order within \(Quantity.text(pool.joinWithin))"
+        providers[pool.name]?.fail(ProviderFailure(.failed, message), at: now)
+        continue
+      }
       let message = "\(Self.words(machines: late)) didn't join within \(Quantity.text(pool.joinWithin))"
       giveUp(late, of: pool.name, message, at: now)
     }

@@ -16,6 +16,7 @@ extension ScalerCore {
       }
       if health.isSlow(at: now.boot) { return "The provider of pool \(name) hasn't answered yet." }
     }
+    if pool.machinesMax == 0 { return "Pool \(name) is paused, because its maximum is 0." }
     if table.countedSize(of: pool) >= pool.machinesMax {
       return "Pool \(name) has reached its maximum of \(Self.words(machines: pool.machinesMax))."
     }

@@ -115,7 +115,8 @@ import Testing
     master.offer(.cores(1))
     #expect(refusal(of: .of(1, id: "fits", cores: 4)) == nil)
     #expect(
-      refusal(of: .of(1, id: "large", cores: 5))?.message.hasSuffix("no pool has such machines") == true
+      refusal(of: .of(1, id: "large", cores: 5))?.message.contains("such machines (pool \"a\" has ")
+        == true
     )
   }
 

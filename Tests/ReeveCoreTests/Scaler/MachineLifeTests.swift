@@ -64,6 +64,15 @@ import Testing
     #expect(scaler.calls == ["a: start 1 as 1-2"])
   }
 
+  @Test mutating func `a start that hangs beyond joinWithin is reported as the provider's failure`() {
+    scaler.demand(1)
+    scaler.wait(600)
+    #expect(scaler.view?.failure?.cause == .failed && scaler.view?.neverJoined == 0)
+    let failure = ProviderFailure(.failed, "`start` was killed")
+    scaler.reply(.started(pool: "a", key: "1-1", .failure(failure)))
+    #expect(scaler.view?.failure == failure)
+  }
+
   @Test mutating func `of too many machines, those that join first stay`() {
     scaler.demand(1)
     scaler.reply(.started(pool: "a", key: "1-1", .success(2)))

@@ -23,6 +23,10 @@ extension MasterCore {
     } else {
       refusal = noPoolOffers(shape, field: field)
     }
+    let sizes = table.pools(thatCanRun: Shape(.zero, shape.constraints))
+    if let largest = sizes.max(by: { $0.resources.cpuMillis < $1.resources.cpuMillis }) {
+      refusal.message += " (pool \(largest.name.quoted) has \(largest.resources.words))"
+    }
     guard let needed = shape.constraints.first(where: \.isAboutTimeLeft)?.values.first else { return refusal }
     let timeless = shape.withoutTimeLeft
     if let other = neverFits(timeless, field: field, &nodes) { return other }
