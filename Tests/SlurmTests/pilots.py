@@ -103,6 +103,7 @@ def test_wrong_settings_are_reported(login):
         ([], {"partition": "staff"}, "not permitted"),
         ([], {"arguments": ["--nonsense"]}, "unrecognized option"),
         (["--memory=1TiB"], {}, "node configuration is not available"),
+        (["--agent-argument=--alow-root"], {}, "invalid agentArguments"),
         (["--time=3h"], {}, "time limit"),
     ]:
         ended = login.run(*login.pool_command(*words, **options))

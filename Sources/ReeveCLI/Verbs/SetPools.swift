@@ -50,8 +50,14 @@ struct SetPools: Verb {
   @concurrent func perform() async throws -> Int32 {
     let listed = try file.map(Self.read)
     return try await connection.with { client in
-      let known = try await client.pools().pools.map(\.pool)
+      let views = try await client.pools().pools
+      let known = views.map(\.pool)
       let pools = try listed ?? [settings.pool(named: pool ?? "", among: known)]
+      // Unchanged arguments pass, because the machines may run another version.
+      for pool in pools
+      where pool.agentArguments != known.first(where: { $0.name == pool.name })?.agentArguments {
+        try Self.checkAgentArguments(of: pool)
+      }
       _ = try await client.order(.pools(.set(pools)), [])
       let isNew = pools.map { pool in !known.contains { $0.name == pool.name } }
       output.report(
@@ -65,8 +71,41 @@ struct SetPools: Verb {
           hint: "run `reeve pools` after your first submission to see any errors"
         )
       }
+      if !output.json { for pool in pools { Self.noteOldMachines(of: pool, among: views) } }
       return ExitStatus.done
     }
+  }
+
+  /// Rejects arguments with which each agent would exit at once.
+  private static func checkAgentArguments(of pool: MachinePool) throws {
+    // The programs of drivers exist only on the machines.
+    let words = zip([""] + pool.agentArguments, pool.agentArguments).filter { before, word in
+      before != "--driver" && word != "--driver" && !word.hasPrefix("--driver=")
+    }.map(\.1)
+    guard !words.isEmpty else { return }
+    do { _ = try AgentRole.parse(words) } catch {
+      let problem = AgentRole.message(for: error).prefix { $0 != "\n" }
+      throw UsageError(
+        "invalid agentArguments of pool \(pool.name.quoted): \(problem)",
+        hint: "see `reeve help agent`"
+      )
+    }
+  }
+
+  /// Says if a change concerns only machines that start from now on.
+  private static func noteOldMachines(of pool: MachinePool, among views: [PoolView]) {
+    guard let old = views.first(where: { $0.pool.name == pool.name }) else { return }
+    var same = old.pool
+    (same.machinesMax, same.idle, same.hourlyPrice) = (pool.machinesMax, pool.idle, pool.hourlyPrice)
+    (same.finishWithin, same.joinWithin, same.keepOutputs) = (
+      pool.finishWithin, pool.joinWithin, pool.keepOutputs
+    )
+    let count = old.ordered + old.starting + old.running
+    guard same != pool, count > 0 else { return }
+    StandardError.notice(
+      "the old settings still apply to \(Amounts.count(count, "machine")) of pool \(pool.name.quoted)",
+      hint: "to replace them when they are idle, set --max 0, and raise it again later"
+    )
   }
 
   private static func read(_ file: String) throws -> [MachinePool] {

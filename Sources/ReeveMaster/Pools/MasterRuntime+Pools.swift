@@ -90,7 +90,8 @@ extension MasterRuntime {
       guard let address = entrance.value?.own.reachable else { break }
       let advice =
         address.isLoopback
-        ? "The master listens only on \(address), so no other machine can reach it. Restart it with --address."
+        ? "Read the output of their user data. The master listens only on \(address): if they run on other "
+          + "machines, restart it with --address."
         : "Check that the machines can reach the master at \(address), and read the output of their user data."
       view.pools[i].sentence += (view.pools[i].sentence.isEmpty ? "" : " ") + advice
     }

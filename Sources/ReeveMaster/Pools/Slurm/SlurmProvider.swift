@@ -83,10 +83,18 @@ package struct SlurmProvider: MachineProvider {
     }
     let arguments = pilot.arguments(jobName: namePrefix + "0") + ["--test-only"]
     do { _ = try await run("sbatch", arguments, input: "#!/bin/sh\n", within: Self.checkTimeout) } catch {
+      guard error != Self.missing("sbatch") else {
+        let hint = "start the cluster on a login node, after loading the module of Slurm"
+        throw Refusal(.invalid, field: path + "provider", error.message, hint: hint)
+      }
       guard error.cause == .invalid || error.cause == .denied else { return }
       let hint = #"compare the pool with the partitions that `sinfo -o "%P %c %m %G %l %t"` lists"#
       throw Refusal(.invalid, field: path + "options", error.message, hint: hint)
     }
+  }
+
+  private static func missing(_ command: String) -> ProviderFailure {
+    ProviderFailure(.invalid, "`\(command)` isn't in the PATH of the master")
   }
 
   /// - Returns: The problem. `nil`: the directory exists now.
@@ -137,7 +145,7 @@ package struct SlurmProvider: MachineProvider {
     ).result()
     switch result.ending {
     case .exited(0): return String(decoding: result.output, as: UTF8.self)
-    case .exited(127): throw ProviderFailure(.invalid, "`\(command)` isn't in the PATH of the master")
+    case .exited(127): throw Self.missing(command)
     case .exited:
       throw ProviderFailure(slurmCommand: command, errors: String(decoding: result.errors, as: UTF8.self))
     case .timedOut:
