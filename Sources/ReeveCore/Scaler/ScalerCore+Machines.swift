@@ -69,13 +69,15 @@ extension ScalerCore {
     providers[pool.name]?.listing = nil
     let listed = Dictionary(listing.map { ($0.id, $0) }) { first, _ in first }
     for machine in table.machines(of: pool.name) {
+      // Also if it is listed as stopping: a provider may keep a machine whose agent has exited.
+      if machine.phase == .stopping, health.mayRepeatStop(at: now.boot) {
+        providers[pool.name]?.unstopped.insert(machine.id)
+      }
       guard let entry = listed[machine.id], !entry.isStopping else {
         end(machine, listedAs: listed[machine.id], at: now, into: &effects)
         continue
       }
-      if machine.phase == .stopping, health.mayRepeatStop(at: now.boot) {
-        providers[pool.name]?.unstopped.insert(machine.id)
-      } else if machine.phase == .starting {
+      if machine.phase == .starting {
         // Some providers know the host name only after a while.
         var changed = machine
         changed.node = entry.node

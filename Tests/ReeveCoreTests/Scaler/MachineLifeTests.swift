@@ -91,8 +91,9 @@ import Testing
     #expect(scaler.calls == ["a: stop x"] && scaler.phases == [.stopping, .running])
   }
 
-  @Test mutating func `a stop is repeated until the machine is gone`() {
-    scaler.list("x", key: "unknown")
+  @Test(arguments: [false, true])
+  mutating func `a stop is repeated until the machine is gone`(isStopping: Bool) {
+    scaler.listings["a"] = .success([ListedMachine(id: "x", key: "other", node: "x", isStopping: isStopping)])
     scaler.wait(30)
     scaler.reply(.stopped(pool: "a", ProviderFailure(.busy, "too many requests")))
     #expect(scaler.view?.sentence == "Pool \"a\" can't stop its machines: too many requests.")

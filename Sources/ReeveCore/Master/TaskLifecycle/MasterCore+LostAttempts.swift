@@ -234,6 +234,8 @@ extension MasterCore {
 
   /// Takes a node out of the registry, and gives up the attempts that were awaited on it.
   mutating func unregister(_ node: NodeNumber, at now: Now, into effects: inout [MasterEffect]) {
+    // The pools know an interrupted node by its name, which the registry is about to forget.
+    if membership.interruptedNodes(in: cluster.state).contains(node) { membership.interrupted.insert(node) }
     commit(.nodeForgotten(node), into: &effects)
     cluster.racks[cluster.state.registry[node].rack].remove(node)
     // All racks are notified, because the agent may have tickets for its former racks.
