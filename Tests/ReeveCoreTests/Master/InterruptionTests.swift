@@ -46,6 +46,7 @@ import Testing
   ) {
     run(choice)
     say(.up, .draining)
+    master.offer(.zero)
     endAttempt()
     #expect(isRequeuedForFree && master.replayed == master.core.state)
     master.turn(.asked(master.request(), .explain(TaskSelector(job: "j", task: "t0"))))
