@@ -61,7 +61,7 @@ package struct PoolRow: Row {
   package static var wideColumns: [Table.Column] {
     [
       Table.Column("CPUS", isNumber: true), Table.Column("MEMORY", isNumber: true),
-      Table.Column("IDLE", isNumber: true), Table.Column("INTERRUPTIONS", isNumber: true),
+      Table.Column("IDLE", isNumber: true), Table.Column("INTERRUPTED", isNumber: true),
       Table.Column("PROVIDER"),
     ]
   }
