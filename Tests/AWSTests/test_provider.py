@@ -7,6 +7,7 @@ import signal
 import sys
 import time
 import traceback
+from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -106,7 +107,8 @@ def test_500_tasks_survive_two_interruptions(cloud, cluster):
     cluster.reeve("wait", "big")
 
     for name in ["begun", "ended"]:
-        equal(sorted(int(words[0]) for words in notes(name)), list(range(1, 501)))
+        counts = Counter(int(words[0]) for words in notes(name))
+        equal({f"{name} {index}": counts[index] for index in range(1, 501) if counts[index] != 1}, {})
     equal({int(index) for index, first, last in notes("ended") if first != last}, moved)
     equal(
         {task["index"]: task["attempts"] for task in cluster.json("ps", "big") if task["attempts"] != 1},
