@@ -89,17 +89,17 @@ def test_500_tasks_survive_two_interruptions(cloud, cluster):
         cluster.submit("big", "--array", "1-500", "--checkpoint", "state", "--retries", "0", script=script)
         wait_for("32 tasks in the middle", lambda: sum(int(index) > 250 for (index,) in notes("begun")) == 32)
         victims = {machine.id: machine for machine in cloud.living("spot")[:2]}
-        moved = {
-            task["index"] for task in cluster.json("ps", "big") if task["node"] in victims and task["state"] == "running"
-        }
-        equal(len(moved), 16)
+
+        def on_victims():
+            tasks = cluster.json("ps", "big")
+            return {task["index"] for task in tasks if task["node"] in victims and task["state"] == "running"}
+
+        # The master hears of a start a little later.
+        wait_for("16 tasks on the two machines", lambda: len(on_victims()) == 16)
+        moved = on_victims()
         for machine in victims.values():
             machine.announce_interruption()
-
-        def have_left():
-            return not any(task["node"] in victims and task["state"] == "running" for task in cluster.json("ps", "big"))
-
-        wait_for("the end of the interrupted attempts", have_left)
+        wait_for("the end of the interrupted attempts", lambda: not on_victims())
         for machine in victims.values():
             machine.shut_down()
             cloud.ec2.end(machine.id)
