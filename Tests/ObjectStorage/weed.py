@@ -151,6 +151,12 @@ class Weed:
 
     def bucket(self, name):
         self._checked("PUT", name)
+        # The first writes to a bucket can fail while the server creates its volumes.
+        deadline = time.monotonic() + 120
+        while self.request("PUT", f"{name}/first", bytes(1 << 16))[0] >= 500:
+            assert time.monotonic() < deadline, f"the bucket {name} takes no objects"
+            time.sleep(0.1)
+        self._checked("DELETE", f"{name}/first")
 
     def put(self, bucket, key, body):
         self._checked("PUT", f"{bucket}/{key}", body)

@@ -5,7 +5,7 @@ import ReeveModel
 /// Options for the settings of one pool.
 struct PoolOptions: ParsableArguments {
   @Option(
-    help: ArgumentHelp("aws, slurm, or a script on the master that starts machines", valueName: "provider"),
+    help: ArgumentHelp("Source of machines: aws, slurm, or a script on the master", valueName: "provider"),
     completion: .file()
   )
   var provider: String?
