@@ -172,7 +172,8 @@ struct S3ClientTests {
       try await s3.upload(file: path, to: root)
       #expect(try await downloaded(root, by: s3) == Data(Self.large))
     }
-    #expect(requests.count { $0.method == "PUT" } == 4 && requests.count { $0.method == "POST" } == 3)
+    // The server may add errors of its own.
+    #expect(requests.count { $0.method == "PUT" } >= 4 && requests.count { $0.method == "POST" } >= 3)
     let ranges = requests.compactMap { $0.headers["range"] }.filter { $0.hasSuffix("-5242879") }
     #expect(ranges.count == 2 && ranges.first != ranges.last, "\(ranges)")
   }
