@@ -1,6 +1,7 @@
 // Definitions that keep a program from needing a newer glibc than 2.34, if it is linked on a system with a newer one.
 #define _GNU_SOURCE
 #include <dlfcn.h>
+#include <errno.h>
 #include <link.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -27,11 +28,19 @@ __asm__(".symver first_hypotf, hypotf@" FIRST_VERSION);
 OWN double hypot(double x, double y) { return first_hypot(x, y); }
 OWN float hypotf(float x, float y) { return first_hypotf(x, y); }
 
+/// Expat calls this function of glibc 2.36 if it was built with that.
+OWN void arc4random_buf(void *buffer, size_t size) {
+  for (size_t filled = 0; filled < size;) {
+    ssize_t count = getrandom((char *)buffer + filled, size - filled, 0);
+    if (count < 0 && errno != EINTR) abort();
+    if (count > 0) filled += (size_t)count;
+  }
+}
+
 /// The C++ library calls this function of glibc 2.36 if it was built with that.
 OWN uint32_t arc4random(void) {
   uint32_t number;
-  // The kernel never interrupts a read of so few bytes.
-  if (getrandom(&number, sizeof number, 0) != sizeof number) abort();
+  arc4random_buf(&number, sizeof number);
   return number;
 }
 
