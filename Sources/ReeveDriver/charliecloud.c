@@ -125,7 +125,7 @@ static void reject_hidden_mounts(void) {
   struct task_mounts own = setting_own_mounts();
   for (const struct task_mount *mount = own.items; mount < own.items + own.count; mount++) {
     if (!is_within(mount->target, "/dev") && !is_within(mount->target, "/sys")) continue;
-    // That mount is the node's own directory, which ch-run shows anyway.
+    // The mount is the node's own directory, which ch-run shows anyway.
     if (strcmp(mount->source, mount->target) == 0) continue;
     fail_to_mount(mount, "Charliecloud always shows the node's /dev and /sys");
   }

@@ -24,8 +24,8 @@ package enum ScalerEffect: Equatable, Sendable {
 
 /// The part of the master's knowledge that the scaler decides by.
 package struct ScalerObservation: Sendable {
-  /// Tasks that wait at racks, and then ready tasks within the limit of their role, in queue order. Demands
-  /// of frameworks come last.
+  /// Tasks that wait at racks, and then ready tasks within the limit of their role, in queue order.
+  /// Demands of frameworks come last.
   package var demands: [MachineDemand] = []
   /// All nodes of the registry, by number.
   package var nodes: [ObservedNode] = []

@@ -1,6 +1,6 @@
 /// The rules for nodes that end at a known time, such as the pilot jobs of a batch system.
 ///
-/// Such a node reports the attribute `time-left`. The constraint `time-left=2h` is met by nodes with at least
+/// These nodes report the attribute `time-left`. The constraint `time-left=2h` is met by nodes with at least
 /// this time, and by nodes that never end.
 package enum NodeLifetime {
   /// The name of the attribute and of the constraint.

@@ -131,8 +131,8 @@ extension MasterCore {
 
   /// The nodes from which unfinished tasks may continue, each with the first job of these tasks.
   ///
-  /// A checkpoint is on the node that saved it. If that node isn't up or is interrupted, each possible holder
-  /// of a copy stays.
+  /// A checkpoint is on the node that saved it. If that node isn't up or is interrupted, each possible
+  /// holder of a copy stays.
   private func checkpointsOfWaitingTasks(at now: WallTime) -> [NodeNumber: JobNumber] {
     var found: [NodeNumber: JobNumber] = [:]
     for (task, retryState) in cluster.state.retryStates {

@@ -78,7 +78,7 @@ extension MasterCore {
 
   /// Whether the result of a container stands, although a cancel was journaled first.
   ///
-  /// That result waits for the driver's clean-up, which can take seconds. It stands if the command has ended
+  /// The result waits for the driver's clean-up, which can take seconds. It stands if the command has ended
   /// before the kill command reached it, and no retry would follow.
   func outranksCancel(_ end: TaskEnd, of known: ActiveTask) -> Bool {
     guard end.detail?.image != nil else { return false }
