@@ -71,8 +71,11 @@ def test_a_task_continues_after_the_end_of_its_allocation(login):
     login.reeve("wait", "a", "b")
     assert login.lines("restored") == ["saved"]
     assert first not in login.lines("long") + login.lines("starts")[1:]
-    assert first.removeprefix("p-") in login.pilots("COMPLETED")
-    assert not login.processes_of(first.removeprefix("p-"))
+    # The next pilot may finish both tasks while the first one is still handing over its files.
+    pilot = first.removeprefix("p-")
+    wait_for("the end of the first pilot", lambda: pilot not in login.pilots())
+    assert pilot in login.pilots("COMPLETED"), login.output("squeue", "-t", "all")
+    wait_for("the end of its processes", lambda: not login.processes_of(pilot))
 
     rejected = login.run(BASE / "bin/reeve", "submit", "--time=1m", "--", "true")
     assert "the task needs 1m" in rejected.stderr, rejected.stderr
