@@ -76,7 +76,7 @@ package struct BatchWriter: Sendable {
   }
 
   private mutating func storeParts() async throws {
-    _ = try await Array(zip(storedParts..., parts)).concurrentMap(atMost: Self.partsMax) {
+    try await Array(zip(storedParts..., parts)).concurrentMap(atMost: Self.partsMax) {
       [s3, directory, id] in
       try await s3.put($0.1, to: directory.appending("parts/\(id)/\($0.0)"))
     }

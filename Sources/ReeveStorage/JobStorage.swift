@@ -28,6 +28,9 @@ package struct JobStorage: Sendable {
   /// The place of a job's files. An upload's data set counts as a job.
   func directory(of job: JobID) -> S3Location { root.appending("jobs/\(job)") }
 
+  /// The place of the checkpoints of a job's tasks.
+  package func checkpoints(of job: JobID) -> S3Location { directory(of: job).appending("checkpoints") }
+
   /// Lists the objects below a location.
   func objects(under location: S3Location) async throws -> [S3Object] {
     var prefix = location
@@ -69,7 +72,7 @@ package struct JobStorage: Sendable {
   /// Deletes all files of a job.
   /// - Returns: whether there were any.
   @discardableResult package func delete(_ job: JobID) async throws -> Bool {
-    guard try await lastChange(of: job) != nil else { return false }
+    guard try await !s3.list(directory(of: job).appending(""), limit: 1).isEmpty else { return false }
     // Without the indexes, readers never see a part of a batch.
     try await s3.deleteAll(under: directory(of: job).appending("index"))
     try await s3.deleteAll(under: directory(of: job))

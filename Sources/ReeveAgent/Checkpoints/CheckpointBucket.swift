@@ -3,6 +3,7 @@ import Logging
 import ReeveCloud
 import ReeveModel
 import ReeveNode
+import ReeveStorage
 
 /// Stores checkpoints in S3 as `CLUSTER/jobs/JOB/checkpoints/TASK/ATTEMPT-SERIAL.tar.zst`.
 ///
@@ -67,7 +68,8 @@ struct CheckpointBucket: CheckpointStore {
     }
     let job = task.prefix { $0 != "/" }
     let name = Checkpoint.directoryName(of: String(task.dropFirst(job.count + 1)))
-    return root.appending("\(cluster)/jobs/\(job)/checkpoints/\(name)/")
+    let storage = JobStorage(root, of: "\(cluster)", with: s3)
+    return storage.checkpoints(of: JobID(String(job))).appending("\(name)/")
   }
 
   private func scratchFile() throws(DataError) -> String {

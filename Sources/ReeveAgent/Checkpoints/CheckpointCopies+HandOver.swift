@@ -1,4 +1,5 @@
 import GRPCCore
+import ReeveCloud
 import ReeveModel
 import ReeveNode
 import ReeveRuntime
@@ -17,14 +18,11 @@ extension CheckpointCopies {
     guard let ages = try? store.ages() else { return false }
     // The most recent ones come first, because their tasks are the most likely to continue.
     let tasks = ages.sorted { $0.1 < $1.1 }.compactMap { UInt64($0.0).map { TaskNumber($0) } }
-    return await withTaskGroup(of: Bool.self) { group in
-      var isDone = busy.isEmpty
-      for (i, task) in tasks.filter({ !busy.contains($0) }).enumerated() {
-        if i >= Self.handOversMax, await group.next() == false { isDone = false }
-        group.addTask(executorPreference: FileThreads.shared) { await self.handOver(task) }
-      }
-      return await group.reduce(isDone) { $0 && $1 }
+    let waiting = tasks.filter { !busy.contains($0) }
+    let results = try? await waiting.concurrentMap(atMost: Self.handOversMax) { task in
+      await withTaskExecutorPreference(FileThreads.shared) { await self.handOver(task) }
     }
+    return busy.isEmpty && results?.contains(false) == false
   }
 
   private func handOver(_ task: TaskNumber) async -> Bool {

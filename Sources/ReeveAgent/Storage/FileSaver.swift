@@ -163,7 +163,7 @@ final class FileSaver: Sendable {
     _ copier: FileCopier,
     _ saved: SavedSerials
   ) async throws {
-    _ = try await items.filter { $0.item.data != nil }.concurrentMap(atMost: Self.copiesMax) { entry in
+    try await items.filter { $0.item.data != nil }.concurrentMap(atMost: Self.copiesMax) { entry in
       if let name = entry.item.data { try await copier.save(name) }
       saved.all.withLock { _ = $0.insert(entry.serial) }
     }
@@ -175,7 +175,7 @@ final class FileSaver: Sendable {
     _ saved: SavedSerials
   ) async throws {
     let jobs = Dictionary(grouping: items.filter { $0.item.data == nil }, by: \.item.job)
-    _ = try await Array(jobs).concurrentMap(atMost: Self.copiesMax) { job in
+    try await Array(jobs).concurrentMap(atMost: Self.copiesMax) { job in
       var rest = job.value[...]
       while !rest.isEmpty {
         let count = try await copier.saveBatch(from: rest.lazy.map(\.item), of: job.key)

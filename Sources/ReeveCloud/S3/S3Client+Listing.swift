@@ -39,7 +39,7 @@ extension S3Client {
   /// Deletes all objects after `parent` and a slash. Each takes a request, because Google has no call for many.
   @concurrent package func deleteAll(under parent: S3Location) async throws {
     try await pages(of: parent.appending("")) { page in
-      try await inParallel(page.all("Contents").map(S3Object.init)) {
+      try await page.all("Contents").map(S3Object.init).concurrentMap(atMost: options.parallelParts) {
         try await self.delete(S3Location(bucket: parent.bucket, key: $0.key))
       }
       return true

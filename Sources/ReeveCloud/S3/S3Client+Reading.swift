@@ -60,7 +60,8 @@ extension S3Client {
       location,
       headers: object.etag.isEmpty ? [:] : ["if-match": "\"\(object.etag)\""]
     )
-    let digests = try await inParallel(PartChecksum.parts(of: object.size, partSize: partSize)) { range in
+    let ranges = PartChecksum.parts(of: object.size, partSize: partSize)
+    let digests = try await ranges.concurrentMap(atMost: options.parallelParts) { range in
       try await self.receive(IncomingPart(file: file, range: range, isHashed: stored != nil), by: call)
     }
     if let stored, stored != PartChecksum(partSize: partSize, digests: digests) {

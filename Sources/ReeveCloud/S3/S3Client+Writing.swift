@@ -32,7 +32,7 @@ extension S3Client {
     let size = try file.size()
     let partSize = PartChecksum.partSize(for: size, preferred: options.partSize)
     let ranges = PartChecksum.parts(of: size, partSize: partSize)
-    let digests = try await inParallel(ranges) { try file.digest(of: $0) }
+    let digests = try await ranges.concurrentMap(atMost: options.parallelParts) { try file.digest(of: $0) }
     let checksum = PartChecksum(partSize: partSize, digests: digests)
     var calls = zip(ranges, digests).map { range, digest in
       var call = S3Call("PUT", location, headers: ["x-amz-content-sha256": digest.hexadecimal])
@@ -58,7 +58,9 @@ extension S3Client {
     }
     let upload = ["uploadId": answer.text("UploadId") ?? ""]
     do {
-      let entries = try await inParallel(Array(zip(1..., parts))) { number, part in
+      let entries = try await Array(zip(1..., parts)).concurrentMap(atMost: options.parallelParts) {
+        number,
+        part in
         var call = part
         call.query = upload.merging(["partNumber": "\(number)"]) { $1 }
         let etag = try await self.perform(call).headers["etag"] ?? ""

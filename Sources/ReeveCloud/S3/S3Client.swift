@@ -86,20 +86,4 @@ package final class S3Client: Sendable {
       }
     }
   }
-
-  /// Runs `body` for each element, at most `parallelParts` at a time. The first error cancels the others.
-  @discardableResult func inParallel<Element: Sendable, Value: Sendable>(
-    _ elements: [Element],
-    _ body: @escaping @Sendable (Element) async throws -> Value
-  ) async throws -> [Value] {
-    try await withThrowingTaskGroup(of: (Int, Value).self) { group in
-      var results: [(Int, Value)] = []
-      for (index, element) in elements.enumerated() {
-        if index >= options.parallelParts, let done = try await group.next() { results.append(done) }
-        group.addTask { (index, try await body(element)) }
-      }
-      for try await done in group { results.append(done) }
-      return results.sorted { $0.0 < $1.0 }.map(\.1)
-    }
-  }
 }

@@ -1,7 +1,7 @@
 extension Array where Element: Sendable {
   /// Transforms up to `limit` elements at the same time. The first error cancels the others.
   /// - Returns: the results in the order of the elements.
-  package func concurrentMap<Value: Sendable>(
+  @discardableResult package func concurrentMap<Value: Sendable>(
     atMost limit: Int,
     _ transform: @escaping @concurrent @Sendable (Element) async throws -> Value
   ) async throws -> [Value] {
