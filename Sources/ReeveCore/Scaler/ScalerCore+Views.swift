@@ -140,7 +140,8 @@ extension ScalerCore {
     let which = kept.count == 1 ? "1 idle machine is" : "\(kept.count) idle machines are"
     return [
       "\(which) kept, because node \(first.node.quoted) \(first.keptBecause).",
-      "If you don't need these files, run `reeve delete JOB` or `reeve nodes remove NODE`.",
+      "A machine stops once its files are copied or no longer needed.",
+      "To discard them now, run `reeve delete JOB` or `reeve nodes remove NODE`.",
     ]
   }
 }
