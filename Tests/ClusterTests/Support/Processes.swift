@@ -24,8 +24,9 @@ enum Processes {
   /// Processes whose command line or environment contains `text`. The path of a temporary directory finds all
   /// processes that use it.
   static func mentioning(_ text: String) -> [pid_t] {
-    all.filter { pid in
-      pid != getpid() && ["cmdline", "environ"].contains { words(pid, $0).contains { $0.contains(text) } }
+    let bytes = Data(text.utf8)
+    return all.filter { pid in
+      pid != getpid() && ["cmdline", "environ"].contains { content(pid, $0).range(of: bytes) != nil }
     }
   }
 
@@ -39,10 +40,7 @@ enum Processes {
 
   /// Whether the process has a handler for a signal.
   static func handles(_ signal: Int32, _ pid: pid_t) -> Bool {
-    let status = String(
-      decoding: FileManager.default.contents(atPath: "/proc/\(pid)/status") ?? Data(),
-      as: UTF8.self
-    )
+    let status = String(decoding: content(pid, "status"), as: UTF8.self)
     guard let caught = status.firstMatch(of: /SigCgt:\s*([0-9a-f]+)/) else { return false }
     return (UInt64(caught.output.1, radix: 16) ?? 0) >> UInt64(signal - 1) & 1 == 1
   }
@@ -52,8 +50,23 @@ enum Processes {
   }
 
   private static func words(_ pid: pid_t, _ file: String) -> [String] {
-    guard let bytes = FileManager.default.contents(atPath: "/proc/\(pid)/\(file)") else { return [] }
-    return bytes.split(separator: 0).map { String(decoding: $0, as: UTF8.self) }
+    content(pid, file).split(separator: 0).map { String(decoding: $0, as: UTF8.self) }
+  }
+
+  /// The content of a file of a process. Empty: the process is gone, or belongs to the kernel.
+  ///
+  /// Foundation leaks 4 KiB each time it reads an empty file.
+  private static func content(_ pid: pid_t, _ file: String) -> Data {
+    let descriptor = open("/proc/\(pid)/\(file)", O_RDONLY | O_CLOEXEC)
+    guard descriptor >= 0 else { return Data() }
+    defer { close(descriptor) }
+    return withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 4_096) { buffer in
+      var bytes = Data()
+      while case let count = read(descriptor, buffer.baseAddress, buffer.count), count > 0 {
+        bytes.append(UnsafeBufferPointer(rebasing: buffer[..<count]))
+      }
+      return bytes
+    }
   }
 
   private static func parent(of pid: pid_t) -> pid_t? {
@@ -62,8 +75,7 @@ enum Processes {
 
   /// The fields after the name: state, parent and so on. The name itself can contain any character.
   private static func stat(_ pid: pid_t) -> [Substring]? {
-    guard let bytes = FileManager.default.contents(atPath: "/proc/\(pid)/stat") else { return nil }
-    let text = String(decoding: bytes, as: UTF8.self)
+    let text = String(decoding: content(pid, "stat"), as: UTF8.self)
     return text.lastIndex(of: ")").map { text[text.index(after: $0)...].split(separator: " ") }
   }
 }

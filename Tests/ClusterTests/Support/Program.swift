@@ -87,15 +87,15 @@ final class Program: Sendable {
 
   /// Waits for the end of the program. After `limit`, the program is killed and the test fails.
   func end(within limit: Duration = .seconds(60)) async throws -> Ended {
-    let deadline = ContinuousClock.now + limit
+    let start = ContinuousClock.now
     do {
       while !hasEnded {
-        guard ContinuousClock.now < deadline else {
+        guard .now - start < limit else {
           throw TestFailure(
             "\(name): not ended after \(limit); it said: \(stdout.suffix(500)) \(stderr.suffix(2_000))"
           )
         }
-        try await Task.sleep(for: .milliseconds(3))
+        try await Task.sleep(for: pause(after: .now - start))
       }
     } catch {
       endNow()
@@ -125,11 +125,14 @@ func waitUntil(
   within limit: Duration = .seconds(30),
   _ condition: () async throws -> Bool
 ) async throws {
-  let deadline = ContinuousClock.now + limit
+  let start = ContinuousClock.now
   while try await !condition() {
-    guard ContinuousClock.now < deadline else {
-      throw TestFailure("waited for \(limit) in vain until \(what)")
-    }
-    try await Task.sleep(for: .milliseconds(10))
+    guard .now - start < limit else { throw TestFailure("waited for \(limit) in vain until \(what)") }
+    try await Task.sleep(for: max(.milliseconds(10), pause(after: .now - start)))
   }
+}
+
+/// The time until the next check. It grows, because many checks start a program, which slows down other tests.
+private func pause(after waited: Duration) -> Duration {
+  min(max(.milliseconds(3), waited / 20), .milliseconds(200))
 }

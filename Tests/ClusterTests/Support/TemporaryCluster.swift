@@ -1,6 +1,7 @@
 import Dispatch
 import Foundation
 import Glibc
+import ReeveFaults
 import ReeveTestSupport
 import Synchronization
 import Testing
@@ -86,9 +87,12 @@ final class TemporaryCluster: Sendable {
   }
 
   func start(_ more: [String], environment: [String: String] = [:]) async throws {
+    // While a master restarts, the kernel could assign its port to another cluster. Later starts keep the port.
+    let isNew = !more.contains("--address") && !FileManager.default.fileExists(atPath: data)
+    let port = isNew ? ["--address", "127.0.0.1:\(Loopback.freePorts(1)[0])"] : []
     // The short timeout is for tests that lose nodes. Otherwise they would wait for half a minute.
     let up = try program(
-      ["up", "--data", data, "--node-timeout", "10s"] + options + more,
+      ["up", "--data", data, "--node-timeout", "10s"] + port + options + more,
       environment: environment
     )
     state.withLock { $0.up = up }
