@@ -1,6 +1,6 @@
 import Testing
 
-extension ClusterTests {
+extension ClusterTests.ParallelTests {
   @Suite("A node on which everything fails", .timeLimit(.minutes(3))) struct BlackHoleTests {
     /// All tasks on this node fail at once, because it lacks a file that other nodes have.
     @Test func `an array with retries completes, loses few attempts to the node, and shows their history`()

@@ -2,7 +2,7 @@ import Foundation
 import Glibc
 import Testing
 
-extension ClusterTests {
+extension ClusterTests.ParallelTests {
   @Suite("Checkpoints", .timeLimit(.minutes(5))) struct CheckpointTests {
     private let example = Example.root.appending(path: "Examples/checkpoints").path
 

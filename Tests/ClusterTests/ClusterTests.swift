@@ -5,8 +5,8 @@ import Testing
 @Suite("Cluster", parallelism) struct ClusterTests {
   /// Clusters that mostly wait. `Scripts/test` runs a few of these tests at the same time.
   ///
-  /// These tests must not measure time, keep all cores busy, or start a master repeatedly, because another
-  /// cluster may have taken its port.
+  /// The simulator and the chaos tests run beside them, so they must pass on a busy machine. Tests that
+  /// measure times or throughput belong directly to `ClusterTests`.
   @Suite("Parallel") struct ParallelTests {}
 }
 

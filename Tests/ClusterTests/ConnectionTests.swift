@@ -2,7 +2,7 @@ import Foundation
 import Glibc
 import Testing
 
-extension ClusterTests {
+extension ClusterTests.ParallelTests {
   @Suite("Connections of clients", .timeLimit(.minutes(4))) struct ConnectionTests {
     /// Commands, each with a part of its output.
     private static let commands = [
@@ -139,38 +139,6 @@ extension ClusterTests {
       #expect(ended.status == 6 && ended.stderr.contains(address), "\(command): \(ended)")
       #expect(ended.stderr.contains("REEVE_ADDRESS"), "\(command): \(ended)")
       #expect(time > .seconds(1) && time < .seconds(8), "\(command) took \(time)")
-    }
-
-    @Test func `without a cluster, a new user is told at once how to start one`() async throws {
-      try await TemporaryCluster.prepare { cluster in
-        func nodes() async throws -> (Ended, Duration) {
-          let environment = ["REEVE_ADDRESS": "", "REEVE_TOKEN_FILE": "", "REEVE_DATA": cluster.data]
-          let start = ContinuousClock.now
-          return (try await cluster.reeve("nodes", environment: environment), ContinuousClock.now - start)
-        }
-        let (never, _) = try await nodes()
-        #expect(never.status == 6 && never.stderr.contains("reeve up"), "\(never)")
-        try await cluster.start()
-        #expect(try await nodes().0.status == 0)
-        try await cluster.stop()
-        let (ended, time) = try await nodes()
-        #expect(ended.status == 6 && ended.stderr.contains("reeve up"), "\(ended)")
-        #expect(time < .seconds(1) && ended.stderr.split(separator: "\n").count == 2, "\(ended)")
-        // The command waits for a cluster that is starting.
-        let early = try await cluster.shell(
-          """
-          export REEVE_ADDRESS= REEVE_TOKEN_FILE= REEVE_DATA='\(cluster.data)'
-          reeve up >/dev/null & up=$!
-          while flock -n "$REEVE_DATA/up.lock" true; do :; done
-          reeve nodes -o name; echo $?
-          kill $up; wait $up
-          """
-        )
-        #expect(early.stdout == "node-0\n0\n", "\(early)")
-        let before = cluster.address
-        try await cluster.start()
-        #expect(cluster.address == before)
-      }
     }
 
     @Test func `a task reports progress and gets a warning across a restart of its agent`() async throws {

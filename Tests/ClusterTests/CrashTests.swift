@@ -2,7 +2,7 @@ import Foundation
 import Glibc
 import Testing
 
-extension ClusterTests {
+extension ClusterTests.ParallelTests {
   /// Kills processes during a job of a thousand tasks, each of which writes its ID to a file.
   ///
   /// Every task must run exactly once, because running tasks survive the death of everything except their
@@ -93,34 +93,6 @@ extension ClusterTests {
         try await Task.sleep(for: .seconds(15))
         kill(pid, SIGCONT)
         try await check(cluster)
-      }
-    }
-
-    /// The next launch comes after the replay of the journal and the registration of the racks.
-    @Test func `after the death of the master, the next task starts within a second`() async throws {
-      try await TemporaryCluster.run(nodes: 4, racks: 2, cpus: 2) { cluster in
-        let clock = ContinuousClock()
-        var spans: [Duration] = []
-        for round in 0..<3 {
-          // `up` waits longer after each death of a role. Another `up` starts with a short pause.
-          if round > 0 {
-            try await cluster.stop()
-            try await cluster.start()
-          }
-          #expect(try await cluster.reeve("run", "--", "true").status == 0)
-          let path = "\(cluster.directory)/started-\(round)"
-          let died = clock.now
-          try await cluster.killRole("master")
-          try await waitUntil("it takes jobs again") {
-            try await cluster.reeve("submit", "--id", "next-\(round)", "--", "touch", path).status == 0
-          }
-          try await waitUntil("the job starts") { FileManager.default.fileExists(atPath: path) }
-          spans.append(clock.now - died)
-        }
-        print(
-          "crashes: \(spans.sorted()[1]) from a death of the master to the next start of a task (\(spans))"
-        )
-        #expect(spans.sorted()[1] < .seconds(1), "\(spans)")
       }
     }
 

@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-extension ClusterTests {
+extension ClusterTests.ParallelTests {
   @Suite("Examples", .timeLimit(.minutes(3))) struct ExampleTests {
     @Test func `the mandelbrot example finds the expected number of points`() async throws {
       let examples = Example.root.appending(path: "Examples")

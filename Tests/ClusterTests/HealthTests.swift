@@ -2,7 +2,7 @@ import Foundation
 import Glibc
 import Testing
 
-extension ClusterTests {
+extension ClusterTests.ParallelTests {
   @Suite("Unhealthy nodes", .timeLimit(.minutes(3))) struct HealthTests {
     private struct Node: Decodable {
       var name: String

@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-extension ClusterTests {
+extension ClusterTests.ParallelTests {
   @Suite("Damaged journal", .timeLimit(.minutes(2))) struct JournalTests {
     /// Creates three completed jobs, and stops the cluster.
     private func prepare(_ cluster: TemporaryCluster) async throws {

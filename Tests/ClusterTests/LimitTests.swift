@@ -1,7 +1,7 @@
 import Glibc
 import Testing
 
-extension ClusterTests {
+extension ClusterTests.ParallelTests {
   @Suite("Limits of tasks", .timeLimit(.minutes(2))) struct LimitTests {
     /// A numeric field of JSON output.
     private func number(_ name: String, in shown: String) throws -> Double {

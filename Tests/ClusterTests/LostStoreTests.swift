@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-extension ClusterTests {
+extension ClusterTests.ParallelTests {
   @Suite("Lost data of a master", .timeLimit(.minutes(3))) struct LostStoreTests {
     private func remove(_ name: String, of cluster: TemporaryCluster) throws {
       for file in try FileManager.default.contentsOfDirectory(atPath: "\(cluster.data)/master/\(name)") {

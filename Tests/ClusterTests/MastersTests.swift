@@ -2,7 +2,7 @@ import Foundation
 import Glibc
 import Testing
 
-extension ClusterTests {
+extension ClusterTests.ParallelTests {
   @Suite("Several masters", .timeLimit(.minutes(5))) struct MastersTests {
     /// The store that the masters share.
     enum Store: String, CaseIterable, CustomTestStringConvertible {

@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-extension ClusterTests {
+extension ClusterTests.ParallelTests {
   /// Disconnects pairs of roles for a while, one after the other, while tasks run.
   @Suite(
     "Partitions",

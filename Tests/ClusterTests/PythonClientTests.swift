@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-extension ClusterTests {
+extension ClusterTests.ParallelTests {
   /// Not in the parallel suite, because a master restarts.
   @Suite("Python client", .timeLimit(.minutes(10))) struct PythonClientTests {
     /// The tests are in `Sources/reeve-python/tests/cluster`. The last one kills the leader.

@@ -2,7 +2,7 @@ import Foundation
 import Glibc
 import Testing
 
-extension ClusterTests {
+extension ClusterTests.ParallelTests {
   // These tests use the same ports.
   @Suite("Servers", .serialized, .timeLimit(.minutes(2))) struct ServerTests {
     /// No other test listens on this address, so that the ports are free.

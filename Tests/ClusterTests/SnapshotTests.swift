@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-extension ClusterTests {
+extension ClusterTests.ParallelTests {
   @Suite("Snapshots", .timeLimit(.minutes(2))) struct SnapshotTests {
     private static let count = 400
 

@@ -2,7 +2,7 @@ import Foundation
 import Glibc
 import Testing
 
-extension ClusterTests {
+extension ClusterTests.ParallelTests {
   @Suite("Start and end of reeve up", .timeLimit(.minutes(2))) struct UpTests {
     private func start(_ cluster: TemporaryCluster, _ more: String...) async throws -> Program {
       let up = try cluster.begin(["up", "--data", cluster.data] + more)

@@ -1,7 +1,7 @@
 import Glibc
 import Testing
 
-extension ClusterTests {
+extension ClusterTests.ParallelTests {
   @Suite("Virtual nodes", .timeLimit(.minutes(2))) struct VirtualNodesTests {
     private static let tasks = 6_000
 

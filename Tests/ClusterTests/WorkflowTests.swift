@@ -11,7 +11,7 @@ let recordedWorkflows: URL? = {
   return FileManager.default.fileExists(atPath: workflows.path) ? workflows : nil
 }()
 
-extension ClusterTests {
+extension ClusterTests.ParallelTests {
   @Suite(
     "Recorded workflows run again",
     .timeLimit(.minutes(10)),

@@ -25,11 +25,7 @@ extension ClusterTests.ParallelTests {
         }
       }
     }
-  }
-}
 
-extension ClusterTests {
-  @Suite("Public services of a standby", .timeLimit(.minutes(10))) struct PublicStandbyTests {
     @Test func `health checks and frameworks follow a change of the leader`() async throws {
       try await TemporaryCluster.prepare { cluster in
         try await cluster.start("--masters", "2")

@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-extension ClusterTests {
+extension ClusterTests.ParallelTests {
   @Suite("Hostile HTTP connections", .timeLimit(.minutes(3))) struct HTTPStrangersTests {
     @Test func `slow, silent, half-closed and garbled connections don't affect others`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
