@@ -68,7 +68,7 @@ extension ClusterTests.ParallelTests {
       try FileManager.default.createDirectory(atPath: pictures, withIntermediateDirectories: true)
       let used = try await cluster.program(
         "/usr/bin/python3",
-        [path, link, pictures] + more,
+        ["-B", path, link, pictures] + more,
         environment: [:]
       )
       .end(within: .seconds(120))
