@@ -211,7 +211,9 @@ import Testing
   private func incompressibleJob(_ number: Int) -> JobSpec {
     var dice = SeededRandom(UInt64(number))
     var spec = JobSpec.of(1, id: "large-\(number)")
-    let letters = (0..<3_000_000).map { _ in UInt8.random(in: 33...126, using: &dice) }
+    // Generic code is slow without optimization.
+    var letters: [UInt8] = []
+    while letters.count < 3_000_000 { letters.append(33 + UInt8(dice.next() % 94)) }
     spec.templates[0].command.append(String(decoding: letters, as: UTF8.self))
     return spec
   }

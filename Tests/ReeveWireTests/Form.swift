@@ -8,7 +8,8 @@ struct Form: Sendable, CustomTestStringConvertible {
   let name: String
   /// Encodes a random value.
   let bytes: @Sendable (inout RandomValues) throws -> [UInt8]
-  /// Encodes and decodes a random value, and expects no change. Returns the fields that have default values.
+  /// Encodes and decodes a random value, and expects no change.
+  /// Returns the fields of a full value that have default values.
   let roundTrip: @Sendable (inout RandomValues) throws -> [String]
   /// Decodes arbitrary bytes. A decoded value must survive a second round trip.
   let read: @Sendable ([UInt8]) throws -> Void
@@ -31,7 +32,7 @@ struct Form: Sendable, CustomTestStringConvertible {
       let model = make(&random)
       let back = try trip(model)
       #expect(back == model)
-      return unsetFields(of: model).filter { !$0.hasSuffix(Self.untold) }
+      return random.isFull ? unsetFields(of: model).filter { !$0.hasSuffix(Self.untold) } : []
     }
     read = { bytes in
       let model = try decode(Wire(serializedBytes: bytes))

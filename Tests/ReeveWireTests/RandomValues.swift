@@ -17,24 +17,34 @@ struct RandomValues: RandomNumberGenerator {
   /// A number with up to `count` bits. Zero and the maximum are frequent.
   mutating func bits(_ count: Int) -> UInt64 {
     let top = UInt64.max >> (64 - count)
-    switch isFull ? 9 : Int.random(in: 0..<10, using: &self) {
+    switch isFull ? 9 : next() % 10 {
     case 0: return 0
     case 1: return top
-    default: return max(1, next() & top >> UInt64.random(in: 0..<UInt64(count), using: &self))
+    default: return max(1, next() & top >> (next() % UInt64(count)))
     }
+  }
+
+  /// Tests aren't optimized, so `Int.random` and `map` would take most of their time.
+  mutating func count(_ range: ClosedRange<Int>) -> Int {
+    range.lowerBound + Int(next() >> 1) % (range.upperBound - range.lowerBound + 1)
   }
 
   mutating func u32() -> UInt32 { UInt32(bits(32)) }
   mutating func i32() -> Int32 { Int32(truncatingIfNeeded: bits(32)) | (isFull ? 1 : 0) }
   mutating func amount() -> Int64 { Int64(bits(58)) }
-  mutating func bool() -> Bool { isFull || Bool.random(using: &self) }
-  mutating func count(_ range: ClosedRange<Int>) -> Int { Int.random(in: range, using: &self) }
+  mutating func bool() -> Bool { isFull || next() & 1 == 1 }
   mutating func wall() -> WallTime { WallTime(microseconds: amount()) }
   mutating func span() -> TimeSpan { TimeSpan(microseconds: amount()) }
 
+  private static let letters = Array("abcdefghijklmnopqrstuvwxyz0123456789-_.äß→𝄞")
+
   mutating func name() -> String {
-    let letters = Array("abcdefghijklmnopqrstuvwxyz0123456789-_.äß→𝄞")
-    return String((0..<count(1...12)).map { _ in letters[count(0...letters.count - 1)] })
+    var (name, left) = ("", count(1...12))
+    while left > 0 {
+      name.append(one(of: Self.letters))
+      left -= 1
+    }
+    return name
   }
 
   mutating func word() -> String { isFull || bool() ? name() : "" }
