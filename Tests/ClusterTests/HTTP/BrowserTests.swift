@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-extension ClusterTests.ParallelTests {
+extension ClusterTests {
   @Suite("Web page", .timeLimit(.minutes(3))) struct BrowserTests {
     @Test func `a user can log in, submit, watch, read and cancel in a real browser`() async throws {
       try await TemporaryCluster.run { cluster in
