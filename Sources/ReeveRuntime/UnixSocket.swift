@@ -18,12 +18,16 @@ package enum UnixSocket {
     try open(path) { Glibc.connect($0, $1, $2) == 0 }
   }
 
-  /// Replaces any socket at the path.
+  /// Replaces any socket at the path in one step. Clients never find it missing or with another mode.
+  ///
+  /// Only one process at a time may call this for a path.
   /// - Returns: A descriptor that the caller must close.
-  static func listen(at path: String, mode: mode_t) throws(Failure) -> Int32 {
-    unlink(path)
-    return try open(path) {
-      bind($0, $1, $2) == 0 && chmod(path, mode) == 0 && Glibc.listen($0, SOMAXCONN) == 0
+  package static func listen(at path: String, mode: UInt32) throws(Failure) -> Int32 {
+    let next = path + ".new"
+    unlink(next)
+    return try open(next) {
+      bind($0, $1, $2) == 0 && chmod(next, mode) == 0 && Glibc.listen($0, SOMAXCONN) == 0
+        && rename(next, path) == 0
     }
   }
 

@@ -3,6 +3,7 @@ import Logging
 import NIOCore
 import NIOPosix
 import ReeveModel
+import ReeveRuntime
 import ReeveWire
 
 /// The socket for requests of running tasks. Its path is in `REEVE_SOCKET`.
@@ -20,21 +21,16 @@ struct TaskSocket: Sendable {
 
   /// Serves requests until cancelled.
   @concurrent func serve() async {
-    let path = Self.path(in: directory)
-    // The path goes through an open descriptor, because it may be too long for a socket address.
-    let parent = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-    defer { if parent >= 0 { close(parent) } }
     do {
-      let server = try await ServerBootstrap(group: .singletonMultiThreadedEventLoopGroup)
-        .bind(unixDomainSocketPath: "/proc/self/fd/\(parent)/task.sock", cleanupExistingSocketFile: true) {
-          channel in
-          channel.eventLoop.makeCompletedFuture {
-            try channel.pipeline.syncOperations.addHandler(ByteToMessageHandler(TaskFrames.Reader()))
-            return try Connection(wrappingChannelSynchronously: channel)
-          }
-        }
       // An agent of root runs the tasks of all users.
-      if geteuid() == 0 { chmod(path, 0o666) }
+      let listener = try UnixSocket.listen(at: Self.path(in: directory), mode: geteuid() == 0 ? 0o666 : 0o600)
+      let server = try await ServerBootstrap(group: .singletonMultiThreadedEventLoopGroup).bind(listener) {
+        channel in
+        channel.eventLoop.makeCompletedFuture {
+          try channel.pipeline.syncOperations.addHandler(ByteToMessageHandler(TaskFrames.Reader()))
+          return try Connection(wrappingChannelSynchronously: channel)
+        }
+      }
       try await server.executeThenClose { connections in
         await withDiscardingTaskGroup { group in
           do {
