@@ -88,12 +88,14 @@ import Testing
         try await wait("nodes are up") { await client.nodesUp() == Layout.nodes }
         let cuts: [Fault] = [.cut(.nodeToRack(0), .swallow, 0), .cut(.rackToMaster(1), .swallow, 0)]
         for cut in cuts { cluster.begin(cut) }
-        // The roles notice the silence and open new connections, which are silent, too.
-        try await Task.sleep(for: .seconds(8))
+        // On a busy machine, the roles tolerate a longer silence.
+        try await wait("both roles notice the silence") {
+          [Role.node(0), .rack(1)].allSatisfy { cluster.log(of: $0).contains("silent for") }
+        }
+        // They open new connections, which are silent, too.
+        try await Task.sleep(for: .seconds(3))
         for cut in cuts { cluster.heal(cut) }
         try await wait("nodes are up again") { await client.nodesUp() == Layout.nodes }
-        let opened = [Role.node(0), .rack(1)].map { cluster.log(of: $0) }
-        #expect(opened.allSatisfy { $0.contains("silent for") }, "they noticed nothing: \(opened)")
         cluster.end()
         try await group.waitForAll()
       }
