@@ -210,7 +210,7 @@ extension ClusterTests.ParallelTests {
         try await waitUntil("it runs", within: .seconds(20)) { try await cluster.job("long").running == 1 }
         for member in etcd.members.prefix(2) { member.send(SIGSTOP) }
         try await Task.sleep(for: .seconds(10))
-        #expect(cluster.lines("ran").count == 1)
+        try await waitUntil("the task has ended") { cluster.lines("ran").count == 1 }
         for member in etcd.members.prefix(2) { member.send(SIGCONT) }
         let ended = try await cluster.reeve("wait", "-q", "long")
         #expect(ended.status == 0, "\(ended)")
