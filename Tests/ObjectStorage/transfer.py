@@ -4,6 +4,7 @@
 Use a release build and an idle machine with 10 GiB of free disk space. It measures the `reeve` of your PATH, or else
 that of the build. curl sends one request and computes no checksum.
 """
+import argparse
 import json
 import os
 import statistics
@@ -71,6 +72,7 @@ def main():
 
 
 if __name__ == "__main__":
+    argparse.ArgumentParser(description=__doc__).parse_args()
     if not PROGRAM:
         print("SeaweedFS isn't installed: run Scripts/test once", file=sys.stderr)
         sys.exit(NOT_RUN)
