@@ -2,7 +2,6 @@ import Foundation
 import Testing
 
 extension ClusterTests.ParallelTests {
-  /// Not in the parallel suite, because a master restarts.
   @Suite("Python client", .timeLimit(.minutes(10))) struct PythonClientTests {
     /// The tests are in `Sources/reeve-python/tests/cluster`. The last one kills the leader.
     @Test func `the Python client passes its tests on a cluster with two masters`() async throws {
