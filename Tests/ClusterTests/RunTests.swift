@@ -1,3 +1,4 @@
+import ReeveTestSupport
 import Glibc
 import Testing
 

@@ -1,3 +1,4 @@
+import ReeveTestSupport
 import Foundation
 import GRPCCore
 import Glibc

@@ -325,28 +325,3 @@ final class Shared<Value: Sendable>: Sendable {
     try value.withLock { value in try body(&value) }
   }
 }
-
-/// Processes as `/proc` shows them.
-enum Processes {
-  /// Processes whose command line or environment contains `text`.
-  static func mentioning(_ text: String) -> [pid_t] {
-    let all = (try? FileManager.default.contentsOfDirectory(atPath: "/proc")) ?? []
-    return all.compactMap { pid_t($0) }.filter { pid in
-      pid != getpid() && ["cmdline", "environ"].contains { words(pid, $0).contains { $0.contains(text) } }
-    }
-  }
-
-  /// Sorts processes by their start. Their IDs don't tell the order, because they wrap around in a long run.
-  static func oldestFirst(_ pids: [pid_t]) -> [pid_t] {
-    func startTick(_ pid: pid_t) -> Int {
-      let fields = words(pid, "stat").first?.split(separator: ")").last?.split(separator: " ") ?? []
-      return fields.dropFirst(19).first.flatMap { Int($0) } ?? .max
-    }
-    return pids.map { (startTick($0), $0) }.sorted(by: <).map(\.1)
-  }
-
-  static func words(_ pid: pid_t, _ file: String) -> [String] {
-    guard let bytes = FileManager.default.contents(atPath: "/proc/\(pid)/\(file)") else { return [] }
-    return bytes.split(separator: 0).map { String(decoding: $0, as: UTF8.self) }
-  }
-}

@@ -1,18 +1,18 @@
 import Foundation
-import Glibc
+package import Glibc
 
 /// Processes listed in `/proc`.
-enum Processes {
-  struct Role {
-    var pid: pid_t
+package enum Processes {
+  package struct Role {
+    package var pid: pid_t
     /// `master`, `rack` or `agent`.
-    var verb: String
+    package var verb: String
     /// The value of `--name`. `nil`: the role is a master.
-    var name: String?
+    package var name: String?
   }
 
   /// Returns the roles that a process has started.
-  static func roles(of parent: pid_t) -> [Role] {
+  package static func roles(of parent: pid_t) -> [Role] {
     all.filter { self.parent(of: $0) == parent }.compactMap { pid in
       let words = words(pid, "cmdline")
       guard words.count > 1 else { return nil }
@@ -23,23 +23,31 @@ enum Processes {
 
   /// Processes whose command line or environment contains `text`. The path of a temporary directory finds all
   /// processes that use it.
-  static func mentioning(_ text: String) -> [pid_t] {
+  package static func mentioning(_ text: String) -> [pid_t] {
     let bytes = Data(text.utf8)
     return all.filter { pid in
       pid != getpid() && ["cmdline", "environ"].contains { content(pid, $0).range(of: bytes) != nil }
     }
   }
 
-  static func describe(_ pid: pid_t) -> String { "\(pid) (\(words(pid, "cmdline").joined(separator: " ")))" }
+  /// Sorts processes by their start. Their IDs don't tell the order, because they wrap around in a long run.
+  package static func oldestFirst(_ pids: [pid_t]) -> [pid_t] {
+    func startTick(_ pid: pid_t) -> Int { stat(pid)?.dropFirst(19).first.flatMap { Int($0) } ?? .max }
+    return pids.map { (startTick($0), $0) }.sorted(by: <).map(\.1)
+  }
+
+  package static func describe(_ pid: pid_t) -> String {
+    "\(pid) (\(words(pid, "cmdline").joined(separator: " ")))"
+  }
 
   /// Whether the process exists and isn't a zombie.
-  static func isAlive(_ pid: pid_t) -> Bool {
+  package static func isAlive(_ pid: pid_t) -> Bool {
     guard let stat = stat(pid) else { return false }
     return stat.first != "Z" && stat.first != "X"
   }
 
   /// Whether the process has a handler for a signal.
-  static func handles(_ signal: Int32, _ pid: pid_t) -> Bool {
+  package static func handles(_ signal: Int32, _ pid: pid_t) -> Bool {
     let status = String(decoding: content(pid, "status"), as: UTF8.self)
     guard let caught = status.firstMatch(of: /SigCgt:\s*([0-9a-f]+)/) else { return false }
     return (UInt64(caught.output.1, radix: 16) ?? 0) >> UInt64(signal - 1) & 1 == 1
@@ -49,7 +57,8 @@ enum Processes {
     ((try? FileManager.default.contentsOfDirectory(atPath: "/proc")) ?? []).compactMap { pid_t($0) }
   }
 
-  private static func words(_ pid: pid_t, _ file: String) -> [String] {
+  /// The parts of a file such as `cmdline`, which NUL separates.
+  package static func words(_ pid: pid_t, _ file: String) -> [String] {
     content(pid, file).split(separator: 0).map { String(decoding: $0, as: UTF8.self) }
   }
 
