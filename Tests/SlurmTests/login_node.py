@@ -190,6 +190,9 @@ class LoginNode:
                 continue
         return found
 
+    def agent_of(self, pilot):
+        return next(pid for pid, line in self.processes_of(pilot).items() if line.startswith("reeve agent"))
+
     def logs(self):
         files = [self.slurm / "up.log", *self.home.glob(".local/state/reeve-pilots/*"), *self.home.glob("*/*/*/log/master*")]
         state = [self.run(BASE / "bin/reeve", word).stdout for word in ["pools", "nodes", "ps"]]

@@ -71,14 +71,40 @@ def test_a_task_continues_after_the_end_of_its_allocation(login):
     login.reeve("wait", "a", "b")
     assert login.lines("restored") == ["saved"]
     assert first not in login.lines("long") + login.lines("starts")[1:]
-    # The next pilot may finish both tasks while the first one is still handing over its files.
+    # The first pilot ends by itself, unless the master cancels it first because its node is empty.
     pilot = first.removeprefix("p-")
     wait_for("the end of the first pilot", lambda: pilot not in login.pilots())
-    assert pilot in login.pilots("COMPLETED"), login.output("squeue", "-t", "all")
+    assert pilot in login.pilots("COMPLETED,CANCELLED"), login.output("squeue", "-t", "all")
     wait_for("the end of its processes", lambda: not login.processes_of(pilot))
 
     rejected = login.run(BASE / "bin/reeve", "submit", "--time=1m", "--", "true")
     assert "the task needs 1m" in rejected.stderr, rejected.stderr
+
+
+def test_a_pilot_ends_by_itself_without_its_master(login):
+    login.set_pool("--time=40s", "--max=1")
+    submit(login, "a", WAITS)
+    pilot = wait_for("the start", lambda: login.lines("starts"))[0].removeprefix("p-")
+    login.stop_reeve()
+    wait_for("the end of the pilot", lambda: not login.pilots())
+    assert pilot in login.pilots("COMPLETED"), login.output("squeue", "-t", "all")
+    wait_for("the end of its processes", lambda: not login.processes_of(pilot))
+    assert list(login.home.glob("scratch/*")) == []
+
+
+def test_a_pilot_that_is_cancelled_during_its_clean_up_removes_its_directory(login):
+    # This `rm` is a program that takes until the test has cancelled the pilot.
+    slow = """rm() { sh -c 'touch ~/removing; until [ -e ~/cancelled ]; do sleep 0.2; done; sleep 2; rm "$@"' rm "$@"; }"""
+    login.set_pool("--max=1", setup=slow)
+    submit(login, "a", WAITS)
+    pilot = wait_for("the start", lambda: login.lines("starts"))[0].removeprefix("p-")
+    login.stop_reeve()
+    os.kill(login.agent_of(pilot), signal.SIGKILL)
+    wait_for("the clean-up", (login.home / "removing").exists)
+    login.output("scancel", pilot)
+    (login.home / "cancelled").touch()
+    wait_for("the end of the pilot", lambda: not login.pilots())
+    assert list(login.home.glob("scratch/*")) == []
 
 
 def test_tasks_end_with_a_cancelled_or_killed_pilot(login):
@@ -93,9 +119,9 @@ def test_tasks_end_with_a_cancelled_or_killed_pilot(login):
     wait_for("the third start", lambda: len(login.lines("starts")) == 3)
 
     pilot = login.lines("starts")[-1].removeprefix("p-")
-    agents = [pid for pid, line in login.processes_of(pilot).items() if line.startswith("reeve agent")]
+    agent = login.agent_of(pilot)
     login.reeve("pools", "set", "p", "--max=0")
-    os.kill(agents[0], signal.SIGKILL)
+    os.kill(agent, signal.SIGKILL)
     wait_until_empty(login)
     assert "REEVE_JOIN" not in (login.home / f".local/state/reeve-pilots/p-{pilot}.log").read_text()
 

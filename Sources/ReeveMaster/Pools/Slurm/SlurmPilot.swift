@@ -151,6 +151,8 @@ package struct SlurmPilot: Sendable {
       trap : TERM INT
       sh -s -- --interruptions none\(noGPUs) <<<"$user_data"
       status=$?
+      # The master may cancel a pilot that is already ending. The commands below must survive that signal.
+      trap '' TERM INT
       # The supervisor holds this lock until it exits.
       flock -w 20 "$REEVE_DATA/agent/$REEVE_NODE_NAME/spawn.pid" true 2>/dev/null
       chmod -R u+rwX "$REEVE_DATA"
