@@ -10,7 +10,11 @@ final class UsageSampler: Sendable {
   private let history = Mutex(UsageHistory())
   private let meter: Mutex<MachineMeter>
   private let post: @Sendable (AgentEvent) -> Void
+  /// The requests that the supervisor hasn't answered yet, oldest first. `nil`: a sample for the history.
+  private let unanswered = Mutex<[Promise<[ProcessUse]?>?]>([])
 
+  /// How long `measureNow` waits for the supervisor.
+  private static let patience = Duration.seconds(10)
   /// The number of measurements of tasks per measurement of the machine.
   private static let looksToOne = 5
 
@@ -24,17 +28,38 @@ final class UsageSampler: Sendable {
   @concurrent func keep(whether runs: @escaping @Sendable () -> Bool) async {
     for look in 0... {
       if look % Self.looksToOne == 0 { lookAtMachine() }
-      if runs() { supervisor.measure() }
+      if runs() { request(nil) }
       do { try await Task.sleep(for: .microseconds(UsageHistory.interval.microseconds)) } catch { return }
     }
+  }
+
+  /// Measures all running attempts, outside the history. The supervisor handles all earlier requests first.
+  /// - Returns: `nil` if the supervisor doesn't answer in time.
+  @discardableResult func measureNow() async -> [ProcessUse]? {
+    let answer = Promise<[ProcessUse]?>()
+    request(answer)
+    return await withTaskGroup(of: Void.self) { group in
+      group.addTask {
+        try? await Task.sleep(for: Self.patience)
+        answer.give(nil)
+      }
+      defer { group.cancelAll() }
+      return await answer.value
+    }
+  }
+
+  private func request(_ answer: Promise<[ProcessUse]?>?) {
+    unanswered.withLock { $0.append(answer) }
+    supervisor.measure()
   }
 
   private func lookAtMachine() {
     if let use = meter.withLock({ $0.read(at: BootClock.boot()) }) { post(.used(use)) }
   }
 
-  /// Stores the measurements of the supervisor.
+  /// Handles the supervisor's answer to the oldest request.
   func note(_ uses: [ProcessUse]) {
+    if let answer = unanswered.withLock({ $0.isEmpty ? nil : $0.removeFirst() }) { return answer.give(uses) }
     let looks = uses.map { use in
       UsageHistory.Look(
         attempt: AttemptID(use.attempt),

@@ -40,5 +40,40 @@ extension ClusterTests.ParallelTests {
         #expect(try await cluster.reeve("cancel", "grow").status == 0)
       }
     }
+
+    /// The agent samples the memory of tasks every two seconds. The task changes its use faster than that.
+    @Test func `a task can return memory that it has just freed, but none that it has just taken`()
+      async throws
+    {
+      try await TemporaryCluster.run(nodes: 1) { cluster in
+        let script = """
+          import subprocess, time
+          def shrink(): print(subprocess.run("reeve task resize --memory 64MiB", shell=True, stdout=2).returncode)
+          taken = b"x" * 100_000_000
+          shrink()
+          time.sleep(3)
+          del taken
+          shrink()
+          """
+        let ended = try await cluster.reeve("run", "--memory", "256MiB", "--", "python3", "-c", script)
+        #expect(ended.status == 0 && ended.stdout == "3\n0\n", "\(ended)")
+        #expect(ended.stderr.contains("that the task uses now"), "\(ended)")
+      }
+    }
+
+    @Test func `a task can use more memory at once, even if its supervisor is slow`() async throws {
+      try await TemporaryCluster.run(nodes: 1) { cluster in
+        // The task also stops the supervisor's guard, which would resume it.
+        let script = """
+          stopped="$(cut -d ' ' -f 4 /proc/$PPID/stat) $PPID"
+          kill -STOP $stopped
+          (sleep 2; kill -CONT $stopped) &
+          reeve task resize --memory +224MiB >&2 && head -c 100000000 /dev/zero | tail -n 1 | wc -c
+          wait
+          """
+        let ended = try await cluster.reeve("run", "--memory", "32MiB", "--", "bash", "-c", script)
+        #expect(ended.status == 0 && ended.stdout == "100000000\n", "\(ended)")
+      }
+    }
   }
 }

@@ -1,5 +1,6 @@
 import ReeveCore
 import ReeveModel
+import ReeveNode
 import ReeveRuntime
 
 /// Requests to change the resources of running attempts. The agent's core decides about them.
@@ -9,14 +10,29 @@ struct ResizeRequests: Sendable {
   private let tickets = SequenceGenerator()
   private let waiting = LockedDictionary<UInt64, Promise<Result<Resources, Refusal>>>()
 
-  /// - Returns: The new resources of the attempt.
+  /// - Returns: The new resources of the attempt, after its limits have changed.
   func resize(_ attempt: AttemptID, _ change: ResourceChange) async throws(Refusal) -> Resources {
     let ticket = tickets.next()
     let reply = Promise<Result<Resources, Refusal>>()
     waiting.insert(reply, for: ticket)
-    let used = uses[attempt]?.live.memory.last ?? 0
+    let used = await memoryUsed(by: attempt, before: change)
     post(.resizeAsked(ResizeRequest(ticket: ticket, attempt: attempt, change: change, memoryUsed: used)))
-    return try await reply.value.get()
+    let resources = try await reply.value.get()
+    // A task may use its new memory at once, so the supervisor must have raised the limit by then.
+    await uses.measureNow()
+    return resources
+  }
+
+  /// The memory that an attempt uses, in bytes. A change that may lower the limit needs a new measurement.
+  private func memoryUsed(by attempt: AttemptID, before change: ResourceChange) async -> Int64 {
+    switch change.memory {
+    case nil, .by(0...): break
+    case .to, .by:
+      if let use = await uses.measureNow()?.first(where: { $0.attempt == attempt.rawValue }) {
+        return Int64(clamping: use.memoryBytes)
+      }
+    }
+    return uses[attempt]?.live.memory.last ?? 0
   }
 
   func answer(_ ticket: UInt64, _ result: Result<Resources, Refusal>) { waiting.remove(ticket)?.give(result) }
