@@ -5,7 +5,7 @@ import Glibc
 @concurrent package func waitForTermination() async {
   let reply = Promise<Int32>()
   let sources = [SIGTERM, SIGINT].map { number in
-    signal(number, SIG_IGN)
+    // Dispatch installs its handler a little later. With SIG_IGN, a signal before that would be lost.
     let source = DispatchSource.makeSignalSource(signal: number, queue: .global())
     source.setEventHandler { reply.give(number) }
     source.resume()

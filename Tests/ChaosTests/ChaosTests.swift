@@ -65,7 +65,7 @@ import Testing
           for line in Layout.lines(.files) where line != .clientToMaster {
             cluster.begin(.cut(line, .mute, 0))
           }
-          // Waits until the role can receive the signal.
+          // A role that has just started has no clients yet.
           try await Task.sleep(for: .milliseconds(300))
           let pid = process.pid
           process.send(SIGTERM)

@@ -1,8 +1,28 @@
 import Foundation
+import ReeveTestSupport
 import Testing
 
 extension ClusterTests.ParallelTests {
   @Suite("Environment of Reeve", .timeLimit(.minutes(3))) struct SurroundingsTests {
+    /// The signal comes as soon as the master has changed its default action.
+    @Test func `a master that is starting doesn't lose SIGTERM`() async throws {
+      func hasChangedAction(_ pid: pid_t) -> Bool {
+        Processes.words(pid, "status").joined().split(separator: "\n")
+          .filter { $0.hasPrefix("SigIgn:") || $0.hasPrefix("SigCgt:") }
+          .contains { (UInt64($0.suffix(16), radix: 16) ?? 0) >> UInt64(SIGTERM - 1) & 1 == 1 }
+      }
+      try await TemporaryCluster.prepare { cluster in
+        for _ in 0..<30 {
+          let master = try cluster.begin("master", "--data", cluster.data, "--address", "127.0.0.1:0")
+          defer { master.endNow() }
+          while !hasChangedAction(master.pid), !master.hasEnded { await Task.yield() }
+          try #require(!master.hasEnded, "\(master.stderr)")
+          master.send(SIGTERM)
+          _ = try await master.end(within: .seconds(30))
+        }
+      }
+    }
+
     /// The address of a socket has space for 107 bytes.
     @Test(arguments: [90, 108, 150, 800])
     func `tasks can reach their node below a path of any length`(bytes: Int) async throws {
