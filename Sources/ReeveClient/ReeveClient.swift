@@ -14,14 +14,15 @@ package final class ReeveClient: Sendable {
 
   struct Connection {
     fileprivate let address: Address
-    let channel: Channel
+    fileprivate let opened: OpenChannel
     let stub: Stub
     let masters: Reeve_V1_Masters.Client<HTTP2ClientTransport.Posix>
     let access: Reeve_V1_Access.Client<HTTP2ClientTransport.Posix>
     let questions: QueryStream
     /// Whether a call has reached a server.
     fileprivate let contact: Contact
-    fileprivate let running: Task<Void, Never>
+
+    var channel: Channel { opened.channel }
   }
 
   private struct State {
@@ -74,7 +75,7 @@ package final class ReeveClient: Sendable {
   /// Closes the connection. Calls in progress throw an error.
   package func close() {
     let connection = state.withLock { state -> Connection? in state.connection.take() }
-    connection?.running.cancel()
+    connection?.opened.close()
   }
 
   /// Makes a call, and tries each address until one can be reached.
@@ -278,7 +279,7 @@ package final class ReeveClient: Sendable {
       if let connection = state.connection { return connection }
       let address = endpoints.current
       let contact = Contact()
-      let channel = try makeChannel(
+      let opened = try openChannel(
         to: address,
         .master,
         credentials: cluster.credentials,
@@ -286,20 +287,16 @@ package final class ReeveClient: Sendable {
         distrust: contact.distrust,
         interceptors: [contact]
       )
-      let running = Task { @concurrent in
-        // Calls on this connection throw its errors.
-        _ = try? await channel.runConnections()
-      }
+      let channel = opened.channel
       let stub = Stub(wrapping: channel)
       let connection = Connection(
         address: address,
-        channel: channel,
+        opened: opened,
         stub: stub,
         masters: Reeve_V1_Masters.Client(wrapping: channel),
         access: Reeve_V1_Access.Client(wrapping: channel),
         questions: QueryStream(stub, noticesSilence: endpoints.addresses.count > 1),
-        contact: contact,
-        running: running
+        contact: contact
       )
       state.connection = connection
       return connection
@@ -315,7 +312,7 @@ package final class ReeveClient: Sendable {
       endpoints.moveOn(from: failed.address)
       state.connection = nil
     }
-    failed.running.cancel()
+    failed.opened.close()
   }
 }
 

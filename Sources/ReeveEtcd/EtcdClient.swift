@@ -8,15 +8,10 @@ import Synchronization
 
 /// A client for an etcd cluster. It has one connection at a time, to a member that answers.
 package final class EtcdClient: Sendable {
-  fileprivate struct Connection: Sendable {
-    let channel: Channel
-    let running: Task<Void, Never>
-  }
-
   private struct State {
     /// The index of the current endpoint.
     var endpoint = 0
-    var connection: Connection?
+    var connection: OpenChannel?
     /// The authentication token of the user. `nil`: there is no user, or the token has expired.
     var token: String?
   }
@@ -26,7 +21,7 @@ package final class EtcdClient: Sendable {
 
   package init(_ url: EtcdURL) { self.url = url }
 
-  deinit { state.withLock { $0.connection?.running.cancel() } }
+  deinit { state.withLock { $0.connection?.close() } }
 
   /// Reads or changes keys in one transaction. If it fails, the changes may still have been made.
   /// - Throws: `JournalError`.
@@ -168,32 +163,27 @@ package final class EtcdClient: Sendable {
     return token
   }
 
-  private func connection() throws -> Connection {
+  private func connection() throws -> OpenChannel {
     try state.withLock { state in
       if let connection = state.connection { return connection }
       let endpoint = url.endpoints[state.endpoint]
-      let channel = try makeChannel(
+      let connection = try openChannel(
         to: endpoint,
         security: url.security.map { $0.transport } ?? .plaintext
       )
-      let running = Task { @concurrent in
-        // Errors of the connection also appear in the calls on it.
-        _ = try? await channel.runConnections()
-      }
-      let connection = Connection(channel: channel, running: running)
       state.connection = connection
       return connection
     }
   }
 
   /// Drops a connection, so that the next call uses the next member.
-  private func abandon(_ connection: Connection) {
+  private func abandon(_ connection: OpenChannel) {
     state.withLock { state in
       guard state.connection?.channel === connection.channel else { return }
       state.endpoint = (state.endpoint + 1) % url.endpoints.count
       state.connection = nil
     }
-    connection.running.cancel()
+    connection.close()
   }
 
   /// Converts an error of etcd into a message for users, with a solution.

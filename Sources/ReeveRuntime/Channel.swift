@@ -6,6 +6,34 @@ package import ReeveModel
 
 package typealias Channel = GRPCClient<HTTP2ClientTransport.Posix>
 
+/// A channel with the task that runs its connections. Its owner must close it.
+package struct OpenChannel: Sendable {
+  package let channel: Channel
+  private let transport: HTTP2ClientTransport.Posix
+  private let connections: Task<Void, Never>
+
+  fileprivate init(_ transport: HTTP2ClientTransport.Posix, interceptors: [any ClientInterceptor]) {
+    let channel = GRPCClient(transport: transport, interceptors: interceptors)
+    (self.channel, self.transport) = (channel, transport)
+    // Errors of a connection also appear in the calls on it.
+    connections = Task { @concurrent in try? await channel.runConnections() }
+  }
+
+  /// Closes the connection at once. All calls throw an error.
+  package func close() {
+    // After a mere cancellation, calls that wait for the connection would wait forever
+    // (grpc-swift-nio-transport 2.9).
+    closeAfterCalls()
+    connections.cancel()
+  }
+
+  /// Closes the connection when the calls on it have ended. Calls that still wait for it throw an error.
+  package func closeAfterCalls() {
+    // The method of `Channel` wouldn't reach the transport if the task hasn't started yet.
+    transport.beginGracefulShutdown()
+  }
+}
+
 /// The maximum size of a message. The registration of a rack with 100,000 attempts fits.
 package let messageBytesMax = 64 << 20
 
@@ -19,7 +47,7 @@ package var callOptions: CallOptions {
   return options
 }
 
-/// Creates a channel with TLS to a process of the cluster. The caller runs it with `runConnections` and ends it.
+/// Opens a channel with TLS to a process of the cluster.
 ///
 /// NIO sets TCP_NODELAY on both ends. The transport's own coalescing of flushes is off, because it delays
 /// each single message. Reeve batches messages before they get here.
@@ -29,14 +57,14 @@ package var callOptions: CallOptions {
 ///
 /// If the server's certificate isn't a valid one of this `kind`, calls fail as if it couldn't be reached.
 /// `distrust` then has the reason.
-package func makeChannel(
+package func openChannel(
   to address: Address,
   _ kind: ProcessName.Kind,
   credentials: Credentials,
   noticesSilence: Bool = false,
   distrust: LatestValue<UntrustedServer> = LatestValue(),
   interceptors: [any ClientInterceptor] = []
-) throws -> Channel {
+) throws -> OpenChannel {
   var tls = HTTP2ClientTransport.Posix.TransportSecurity.TLS(
     certificateChain: try credentials.certificate.map { [.bytes(try $0.current(), format: .der)] } ?? [],
     privateKey: credentials.certificate.map { .bytes($0.key, format: .der) },
@@ -48,7 +76,7 @@ package func makeChannel(
     distrust.value = problem
     promise.succeed(problem == nil ? .certificateVerified(VerificationMetadata(nil)) : .failed)
   }
-  return try makeChannel(
+  return try openChannel(
     to: address,
     security: .tls(tls),
     authority: kind.host,
@@ -95,14 +123,14 @@ extension Address {
   }
 }
 
-/// Creates a channel with the same properties to a server outside of Reeve.
-package func makeChannel(
+/// Opens a channel with the same properties to a server outside of Reeve.
+package func openChannel(
   to address: Address,
   security: HTTP2ClientTransport.Posix.TransportSecurity,
   authority: String? = nil,
   keepalive: HTTP2ClientTransport.Config.Keepalive? = nil,
   interceptors: [any ClientInterceptor] = []
-) throws -> Channel {
+) throws -> OpenChannel {
   let transport = try HTTP2ClientTransport.Posix(
     target: address.target,
     transportSecurity: security,
@@ -117,7 +145,7 @@ package func makeChannel(
       config.channelDebuggingCallbacks.onCreateTCPConnection = { PlaintextCopier.add(toClient: $0) }
     }
   )
-  return GRPCClient(transport: transport, interceptors: interceptors)
+  return OpenChannel(transport, interceptors: interceptors)
 }
 
 /// Runs `body` with a channel, and closes the channel afterwards.
@@ -128,11 +156,7 @@ package func makeChannel(
   body: @escaping @concurrent @Sendable (Channel) async throws -> Result
 ) async throws -> Result {
   let distrust = LatestValue<UntrustedServer>()
-  let channel = try makeChannel(to: address, kind, credentials: credentials, distrust: distrust)
-  let connections = Task { try await channel.runConnections() }
-  defer {
-    channel.beginGracefulShutdown()
-    connections.cancel()
-  }
-  do { return try await body(channel) } catch { throw distrust.value ?? error }
+  let opened = try openChannel(to: address, kind, credentials: credentials, distrust: distrust)
+  defer { opened.close() }
+  do { return try await body(opened.channel) } catch { throw distrust.value ?? error }
 }

@@ -8,7 +8,7 @@ import Synchronization
 /// Connections to agents, which serve the files of tasks. Each is opened at the first call and then kept.
 final class NodeChannels: Sendable {
   private let credentials: Credentials
-  private let channels = Mutex<[Address: Channel]>([:])
+  private let channels = Mutex<[Address: OpenChannel]>([:])
 
   init(_ certificate: ProcessCertificate) { credentials = Credentials(certificate) }
 
@@ -25,8 +25,8 @@ final class NodeChannels: Sendable {
       async throws -> R
   ) async throws -> R {
     let address = try Address(parsing: address)
-    let channel = try channel(to: address)
-    let node = Reeve_V1_NodeFiles.Client(wrapping: channel)
+    let opened = try channel(to: address)
+    let node = Reeve_V1_NodeFiles.Client(wrapping: opened.channel)
     do {
       return try await withThrowingTaskGroup(of: R?.self) { group in
         group.addTask { try await body(node) }
@@ -42,27 +42,18 @@ final class NodeChannels: Sendable {
         throw CancellationError()
       }
     } catch {
-      forget(channel, at: address)
-      // Other calls on this connection can finish.
-      channel.beginGracefulShutdown()
+      channels.withLock { if $0[address]?.channel === opened.channel { $0[address] = nil } }
+      opened.closeAfterCalls()
       throw error
     }
   }
 
-  private func channel(to address: Address) throws -> Channel {
+  private func channel(to address: Address) throws -> OpenChannel {
     try channels.withLock { channels in
       if let known = channels[address] { return known }
-      let made = try makeChannel(to: address, .node, credentials: credentials, noticesSilence: true)
-      Task {
-        try? await made.runConnections()
-        forget(made, at: address)
-      }
-      channels[address] = made
-      return made
+      let opened = try openChannel(to: address, .node, credentials: credentials, noticesSilence: true)
+      channels[address] = opened
+      return opened
     }
-  }
-
-  private func forget(_ channel: Channel, at address: Address) {
-    channels.withLock { if $0[address] === channel { $0[address] = nil } }
   }
 }
