@@ -15,6 +15,13 @@ extension ClusterTests.ParallelTests {
       cluster.lines("begins").compactMap { $0.split(separator: " ").last.flatMap { Int($0) } }
     }
 
+    /// Runs `pi.py` at ten batches a second at most. Otherwise the work of `alone` would grow with the time
+    /// that the faults take.
+    private var slowPi: String {
+      "python3 -B -c 'import sys, time; sys.path.insert(0, \"\(example)\"); import pi; throw = pi.throw; "
+        + "pi.throw = lambda batch: time.sleep(0.1) or throw(batch); pi.main()'"
+    }
+
     /// The output of the computation without any interruption.
     private func alone(_ batches: Int, in cluster: TemporaryCluster) async throws -> String {
       let directory = "\(cluster.directory)/alone-\(batches)"
@@ -34,7 +41,7 @@ extension ClusterTests.ParallelTests {
       kill(try #require(pid_t(cluster.lines("pid").first ?? "")), SIGSTOP)
       let directory = try #require(cluster.lines("state").first)
       let state = try String(contentsOfFile: "\(directory)/pi.json", encoding: .utf8)
-      let batches = try #require(state.firstMatch(of: /"batch": (\d+)/).flatMap { Int($0.output.1) }) + 500
+      let batches = try #require(state.firstMatch(of: /"batch": (\d+)/).flatMap { Int($0.output.1) }) + 30
       _ = try cluster.write("\(batches)", to: "batches")
       return batches
     }
@@ -71,7 +78,7 @@ extension ClusterTests.ParallelTests {
           "submit", "--id", "pi", "--checkpoint", "state", "--checkpoint-every", "1s", "--retries", "20",
           "--retry-delay", "10ms", "--", "sh", "-c",
           "echo $REEVE_CHECKPOINT > \(cluster.directory)/state; "
-            + script("python3 \(example)/pi.py $(cat \(limit))", in: cluster),
+            + script("\(slowPi) $(cat \(limit))", in: cluster),
         ])
         #expect(submitted.status == 0, "\(submitted)")
         var attempts = 1

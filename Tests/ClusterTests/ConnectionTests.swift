@@ -17,15 +17,18 @@ extension ClusterTests.ParallelTests {
     @Test func `every command waits for a master that restarts, and says so after a second`() async throws {
       try await TemporaryCluster.run(nodes: 1, cpus: 4) { cluster in
         #expect(try await cluster.reeve("run", "--id", "before", "--", "echo", "hello").status == 0)
-        let follower = try cluster.begin("top")
+        // On a busy machine, the start of all these commands and of the master can take more than 10 s.
+        func begin(_ command: String) throws -> Program {
+          let words = command.split(separator: " ").map(String.init)
+          return try cluster.program(try Built.reeve(), words, environment: ["REEVE_CONNECT_TIMEOUT": "2m"])
+        }
+        let follower = try begin("top")
         defer { follower.endNow() }
         try await follower.says("in use")
         let pause = try cluster.pauseMaster()
         defer { pause.end() }
         let started = ContinuousClock.now
-        let programs = try Self.commands.map {
-          try cluster.begin($0.0.split(separator: " ").map(String.init))
-        }
+        let programs = try Self.commands.map { try begin($0.0) }
         try await waitUntil("all have said what they wait for") {
           programs.allSatisfy { $0.stderr.contains("\(cluster.address)") }
         }
