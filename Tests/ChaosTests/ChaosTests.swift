@@ -34,9 +34,12 @@ import Testing
         for finding in report.findings { Issue.record("\(finding)") }
         // A run without enough activity proves nothing.
         #expect(report.count == faults && report.tasksStarted > 5 * faults, "\(report.text)")
-        if !report.findings.isEmpty { attach(record, run, cluster, again) }
+        if !report.findings.isEmpty {
+          attach(record, run, again)
+          cluster.attachLogs()
+        }
       } catch {
-        attach(nil, run, cluster, again)
+        attach(nil, run, again)
         throw error
       }
     }
@@ -88,7 +91,6 @@ import Testing
         try await wait("nodes are up") { await client.nodesUp() == Layout.nodes }
         let cuts: [Fault] = [.cut(.nodeToRack(0), .swallow, 0), .cut(.rackToMaster(1), .swallow, 0)]
         for cut in cuts { cluster.begin(cut) }
-        // On a busy machine, the roles tolerate a longer silence.
         try await wait("both roles notice the silence") {
           [Role.node(0), .rack(1)].allSatisfy { cluster.log(of: $0).contains("silent for") }
         }
@@ -115,7 +117,7 @@ import Testing
     }
   }
 
-  private func attach(_ record: Record?, _ run: ChaosRun, _ cluster: ChaosCluster, _ again: String) {
+  private func attach(_ record: Record?, _ run: ChaosRun, _ again: String) {
     print("chaos: run it again with: \(again)")
     let plan = run.plan.steps.enumerated().map { "\($0 + 1): after \($1.wait) ms \($1.fault)" }
     Attachment.record(plan.joined(separator: "\n"), named: "plan")
@@ -124,11 +126,6 @@ import Testing
       Attachment.record(log.joined(separator: "\n"), named: "faults")
       let entries = record.entries.map { "\($0.at): \($0.entry)" }
       Attachment.record(entries.joined(separator: "\n"), named: "journal")
-    }
-    let names = (try? FileManager.default.contentsOfDirectory(atPath: "\(cluster.directory)/log")) ?? []
-    for name in ["history"] + names.sorted().map({ "log/\($0)" }) {
-      let bytes = FileManager.default.contents(atPath: "\(cluster.directory)/\(name)") ?? Data()
-      Attachment.record(String(decoding: bytes, as: UTF8.self), named: name.replacing("log/", with: ""))
     }
   }
 }

@@ -6,6 +6,7 @@ import ReeveProcess
 import ReeveRuntime
 import ReeveTestSupport
 import Synchronization
+import Testing
 
 /// A cluster of separate roles in its own directory. Each connection between roles goes through a proxy.
 final class ChaosCluster: Sendable {
@@ -28,7 +29,19 @@ final class ChaosCluster: Sendable {
     let directory = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
     let cluster = try ChaosCluster(store, directory: directory)
     defer { cluster.removeAll() }
-    try await body(cluster)
+    do { try await body(cluster) } catch {
+      cluster.attachLogs()
+      throw error
+    }
+  }
+
+  /// Attaches the history of the tasks and the logs of the roles to the current test.
+  func attachLogs() {
+    let names = (try? FileManager.default.contentsOfDirectory(atPath: "\(directory)/log")) ?? []
+    for name in ["history"] + names.sorted().map({ "log/\($0)" }) {
+      let bytes = FileManager.default.contents(atPath: "\(directory)/\(name)") ?? Data()
+      Attachment.record(String(decoding: bytes, as: UTF8.self), named: name.replacing("log/", with: ""))
+    }
   }
 
   private init(_ store: Store, directory: String) throws {

@@ -82,11 +82,16 @@ enum Sockets {
     let file = FileHandle(forReadingAtPath: "/proc/self/net/tcp")
     defer { try? file?.close() }
     let table = (try? file?.readToEnd()) ?? Data()
-    let wanted = "0100007F:" + String(format: "%04X", port)
-    for line in String(decoding: table, as: UTF8.self).split(separator: "\n").dropFirst() {
-      let words = line.split(separator: " ")
-      guard words.count > 9, words[1] == wanted else { continue }
-      return pids.first { holds(socket: String(words[9]), $0) }
+    // The table can have many thousand lines, so only those with this local address are split.
+    let wanted = Data((": 0100007F:" + String(format: "%04X", port)).utf8)
+    var start = table.startIndex
+    while let found = table.range(of: wanted, in: start..<table.endIndex) {
+      start = found.upperBound
+      let line = table[found.lowerBound...].prefix { $0 != UInt8(ascii: "\n") }
+      let words = String(decoding: line, as: UTF8.self).split(separator: " ")
+      guard words.count > 9 else { continue }
+      // Other sockets may have the same port, such as those that other tests have left in TIME_WAIT.
+      if let owner = pids.first(where: { holds(socket: String(words[9]), $0) }) { return owner }
     }
     return nil
   }
