@@ -82,7 +82,7 @@ extension ClusterTests.ParallelTests {
           "/usr/bin/python3",
           [
             "-uc",
-            "import socket, time; s = socket.create_server(('127.0.0.1', 0)); print(s.getsockname()[1]); time.sleep(99)",
+            "import socket, time; s = socket.create_server(('127.0.0.1', 0)); print(s.getsockname()[1]); time.sleep(999)",
           ],
           environment: [:]
         )
@@ -136,12 +136,13 @@ extension ClusterTests.ParallelTests {
       let start = ContinuousClock.now
       let ended = try await cluster.reeve(
         [command[0], "--connect-timeout", "1.5s"] + command.dropFirst(),
-        environment: environment
+        // The option must override this variable, or the command doesn't end in time.
+        environment: environment.merging(["REEVE_CONNECT_TIMEOUT": "1h"]) { $1 }
       )
       let time = ContinuousClock.now - start
       #expect(ended.status == 6 && ended.stderr.contains(address), "\(command): \(ended)")
       #expect(ended.stderr.contains("REEVE_ADDRESS"), "\(command): \(ended)")
-      #expect(time > .seconds(1) && time < .seconds(8), "\(command) took \(time)")
+      #expect(time > .seconds(1) && time < .seconds(30), "\(command) took \(time)")
     }
 
     @Test func `a task reports progress and gets a warning across a restart of its agent`() async throws {

@@ -10,14 +10,15 @@ extension ClusterTests.ParallelTests {
       var testDescription: String { rawValue }
     }
 
-    private struct Master: Decodable {
+    fileprivate struct Master: Decodable {
       var address: String
       var state: String
       var behind: Int
       var pid: Int32
     }
 
-    private static func run(_ store: Store, _ body: (TemporaryCluster) async throws -> Void) async throws {
+    fileprivate static func run(_ store: Store, _ body: (TemporaryCluster) async throws -> Void) async throws
+    {
       try await TemporaryCluster.prepare(nodes: 4, racks: 2) { cluster in
         switch store {
         case .files: try await cluster.start("--masters", "3")
@@ -36,7 +37,7 @@ extension ClusterTests.ParallelTests {
     }
 
     /// Waits for three masters. One of them leads, and the others keep up.
-    private func settled(_ cluster: TemporaryCluster) async throws -> [Master] {
+    fileprivate func settled(_ cluster: TemporaryCluster) async throws -> [Master] {
       var all: [Master] = []
       try await waitUntil("three masters are there", within: .seconds(30)) {
         all = try await masters(cluster)
@@ -63,38 +64,6 @@ extension ClusterTests.ParallelTests {
       }
     }
 
-    @Test(arguments: Store.allCases)
-    func `after each of five deaths of the leader, another master leads and no task runs twice`(store: Store)
-      async throws
-    {
-      try await Self.run(store) { cluster in
-        let count = 2_000
-        let command = "echo $REEVE_TASK_ID >> \(cluster.directory)/ran; sleep 0.02"
-        try await cluster.submit(
-          JobFile((0..<count).map { .init(id: "t\($0)", command: command) }),
-          id: "many"
-        )
-        let policy = try await cluster.reeve("policy", "set", "priority")
-        #expect(policy.status == 0, "\(policy)")
-        var slowest = Duration.zero
-        for _ in 0..<5 {
-          let leader = try await settled(cluster)[0]
-          let start = ContinuousClock.now
-          kill(leader.pid, SIGKILL)
-          // The priority puts this task before all waiting ones.
-          let ended = try await cluster.reeve("run", "--priority", "100", "--", "true")
-          slowest = max(slowest, ContinuousClock.now - start)
-          #expect(ended.status == 0, "\(ended)")
-        }
-        // Takes about 0.1 s on an idle machine. With etcd, the lease must expire first.
-        #expect(slowest < (store == .etcd ? .seconds(8) : .seconds(3)))
-        let ended = try await cluster.reeve("wait", "-q", "many")
-        #expect(ended.status == 0, "\(ended)")
-        let ran = cluster.lines("ran")
-        #expect(ran.count == count && Set(ran).count == count)
-      }
-    }
-
     @Test(arguments: Store.allCases) func `a stopped leader is ended, and another master leads`(store: Store)
       async throws
     {
@@ -104,7 +73,7 @@ extension ClusterTests.ParallelTests {
         let ended = try await cluster.reeve("run", "--", "true")
         #expect(ended.status == 0, "\(ended)")
         if store == .etcd { kill(leader.pid, SIGCONT) }
-        try await waitUntil("it is gone", within: .seconds(10)) { kill(leader.pid, 0) != 0 }
+        try await waitUntil("it is gone") { kill(leader.pid, 0) != 0 }
         #expect(try await settled(cluster)[0].address != leader.address)
       }
     }
@@ -216,6 +185,47 @@ extension ClusterTests.ParallelTests {
         #expect(ended.status == 0, "\(ended)")
         let next = try await cluster.reeve("run", "--", "true")
         #expect(next.status == 0 && cluster.lines("ran").count == 1, "\(next)")
+      }
+    }
+  }
+}
+
+extension ClusterTests {
+  /// Measures the time of a fail-over, so it runs alone.
+  @Suite("Deaths of the leader", .timeLimit(.minutes(5))) struct LeaderDeathTests {
+    typealias Masters = ParallelTests.MastersTests
+
+    @Test(arguments: Masters.Store.allCases)
+    func `after each of five deaths of the leader, another master leads and no task runs twice`(
+      store: Masters.Store
+    )
+      async throws
+    {
+      try await Masters.run(store) { cluster in
+        let count = 2_000
+        let command = "echo $REEVE_TASK_ID >> \(cluster.directory)/ran; sleep 0.02"
+        try await cluster.submit(
+          JobFile((0..<count).map { .init(id: "t\($0)", command: command) }),
+          id: "many"
+        )
+        let policy = try await cluster.reeve("policy", "set", "priority")
+        #expect(policy.status == 0, "\(policy)")
+        var slowest = Duration.zero
+        for _ in 0..<5 {
+          let leader = try await Masters().settled(cluster)[0]
+          let start = ContinuousClock.now
+          kill(leader.pid, SIGKILL)
+          // The priority puts this task before all waiting ones.
+          let ended = try await cluster.reeve("run", "--priority", "100", "--", "true")
+          slowest = max(slowest, ContinuousClock.now - start)
+          #expect(ended.status == 0, "\(ended)")
+        }
+        // Takes about 0.1 s on an idle machine. With etcd, the lease must expire first.
+        #expect(slowest < (store == .etcd ? .seconds(8) : .seconds(3)))
+        let ended = try await cluster.reeve("wait", "-q", "many")
+        #expect(ended.status == 0, "\(ended)")
+        let ran = cluster.lines("ran")
+        #expect(ran.count == count && Set(ran).count == count)
       }
     }
   }

@@ -136,7 +136,7 @@ extension ClusterTests.ParallelTests {
     }
 
     private func checkAudit(of cluster: TemporaryCluster) async throws {
-      try await waitUntil("the rejected login is recorded", within: .seconds(10)) {
+      try await waitUntil("the rejected login is recorded") {
         cluster.text("data/log/audit.jsonl").contains(#""object":"/api/v1/jobs","result":"unauthenticated""#)
       }
       let audit = cluster.text("data/log/audit.jsonl")
