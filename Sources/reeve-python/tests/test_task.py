@@ -105,8 +105,11 @@ def test_an_agent_that_restarts_is_waited_for(monkeypatch: pytest.MonkeyPatch, t
     monkeypatch.setenv("REEVE_SOCKET", path)
     monkeypatch.setenv("REEVE_ATTEMPT", "3.17")
     nodes: list[Node] = []
-    threading.Timer(0.2, lambda: nodes.append(Node(path))).start()
+    restart = threading.Timer(0.2, lambda: nodes.append(Node(path)))
+    restart.start()
     task.progress(0.5)
+    # The node may answer before it is in the list.
+    restart.join()
     assert nodes[0].heard[0].progress.fraction == 0.5
     nodes[0].listener.close()
 
