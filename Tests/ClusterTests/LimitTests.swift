@@ -72,12 +72,15 @@ extension ClusterTests.ParallelTests {
     @Test func `the reported usage matches the task's own measurement`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         // The program measures its own CPU time in seconds and its peak memory in bytes, just before it ends.
+        // Its end must cost little, because it can't measure that.
         let program = """
-          import re, time
+          import os, re, time
           held = bytearray(b"x") * 150_000_000
+          del held
           while time.process_time() < 2: pass
           peak = re.search(r"VmHWM:\\s+(\\d+)", open("/proc/self/status").read())[1]
-          print(time.process_time(), int(peak) * 1024)
+          print(time.process_time(), int(peak) * 1024, flush=True)
+          os._exit(0)
           """
         let ended = try await cluster.reeve("run", "--id", "known", "--", "python3", "-c", program)
         let truth = ended.stdout.split(whereSeparator: \.isWhitespace).compactMap { Double($0) }
