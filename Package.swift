@@ -339,7 +339,7 @@ let package = Package(
     ),
     .testTarget(
       name: "ReeveCloudTests",
-      dependencies: ["ReeveCloud", "ReeveTestSupport"],
+      dependencies: ["ReeveCloud", "ReeveFaults", "ReeveTestSupport"],
       swiftSettings: tests
     ),
     .testTarget(

@@ -15,6 +15,28 @@ package enum Loopback {
     return ports
   }
 
+  package struct ListenFailure: Error, CustomStringConvertible {
+    package let description: String
+  }
+
+  /// Listens on a port that the kernel chooses.
+  /// - Returns: the socket, which the caller must close, and its port.
+  package static func listen() throws(ListenFailure) -> (descriptor: Int32, port: Int) {
+    let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+    guard descriptor >= 0, withAddress(port: 0, { bind(descriptor, $0, $1) }) == 0,
+      Glibc.listen(descriptor, 128) == 0
+    else {
+      defer { close(descriptor) }
+      throw ListenFailure(description: "cannot listen on 127.0.0.1: \(String(cString: strerror(errno)))")
+    }
+    var address = sockaddr_in()
+    var length = socklen_t(MemoryLayout<sockaddr_in>.size)
+    _ = withUnsafeMutablePointer(to: &address) {
+      $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { getsockname(descriptor, $0, &length) }
+    }
+    return (descriptor, Int(in_port_t(bigEndian: address.sin_port)))
+  }
+
   /// Passes the address of a port to `bind` or `connect`.
   /// - Returns: the result of `body`.
   package static func withAddress(

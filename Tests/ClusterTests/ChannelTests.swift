@@ -1,5 +1,6 @@
 import GRPCNIOTransportHTTP2
 import Glibc
+import ReeveFaults
 import ReeveModel
 import ReeveRuntime
 import ReeveWire
@@ -9,20 +10,9 @@ extension ClusterTests.ParallelTests {
   @Suite("Channels", .timeLimit(.minutes(2))) struct ChannelTests {
     /// The kernel accepts connections to this socket, and nobody answers.
     private func withSilentServer(_ body: (Address) async throws -> Void) async throws {
-      let listener = socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+      let (listener, port) = try Loopback.listen()
       defer { close(listener) }
-      var address = sockaddr_in()
-      address.sin_family = sa_family_t(AF_INET)
-      address.sin_addr.s_addr = UInt32(0x7f00_0001).bigEndian
-      var length = socklen_t(MemoryLayout<sockaddr_in>.size)
-      let isListening = withUnsafeMutablePointer(to: &address) { pointer in
-        pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-          bind(listener, $0, length) == 0 && listen(listener, 128) == 0
-            && getsockname(listener, $0, &length) == 0
-        }
-      }
-      try #require(isListening)
-      try await body(try Address(parsing: "127.0.0.1:\(address.sin_port.bigEndian)"))
+      try await body(try Address(parsing: "127.0.0.1:\(port)"))
     }
 
     /// The channel is closed before, during and after its start.

@@ -78,7 +78,7 @@ import Testing
   }
 
   @Test func `a container's credentials are renewed when they have expired`() async throws {
-    let server = ScriptedServer { _, number in
+    let server = try ScriptedServer { _, number in
       .status(200, Self.json("key-\(number)", expiringIn: number == 0 ? -1 : 3_600))
     }
     let variables = [
@@ -91,7 +91,7 @@ import Testing
   }
 
   @Test func `a machine gets its role and its region with a token that it renews`() async throws {
-    let server = ScriptedServer { request, number in
+    let server = try ScriptedServer { request, number in
       if request.method == "PUT" { return .status(200, "token-\(number)") }
       guard let token = request.headers["x-aws-ec2-metadata-token"], token != "token-0" else {
         return .status(401)
@@ -114,7 +114,7 @@ import Testing
   }
 
   @Test func `a role is assumed with a web identity, or with the keys of another profile`() async throws {
-    let server = ScriptedServer { _, _ in .status(200, Self.assumed) }
+    let server = try ScriptedServer { _, _ in .status(200, Self.assumed) }
     let config =
       "[default]\nrole_arn = arn:r\nsource_profile = base\n[profile base]\naws_access_key_id = base\naws_secret_access_key = s"
     let chained = try environment(config: config) + ["AWS_ENDPOINT_URL_STS": server.url]
@@ -146,11 +146,11 @@ import Testing
   }
 
   @Test func `a query is repeated after throttling, but not if capacity is missing`() async throws {
-    let throttled = ScriptedServer { _, number in
+    let throttled = try ScriptedServer { _, number in
       [.error(503, "RequestLimitExceeded"), .closed, .status(200, "<ok/>")][number]
     }
     #expect(try await query(throttled).name == "ok")
-    let full = ScriptedServer { _, _ in .error(500, "InsufficientInstanceCapacity") }
+    let full = try ScriptedServer { _, _ in .error(500, "InsufficientInstanceCapacity") }
     #expect(try await failure { _ = try await query(full) }.code == "InsufficientInstanceCapacity")
     #expect(full.requests.count == 1)
   }
@@ -158,13 +158,13 @@ import Testing
   @Test func `an expired token is replaced at once if the file has a new one`() async throws {
     let keys = "[default]\naws_access_key_id = a\naws_secret_access_key = s\naws_session_token = "
     let variables = try environment(credentials: keys + "old")
-    let expired = ScriptedServer { _, _ in .error(400, "ExpiredToken") }
+    let expired = try ScriptedServer { _, _ in .error(400, "ExpiredToken") }
     let error = try await failure { _ = try await query(expired, variables) }
     #expect(
       error.description.hasPrefix("the session token has expired (ExpiredToken): renew")
         && expired.requests.count == 1
     )
-    let renewed = ScriptedServer { [files] request, _ in
+    let renewed = try ScriptedServer { [files] request, _ in
       try files.write((keys + "new").utf8, to: "credentials")
       return request.headers["x-amz-security-token"] == "new"
         ? .status(200, "<ok/>") : .error(400, "ExpiredToken")

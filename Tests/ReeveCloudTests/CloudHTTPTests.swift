@@ -5,7 +5,7 @@ import Testing
   private let http = CloudHTTP(environment: [:])
 
   @Test func `a redirect is returned and not followed`() async throws {
-    let server = ScriptedServer { _, _ in .status(307, "moved", headers: ["Location": "/other"]) }
+    let server = try ScriptedServer { _, _ in .status(307, "moved", headers: ["Location": "/other"]) }
     let response = try await http.send(CloudRequest("GET", server.url))
     #expect(response.status == 307 && response.text == "moved" && response.headers["location"] == "/other")
     #expect(server.requests.count == 1)
@@ -13,7 +13,7 @@ import Testing
 
   @Test(arguments: [true, false]) func `a silent or trickling server times out`(isSilent: Bool) async throws {
     let long = CloudResponse(status: 200, body: Array(repeating: 0, count: 100_000))
-    let server = ScriptedServer { _, _ in isSilent ? .silent : .trickle(long) }
+    let server = try ScriptedServer { _, _ in isSilent ? .silent : .trickle(long) }
     let error = try await failure {
       _ = try await http.send(CloudRequest("GET", server.url), timeout: .milliseconds(300))
     }
@@ -32,8 +32,8 @@ import Testing
   }
 
   @Test func `a proxy gets the requests for other machines, unless they are exempt`() async throws {
-    let proxy = ScriptedServer { _, _ in .status(502) }
-    let local = ScriptedServer { _, _ in .status(200) }
+    let proxy = try ScriptedServer { _, _ in .status(502) }
+    let local = try ScriptedServer { _, _ in .status(200) }
     let variables = ["HTTPS_PROXY": proxy.url, "http_proxy": proxy.url, "NO_PROXY": "a.example, 0.0.0.0"]
     let http = CloudHTTP(environment: variables)
     _ = try await failure { _ = try await http.send(CloudRequest("GET", "https://s3.invalid/")) }

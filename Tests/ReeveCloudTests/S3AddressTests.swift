@@ -47,7 +47,7 @@ import Testing
   @Test(arguments: [301, 400]) func `the client follows a bucket to its region, and remembers it`(status: Int)
     async throws
   {
-    let server = ScriptedServer { request, _ in
+    let server = try ScriptedServer { request, _ in
       if request.headers["authorization"]?.contains("/eu-west-2/s3/") == true { return .status(200, "here") }
       return status == 301
         ? .status(301, headers: ["x-amz-bucket-region": "eu-west-2"])
@@ -59,7 +59,7 @@ import Testing
   }
 
   @Test func `a web page as the answer doesn't count as a stored object`() async throws {
-    let server = ScriptedServer { _, _ in .status(200, "<html>Log in</html>") }
+    let server = try ScriptedServer { _, _ in .status(200, "<html>Log in</html>") }
     let s3 = S3Client(session: AWSSession(environment: .withKeys + ["AWS_ENDPOINT_URL": server.url]))
     let error = try await failure { try await s3.put([1], to: S3Location("s3://b/k")) }
     #expect(error.description.hasPrefix("can't write s3://b/k: the answer has no ETag: check"))

@@ -39,7 +39,7 @@ struct S3ClientTests {
     _ body: (S3Client) async throws -> Void
   ) async throws -> [CloudRequest] {
     let url = try #require(server.environment["AWS_ENDPOINT_URL_S3"])
-    let proxy = ScriptedServer { request, _ in
+    let proxy = try ScriptedServer { request, _ in
       try await script(request) { request in
         var request = request
         request.url = url + request.url
@@ -149,7 +149,7 @@ struct S3ClientTests {
   }
 
   @Test func `a silent bucket times out after its retries`() async throws {
-    let silent = ScriptedServer { _, _ in .silent }
+    let silent = try ScriptedServer { _, _ in .silent }
     let s3 = Self.client(server.environment + ["AWS_ENDPOINT_URL_S3": silent.url], stall: .milliseconds(200))
     let path = try files.write(Self.large.prefix(100), to: "file")
     #expect(try await failure { try await s3.upload(file: path, to: root) }.cause == .timeout)

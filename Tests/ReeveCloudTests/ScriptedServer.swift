@@ -1,6 +1,7 @@
 import Foundation
 import Glibc
 import ReeveCloud
+import ReeveFaults
 import Synchronization
 
 /// An HTTP server on the loopback interface whose answers a test chooses. Each connection has one request.
@@ -36,19 +37,9 @@ final class ScriptedServer: Sendable {
 
   var requests: [CloudRequest] { log.requests.withLock { $0 } }
 
-  init(_ script: @escaping Script) {
-    let listener = socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
-    var address = sockaddr_in()
-    (address.sin_family, address.sin_addr.s_addr) = (sa_family_t(AF_INET), inet_addr("127.0.0.1"))
-    var length = socklen_t(MemoryLayout<sockaddr_in>.size)
-    withUnsafeMutablePointer(to: &address) {
-      $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-        precondition(
-          bind(listener, $0, length) + listen(listener, 64) + getsockname(listener, $0, &length) == 0
-        )
-      }
-    }
-    (self.listener, url) = (listener, "http://127.0.0.1:\(address.sin_port.bigEndian)")
+  init(_ script: @escaping Script) throws {
+    let (listener, port) = try Loopback.listen()
+    (self.listener, url) = (listener, "http://127.0.0.1:\(port)")
     Thread.detachNewThread { [log] in
       while case let connection = accept(listener, nil, nil), connection >= 0 {
         Thread.detachNewThread { Self.serve(connection, log, script) }

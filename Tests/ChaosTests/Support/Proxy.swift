@@ -1,5 +1,6 @@
 import Foundation
 import Glibc
+import ReeveFaults
 import Synchronization
 
 /// A TCP proxy that can cut its connections.
@@ -25,7 +26,7 @@ final class Proxy: Sendable {
   init(to upstream: Int, identify: @escaping @Sendable (Int) -> String = { _ in "" }) throws {
     self.upstream = upstream
     self.identify = identify
-    (listener, port) = try Sockets.listen()
+    (listener, port) = try Loopback.listen()
     let thread = Thread { [self] in accept() }
     thread.stackSize = 1 << 18
     thread.start()

@@ -4,22 +4,6 @@ import ReeveFaults
 
 /// Sockets on the loopback device.
 enum Sockets {
-  /// Listens on a free port.
-  static func listen() throws -> (descriptor: Int32, port: Int) {
-    let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
-    guard descriptor >= 0, Loopback.withAddress(port: 0, { bind(descriptor, $0, $1) }) == 0,
-      Glibc.listen(descriptor, 128) == 0
-    else {
-      throw ChaosError("cannot listen: \(String(cString: strerror(errno)))")
-    }
-    var address = sockaddr_in()
-    var length = socklen_t(MemoryLayout<sockaddr_in>.size)
-    _ = withUnsafeMutablePointer(to: &address) {
-      $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { getsockname(descriptor, $0, &length) }
-    }
-    return (descriptor, Int(in_port_t(bigEndian: address.sin_port)))
-  }
-
   static func connect(to port: Int) -> Int32? {
     let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
     guard Loopback.withAddress(port: port, { Glibc.connect(descriptor, $0, $1) }) == 0 else {
