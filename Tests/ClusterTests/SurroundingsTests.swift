@@ -7,9 +7,7 @@ extension ClusterTests.ParallelTests {
     /// The signal comes as soon as the master has changed its default action.
     @Test func `a master that is starting doesn't lose SIGTERM`() async throws {
       func hasChangedAction(_ pid: pid_t) -> Bool {
-        Processes.words(pid, "status").joined().split(separator: "\n")
-          .filter { $0.hasPrefix("SigIgn:") || $0.hasPrefix("SigCgt:") }
-          .contains { (UInt64($0.suffix(16), radix: 16) ?? 0) >> UInt64(SIGTERM - 1) & 1 == 1 }
+        Processes.ignores(SIGTERM, pid) || Processes.handles(SIGTERM, pid)
       }
       try await TemporaryCluster.prepare { cluster in
         for _ in 0..<30 {

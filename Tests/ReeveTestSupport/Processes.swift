@@ -47,10 +47,15 @@ package enum Processes {
   }
 
   /// Whether the process has a handler for a signal.
-  package static func handles(_ signal: Int32, _ pid: pid_t) -> Bool {
-    let status = String(decoding: content(pid, "status"), as: UTF8.self)
-    guard let caught = status.firstMatch(of: /SigCgt:\s*([0-9a-f]+)/) else { return false }
-    return (UInt64(caught.output.1, radix: 16) ?? 0) >> UInt64(signal - 1) & 1 == 1
+  package static func handles(_ signal: Int32, _ pid: pid_t) -> Bool { mask("SigCgt", of: pid, has: signal) }
+
+  /// Whether the process has set a signal to be ignored.
+  package static func ignores(_ signal: Int32, _ pid: pid_t) -> Bool { mask("SigIgn", of: pid, has: signal) }
+
+  private static func mask(_ name: String, of pid: pid_t, has signal: Int32) -> Bool {
+    let lines = String(decoding: content(pid, "status"), as: UTF8.self).split(separator: "\n")
+    guard let line = lines.first(where: { $0.hasPrefix("\(name):") }) else { return false }
+    return (UInt64(line.suffix(16), radix: 16) ?? 0) >> UInt64(signal - 1) & 1 == 1
   }
 
   private static var all: [pid_t] {
