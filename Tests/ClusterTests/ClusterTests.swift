@@ -2,7 +2,7 @@ import Foundation
 import Testing
 
 /// Tests with real processes, one cluster at a time. Several at once would overload a machine with two cores.
-@Suite("Cluster", parallelism) struct ClusterTests {
+@Suite("Cluster", parallelism, TemporaryCluster.keepingLogs) struct ClusterTests {
   /// Clusters that mostly wait. `Scripts/test` runs a few of these tests at the same time.
   ///
   /// The simulator and the chaos tests run beside them, so they must pass on a busy machine. Tests that

@@ -13,6 +13,15 @@ final class TemporaryCluster: Sendable {
     var address = ""
     var token = ""
     var programs = 0
+    var hasIssue = false
+  }
+
+  @TaskLocal private static var current: TemporaryCluster?
+
+  /// A trait that makes a cluster attach its logs after a failed `#expect`, which throws no error.
+  static let keepingLogs = IssueHandlingTrait.compactMapIssues { issue in
+    current?.state.withLock { $0.hasIssue = true }
+    return issue
   }
 
   /// The directory of the test. `data` belongs to the cluster, and the rest is free for files of the test.
@@ -61,8 +70,8 @@ final class TemporaryCluster: Sendable {
       + (nodes == 0 ? [] : ["--cpus", "\(cpus)", "--memory", "4GiB"]) + (virtual ?? [])
     let cluster = TemporaryCluster(directory: directory, options: options)
     var failure: (any Error)?
-    do { try await body(cluster) } catch { failure = error }
-    if failure != nil { cluster.attachLogs() }
+    do { try await $current.withValue(cluster) { try await body(cluster) } } catch { failure = error }
+    if failure != nil || cluster.state.withLock({ $0.hasIssue }) { cluster.attachLogs() }
     // Waits on another thread, because tests share a few threads that must not block.
     let left = await withCheckedContinuation { continuation in
       DispatchQueue.global().async { continuation.resume(returning: cluster.endAll()) }
