@@ -1,6 +1,7 @@
 import Foundation
 import Glibc
 import ReeveNode
+import ReeveTestSupport
 import Testing
 
 @Suite struct `A supervisor outlives agents, and its file outlives it` {
@@ -10,15 +11,23 @@ import Testing
       let before = Events()
       let (first, _) = try node.connect(before)
       first.spawn([
-        node.shell(1, "sleep 1000", tag: [1, 0, 255]), node.shell(2, "sleep 0.2; exit 2", tag: [2]),
+        node.shell(1, "sleep 1000", tag: [1, 0, 255]),
+        node.shell(2, "trap 'exit 2' USR1; while :; do sleep 0.02; done", tag: [2]),
         node.shell(3, "exit 3"),
       ])
       let pid = try await before.pid(of: 1)
+      let unobserved = try await before.pid(of: 2)
       let third = try await before.end(of: 3)
       first.kill([SupervisorKill(attempt: 3, reason: 1, grace: .zero)])
       first.close()
       try await waitUntil("the connection ends") { before.all.contains(.disconnected) }
-      try await Task.sleep(for: .milliseconds(400))
+      try await waitUntil("task 2 has set its trap") { Processes.handles(SIGUSR1, unobserved) }
+      kill(unobserved, SIGUSR1)
+      try await waitUntil("task 2 is reaped") { !isAlive(unobserved) }
+      // The supervisor holds an end back for a part of the run time.
+      try await waitUntil("its end is known") {
+        (try? Supervisor.state(in: node.directory))?.running.count == 1
+      }
 
       let after = Events()
       let (second, state) = try node.connect(after)
