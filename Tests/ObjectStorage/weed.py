@@ -95,8 +95,11 @@ class Weed:
                    f"-filer.localSocket={data}/filer.sock", f"-s3.localSocket={data}/s3.sock"]
         command += [f"-{name}={port}" for name, port in zip(names, self.ports)]
         libc = ctypes.CDLL(None)
+        # weed writes more logs into the directory for temporary files.
+        environment = dict(os.environ, TMPDIR=str(data))
         with open(self.directory / "log", "w") as log:
             self.process = subprocess.Popen(command, cwd=data, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                                            env=environment,
                                             preexec_fn=lambda: libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL))
         deadline = time.monotonic() + 120
         while self.process.poll() is None and time.monotonic() < deadline:

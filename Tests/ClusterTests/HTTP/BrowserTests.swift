@@ -69,7 +69,8 @@ extension ClusterTests {
       let used = try await cluster.program(
         "/usr/bin/python3",
         ["-B", path, link, pictures] + more,
-        environment: [:]
+        // Chromium leaves a directory there.
+        environment: ["TMPDIR": cluster.directory]
       )
       .end(within: .seconds(120))
       for name in try FileManager.default.contentsOfDirectory(atPath: pictures).sorted() {
