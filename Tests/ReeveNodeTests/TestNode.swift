@@ -27,7 +27,7 @@ struct TestNode {
         !FileManager.default.fileExists(atPath: "\(directory)/spawn.sock")
       }
     }
-    removeControlGroups(of: directory)
+    removeControlGroups(below: directory)
     try FileManager.default.removeItem(atPath: directory)
     if let failure { throw failure }
   }

@@ -1,15 +1,27 @@
 import Foundation
 import Glibc
 
-/// Removes control groups that a killed supervisor left behind. Usually the next supervisor of the node does
+/// Removes control groups that killed supervisors left behind. Usually the next supervisor of a node does
 /// that, but a test has none.
-/// - Parameter node: The node's directory.
-package func removeControlGroups(of node: String) {
-  let groups = (try? String(contentsOfFile: "\(node)/groups", encoding: .utf8))?.split(separator: "\n") ?? []
-  for group in groups {
-    let entries = (try? FileManager.default.contentsOfDirectory(atPath: String(group))) ?? []
-    // Removes only directories, because the kernel removes the files in them.
-    for entry in entries { rmdir("\(group)/\(entry)") }
-    rmdir(String(group))
+/// - Parameter directory: The directory of a node, or one with nodes at any depth.
+package func removeControlGroups(below directory: String) {
+  // A supervisor lists its groups in this file.
+  if let groups = try? String(contentsOfFile: "\(directory)/groups", encoding: .utf8) {
+    for group in groups.split(separator: "\n") where group.contains("/reeve-") {
+      // The kernel removes the files in a group.
+      for child in subdirectories(of: String(group)) { rmdir(child) }
+      rmdir(String(group))
+    }
+  } else {
+    for child in subdirectories(of: directory) { removeControlGroups(below: child) }
+  }
+}
+
+/// The paths of the directories in a directory, without links.
+private func subdirectories(of directory: String) -> [String] {
+  let names = (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? []
+  return names.map { "\(directory)/\($0)" }.filter { path in
+    var status = stat()
+    return lstat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
   }
 }

@@ -216,6 +216,7 @@ final class ChaosCluster: Sendable {
       for pid in left { kill(pid, SIGKILL) }
       usleep(20_000)
     }
+    removeControlGroups(below: directory)
     for master in Role.masters { umount2(Self.data(of: master, in: directory), Int32(MNT_DETACH)) }
     try? FileManager.default.removeItem(atPath: directory)
   }

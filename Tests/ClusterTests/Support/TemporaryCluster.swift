@@ -76,13 +76,7 @@ final class TemporaryCluster: Sendable {
     let left = await withCheckedContinuation { continuation in
       DispatchQueue.global().async { continuation.resume(returning: cluster.endAll()) }
     }
-    func entries(of path: String) -> [String] {
-      ((try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []).map { "\(path)/\($0)" }
-    }
-    // The manual's pool keeps its nodes in `work/machines`.
-    for data in [cluster.data] + entries(of: "\(directory)/work/machines") {
-      for node in entries(of: "\(data)/agent") { removeControlGroups(of: node) }
-    }
+    removeControlGroups(below: directory)
     if left.isEmpty { try? FileManager.default.removeItem(atPath: directory) }
     if let failure { throw failure }
     #expect(left.isEmpty, "processes that do not end")
