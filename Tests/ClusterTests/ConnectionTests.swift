@@ -1,5 +1,6 @@
 import Foundation
 import Glibc
+import ReeveFaults
 import Testing
 
 extension ClusterTests.ParallelTests {
@@ -78,19 +79,10 @@ extension ClusterTests.ParallelTests {
     @Test func `a command to a missing cluster fails in time and gives advice`() async throws {
       try await TemporaryCluster.prepare { cluster in
         // Accepts connections but never sends anything.
-        let silent = try cluster.program(
-          "/usr/bin/python3",
-          [
-            "-uc",
-            "import socket, time; s = socket.create_server(('127.0.0.1', 0)); print(s.getsockname()[1]); time.sleep(999)",
-          ],
-          environment: [:]
-        )
-        defer { silent.endNow() }
-        try await silent.says("\n")
+        let (silent, port) = try Loopback.listen()
+        defer { close(silent) }
         let token = try cluster.write(String(repeating: "x", count: 32), to: "token")
         #expect(chmod(token, 0o600) == 0)
-        let port = silent.stdout.trimmingCharacters(in: .whitespacesAndNewlines)
         for address in ["127.0.0.1:1", "127.0.0.1:\(port)", "no-such-host.invalid:7070"] {
           let environment = ["REEVE_ADDRESS": address, "REEVE_TOKEN_FILE": token]
           // The commands mostly wait, so all run at the same time.
