@@ -104,13 +104,20 @@ class Weed:
         deadline = time.monotonic() + 120
         while self.process.poll() is None and time.monotonic() < deadline:
             try:
-                if self.request("GET", "")[0] == 200:
+                if self._accepts_writes():
                     return True
             except (OSError, http.client.HTTPException):
                 pass
             time.sleep(0.1)
         self._stop()
         return False
+
+    def _accepts_writes(self):
+        """Whether the warm-up of the server has ended. Until then, concurrent requests make each other fail.
+
+        The warm-up ends 15 seconds after the start. It only applies once a volume exists, so this writes twice.
+        """
+        return all(self.request("PUT", f"warm-up/{key}", bytes(1 << 16))[0] == 200 for key in ("first", "second"))
 
     @property
     def url(self):
@@ -147,18 +154,25 @@ class Weed:
         finally:
             connection.close()
 
-    def _checked(self, method, path, body=b"", query=None):
+    def _checked(self, method, path, body=b"", query=None, tolerated=None):
+        """Sends a request and returns the body. The status must be a success or `tolerated`.
+
+        It repeats the request after a server error, like any S3 client. The requests of SeaweedFS share one internal
+        connection. If one of them fails, the server closes that connection, and the others get the status 500.
+        """
+        deadline = time.monotonic() + 120
         status, answer = self.request(method, path, body, query)
-        assert 200 <= status < 300, f"{method} {path}: {status} {answer[:500]}"
+        while status >= 500 and time.monotonic() < deadline:
+            time.sleep(0.1)
+            status, answer = self.request(method, path, body, query)
+        assert 200 <= status < 300 or status == tolerated, f"{method} {path}: {status} {answer[:500]}"
         return answer
 
     def bucket(self, name):
-        self._checked("PUT", name)
-        # The first writes to a bucket can fail while the server creates its volumes.
-        deadline = time.monotonic() + 120
-        while self.request("PUT", f"{name}/first", bytes(1 << 16))[0] >= 500:
-            assert time.monotonic() < deadline, f"the bucket {name} takes no objects"
-            time.sleep(0.1)
+        # An interrupted attempt may have created the bucket.
+        self._checked("PUT", name, tolerated=http.HTTPStatus.CONFLICT)
+        # The server creates the volumes of the bucket during the first write.
+        self.put(name, "first", bytes(1 << 16))
         self._checked("DELETE", f"{name}/first")
 
     def put(self, bucket, key, body):
