@@ -195,7 +195,8 @@ extension TemporaryCluster {
     return try program(
       Example.root.appending(path: "Examples/framework-\(example.rawValue)/run").path,
       example.arguments(role: role, id: id, directory: directory),
-      environment: ["REEVE_WORDS": words]
+      // A killed framework can't remove its temporary files.
+      environment: ["REEVE_WORDS": words, "TMPDIR": directory]
     )
   }
 
