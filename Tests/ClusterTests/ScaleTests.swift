@@ -14,7 +14,7 @@ extension ClusterTests {
     }
 
     /// Number of tasks, and minimum number per second. The minimum allows for much slower machines. `chaos`
-    /// is slow because it has one fault per second.
+    /// is slow because it has up to one fault per second.
     private static let scenarios = [
       ("throughput", 100_000, 5_000.0), ("dag", 100_000, 3_000), ("mixed", 100_000, 3_000),
       ("chaos", 300_000, 1_000),

@@ -1,11 +1,12 @@
 import Glibc
+import ReeveClient
 import ReeveFaults
 import ReeveModel
 
 /// Runs the loads of `throughput` and `mixed` while parts of the cluster fail.
 struct ChaosScenario: Scenario {
   let name = "chaos"
-  let summary = "Tasks/s while a process is killed or slowed every second"
+  let summary = "Tasks/s with up to one kill or delay per second"
 
   @concurrent func run(_ setting: BenchSetting, report: @escaping @Sendable (Figure) -> Void) async throws {
     try await BenchCluster.audited(name, report) {
@@ -14,7 +15,7 @@ struct ChaosScenario: Scenario {
       _ = try await cluster.run(.array(20_000))
       let tasks = Double(setting.tasks)
       let calm = tasks / (try await cluster.run(.array(setting.tasks))).seconds
-      var trouble = Trouble(of: fragile, ProcessCosts(cluster))
+      var trouble = Trouble(of: fragile, client: cluster.client, ProcessCosts(cluster))
       let time = try await trouble.during { try await cluster.run(.array(setting.tasks), mayFail: true) }
       report(Figure("chaos.tasks_per_second", tasks / time.seconds, "tasks/s"))
       report(Figure("chaos.of_calm", tasks / time.seconds / calm, "ratio"))
@@ -30,7 +31,10 @@ struct ChaosScenario: Scenario {
   }
 }
 
-/// Causes a fault in a cluster every second.
+/// Causes a fault in a cluster every second, in rounds of all kinds of faults.
+///
+/// A round begins only when all racks have recovered. On a slow machine, a rack might otherwise never have all
+/// of its nodes between two faults, and its tasks would never end.
 struct Trouble {
   enum Fault: String, CaseIterable {
     /// A master that could lead is killed.
@@ -47,14 +51,15 @@ struct Trouble {
   let accounts: ProcessCosts
   private(set) var counts: [Fault: Int] = [:]
   private let cluster: FragileCluster
+  private let client: ReeveClient
   private var chance = SeededRandom(1)
   private var turn = 0
 
   /// The range of delays, in milliseconds.
   private static let delays = 0...20
 
-  init(of cluster: FragileCluster, _ accounts: ProcessCosts) {
-    (self.cluster, self.accounts) = (cluster, accounts)
+  init(of cluster: FragileCluster, client: ReeveClient, _ accounts: ProcessCosts) {
+    (self.cluster, self.client, self.accounts) = (cluster, client, accounts)
   }
 
   /// Causes faults while `body` runs.
@@ -65,8 +70,10 @@ struct Trouble {
         defer { group.cancelAll() }
         group.addTask { try await body() }
         while true {
-          group.addTask {
+          let beginsRound = turn.isMultiple(of: Fault.allCases.count)
+          group.addTask { [client] in
             try await Task.sleep(for: .seconds(1))
+            if beginsRound { try await Self.waitForRecovery(client) }
             return nil
           }
           if let result = try await group.next() ?? nil { return result }
@@ -74,6 +81,13 @@ struct Trouble {
           while !strike() {}
         }
       }
+    }
+  }
+
+  /// Waits until the leader has synchronized with all racks.
+  private static func waitForRecovery(_ client: ReeveClient) async throws {
+    while (try? await client.racks())?.allSatisfy({ $0.state == .connected }) != true {
+      try await Task.sleep(for: .milliseconds(50))
     }
   }
 
