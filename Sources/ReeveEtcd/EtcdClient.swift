@@ -91,16 +91,18 @@ package final class EtcdClient: Sendable {
     }
   }
 
-  /// Ends a lease, which deletes all its keys.
+  /// Ends a lease, which deletes all its keys. Does nothing if the lease has already ended.
   func revoke(_ id: Int64, within time: Duration) async throws {
     var request = Etcdserverpb_LeaseRevokeRequest()
     request.id = id
     try await call(within: time) { [request] channel, metadata, options in
-      _ = try await Etcdserverpb_Lease.Client(wrapping: channel).leaseRevoke(
-        request,
-        metadata: metadata,
-        options: options
-      )
+      do {
+        _ = try await Etcdserverpb_Lease.Client(wrapping: channel).leaseRevoke(
+          request,
+          metadata: metadata,
+          options: options
+        )
+      } catch let error as RPCError where error.code == .notFound {}
     }
   }
 

@@ -64,9 +64,10 @@ package final class EtcdLease: Lease {
     return lease
   }
 
-  /// Ends the lease of a dead master, so that the others needn't wait for it.
-  package static func end(_ id: Int64, in store: EtcdStore) async {
-    try? await store.client.revoke(id, within: EtcdStore.timeout)
+  /// Ends a lease that is no longer in use, so that no master must wait until it expires.
+  /// - Throws: `JournalError`. A lease that has already ended is no error.
+  package static func end(_ id: Int64, in store: EtcdStore) async throws {
+    try await store.client.revoke(id, within: EtcdStore.timeout)
   }
 
   /// Tries to become the leader.

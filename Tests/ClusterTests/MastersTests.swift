@@ -168,6 +168,33 @@ extension ClusterTests.ParallelTests {
       }
     }
 
+    @Test func `a master that starts while etcd is down ends its former lease later`() async throws {
+      try await TemporaryCluster.prepare { cluster in
+        let etcd = try EtcdMembers(of: cluster)
+        let options = ["--store", "etcd://\(etcd.addresses)/test"]
+        try await cluster.start(options)
+        try await cluster.stop()
+        // Simulates a dead leader whose lease doesn't expire during the test.
+        let granted = try await etcd.control("lease", "grant", "600", in: cluster)
+        let lease = String(granted.split(separator: " ")[1])
+        try await etcd.control("put", "/test/leader", "", "--lease", lease, in: cluster)
+        let own = try #require(
+          FileManager.default.contentsOfDirectory(atPath: "\(cluster.data)/masters").first
+        )
+        _ = try cluster.write("\(try #require(Int64(lease, radix: 16)))", to: "data/masters/\(own)/lease")
+        for member in etcd.members { member.endNow() }
+
+        async let started: Void = cluster.start(options)
+        try await waitUntil("the master has missed etcd", within: .seconds(30)) {
+          cluster.log("master").contains("standby failed")
+        }
+        try etcd.restart(in: cluster)
+        try await started
+        let ended = try await cluster.reeve("run", "--", "true")
+        #expect(ended.status == 0, "\(ended)")
+      }
+    }
+
     @Test func `while etcd has no majority for ten seconds, tasks continue, and everything resumes later`()
       async throws
     {
@@ -181,7 +208,8 @@ extension ClusterTests.ParallelTests {
         try await Task.sleep(for: .seconds(10))
         try await waitUntil("the task has ended") { cluster.lines("ran").count == 1 }
         for member in etcd.members.prefix(2) { member.send(SIGCONT) }
-        let ended = try await cluster.reeve("wait", "-q", "long")
+        // An election in etcd can take several rounds of 1 to 2 s each.
+        let ended = try await cluster.reeve("wait", "-q", "long", "--connect-timeout", "30s")
         #expect(ended.status == 0, "\(ended)")
         let next = try await cluster.reeve("run", "--", "true")
         #expect(next.status == 0 && cluster.lines("ran").count == 1, "\(next)")

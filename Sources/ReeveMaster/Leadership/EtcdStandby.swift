@@ -53,7 +53,6 @@ final class EtcdStandby: Sendable {
     let files = try FileLease(taking: "\(options.data)/masters/\(own)", on: nil)
     // A new master starts with the snapshot in etcd, because the whole journal may be long.
     var beginsAnew = try ClusterID.read(in: files.directory) == nil
-    await endFormerLease(files)
     let cluster = try await cluster(of: files.directory)
     log.info("running as standby", metadata: ["address": "\(own)", "cluster": "\(cluster)"])
     let journal = EtcdLog(store, cluster: cluster.value) { [log] in
@@ -119,7 +118,8 @@ final class EtcdStandby: Sendable {
   }
 
   private func stand(_ proxies: LeaderProxies, _ files: FileLease) async throws -> EtcdLease {
-    try await EtcdLease.stand(at: "\(proxies.address)", http: "\(proxies.http)", in: store) {
+    try await endFormerLease(files)
+    return try await EtcdLease.stand(at: "\(proxies.address)", http: "\(proxies.http)", in: store) {
       note(lease: $0, in: files)
     }
   }
@@ -153,12 +153,19 @@ final class EtcdStandby: Sendable {
     if isNews { log.error("standby failed, retrying", metadata: ["reason": "\(error)"]) }
   }
 
-  /// Ends the etcd lease of the previous master that used these files. That master is dead, because this
-  /// process holds the lock on them.
-  private func endFormerLease(_ files: FileLease) async {
+  /// Ends the last etcd lease that was noted in these files. This process holds the lock on them, so the lease
+  /// is its own or that of a dead master.
+  ///
+  /// The lease may still hold the key of the leader, because etcd extends all leases after an outage.
+  /// - Throws: `JournalError` if etcd doesn't answer.
+  private func endFormerLease(_ files: FileLease) async throws {
     let text = try? String(contentsOfFile: leasePath(files), encoding: .utf8)
     guard let id = text.flatMap({ Int64($0) }) else { return }
-    await EtcdLease.end(id, in: store)
+    do {
+      try await EtcdLease.end(id, in: store)
+    } catch let error as JournalError where error.code != .unreachable {
+      log.warning("former lease not ended, waiting until it expires", metadata: ["reason": "\(error)"])
+    }
   }
 
   /// Stores the ID of the lease for the next start. If that fails, the lease expires by itself.
