@@ -8,6 +8,8 @@ import unittest
 from http.client import HTTPConnection
 from pathlib import Path
 
+from reflected import until
+
 
 def reeve(*arguments) -> str:
     return subprocess.run(["reeve", *arguments], check=True, capture_output=True, text=True).stdout
@@ -20,7 +22,7 @@ class HTTPTests(unittest.TestCase):
         reeve("submit", "--id", "held", "--hold", "--", "true")
 
     def open(self, method, path, body=None, token=os.environ["API_TOKEN"], **headers):
-        connection = HTTPConnection(os.environ["API_URL"].removeprefix("http://"))
+        self.connection = connection = HTTPConnection(os.environ["API_URL"].removeprefix("http://"))
         self.addCleanup(connection.close)
         headers = {name.replace("_", "-"): value for name, value in headers.items()}
         if token:
@@ -149,6 +151,16 @@ class HTTPTests(unittest.TestCase):
         reeve("token", "revoke", *reeve("token", "list", "-o", "name").split())
         reeve("cancel", "watched")
         self.assertEqual([json.loads(line)["error"]["code"] for line in stream], ["denied"])
+
+    def test_an_abandoned_stream_does_not_break_other_calls_to_its_node(self):
+        spec = {"tasks": [{"command": ["sh", "-c", "echo started; sleep 300"], "cpus": 0.5}]}
+        self.ask("POST", "/v1/jobs", {"jobId": "resized", "spec": spec})
+        self.addCleanup(reeve, "cancel", "resized")
+        until(lambda: self.ask("GET", "/v1/jobs/resized")["state"] == "JOB_STATE_RUNNING")
+        for _ in range(200):
+            self.open("GET", "/v1/jobs/resized/tasks/0/logs").close()
+            self.connection.close()
+            self.ask("POST", "/v1/jobs/resized/tasks/0:resize", {"cpus": 0.5})
 
     def test_both_prefixes_are_compressed_as_the_client_accepts(self):
         for path in ["/v1/openapi.json", "/api/v1/openapi.json"]:

@@ -7,8 +7,17 @@ import Synchronization
 
 /// Connections to agents, which serve the files of tasks. Each is opened at the first call and then kept.
 final class NodeChannels: Sendable {
+  /// Closes its channel when neither the table nor a call refers to it any more.
+  private final class SharedChannel: Sendable {
+    let opened: OpenChannel
+
+    init(_ opened: OpenChannel) { self.opened = opened }
+
+    deinit { opened.closeAfterCalls() }
+  }
+
   private let credentials: Credentials
-  private let channels = Mutex<[Address: OpenChannel]>([:])
+  private let channels = Mutex<[Address: SharedChannel]>([:])
 
   init(_ certificate: ProcessCertificate) { credentials = Credentials(certificate) }
 
@@ -16,7 +25,8 @@ final class NodeChannels: Sendable {
   ///
   /// If a call takes longer than `answerTime`, a second call checks that the agent is alive. Otherwise the
   /// transport could wait forever while it connects (grpc-swift-nio-transport 2.9). After an error, the next
-  /// call opens a new connection, because the old one may have been cut without notice.
+  /// call opens a new connection, because the old one may have been cut without notice. Calls that already
+  /// have the old one keep it.
   func call<R: Sendable>(
     _ address: String,
     answerTime: Duration = .seconds(1),
@@ -25,8 +35,9 @@ final class NodeChannels: Sendable {
       async throws -> R
   ) async throws -> R {
     let address = try Address(parsing: address)
-    let opened = try channel(to: address)
-    let node = Reeve_V1_NodeFiles.Client(wrapping: opened.channel)
+    let shared = try channel(to: address)
+    defer { withExtendedLifetime(shared) {} }
+    let node = Reeve_V1_NodeFiles.Client(wrapping: shared.opened.channel)
     do {
       return try await withThrowingTaskGroup(of: R?.self) { group in
         group.addTask { try await body(node) }
@@ -42,18 +53,18 @@ final class NodeChannels: Sendable {
         throw CancellationError()
       }
     } catch {
-      channels.withLock { if $0[address]?.channel === opened.channel { $0[address] = nil } }
-      opened.closeAfterCalls()
+      channels.withLock { if $0[address] === shared { $0[address] = nil } }
       throw error
     }
   }
 
-  private func channel(to address: Address) throws -> OpenChannel {
+  private func channel(to address: Address) throws -> SharedChannel {
     try channels.withLock { channels in
       if let known = channels[address] { return known }
       let opened = try openChannel(to: address, .node, credentials: credentials, noticesSilence: true)
-      channels[address] = opened
-      return opened
+      let shared = SharedChannel(opened)
+      channels[address] = shared
+      return shared
     }
   }
 }
