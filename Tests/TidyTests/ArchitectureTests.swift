@@ -1,3 +1,4 @@
+import Foundation
 import Testing
 
 /// Rules that `Sources/README.md` explains.
@@ -21,6 +22,20 @@ import Testing
       for (number, line) in file.lines(with: ["commit("]) {
         Issue.record("\(file.path):\(number + 1): return a value that MasterCore commits: \(line)")
       }
+    }
+  }
+
+  @Test func `the table of targets lists each target with its imports`() throws {
+    let page = try String(contentsOf: SourceTree.root.appending(path: "Sources/README.md"), encoding: .utf8)
+    let rows = page.split(separator: "\n").map { $0.split(separator: "|") }.filter { $0.count == 3 }
+    let files = try SourceTree.files().filter { !$0.isTest }
+    for (target, files) in Dictionary(grouping: files, by: \.target) {
+      let row = try #require(rows.first { $0[0].contains("`\(target)`") }, "\(target) has no row")
+      let imports = files.flatMap { $0.lines(with: ["import "]) }.compactMap {
+        $0.element.prefixMatch(of: /(?:[@\w]+ )*import (?:\w+ )?Reeve(\w+)/)?.output.1
+      }
+      let missing = Set(imports).filter { $0 != "Model" && !row[2].contains("`\($0)`") }
+      #expect(missing.isEmpty, "the row of \(target) lacks \(missing.sorted())")
     }
   }
 
