@@ -130,25 +130,30 @@ private struct MasterEnding {
       log
     )
     // If HTTP listens on all interfaces, others can reach it at the host name of `own`.
-    keeper.listens(at: own, http: http.isAnywhere ? Address(host: own.host, port: http.port) : http)
+    let page = http.isAnywhere ? Address(host: own.host, port: http.port) : http
+    keeper.listens(at: own, http: page)
+    cluster.masterGroup.listens(at: "\(own)", http: "\(page)")
     runtime.entrance.value = (own, cluster.masterGroup)
     log.info("listening", metadata: ["address": "\(own)", "http": "\(http)"])
     defer { group.cancelAll() }
     try await group.next()
     entrances.health.stop()
     runtime.stop()
-    await onThread {
-      let isClosed = writer.close()
-      keeper.stop()
-      entrances.gate.audit.flush(isLast: true)
-      // If a write is still under way, the lease must expire by itself. Otherwise two masters could write.
-      if isClosed { lease.release() }
-    }
+    await onThread { resign(lease, keeper, writer, entrances.gate.audit) }
     // The process exits without cancelling the listener, because other masters wait for its end. Cancelling
     // also crashes if a stream opens at that moment (grpc-swift-nio-transport 2.9, "Deinited NIOAsyncWriter
     // without calling finish()").
     await leave(after: .milliseconds(10))
   }
+}
+
+/// Closes the journal and gives up the lease. It blocks the calling thread.
+private func resign(_ lease: any Lease, _ keeper: LeaseKeeper, _ writer: JournalWriter, _ audit: AuditLog) {
+  let isClosed = writer.close()
+  keeper.stop()
+  audit.flush(isLast: true)
+  // If a write is still under way, the lease must expire by itself. Otherwise two masters could write.
+  if isClosed { lease.release() }
 }
 
 extension MasterOptions {

@@ -33,12 +33,12 @@ def methods() -> dict:
     return {method.name: method for method in found}
 
 
-def until(condition):
-    """Waits until `condition` returns a true value, and returns that."""
+def until(condition, pause: float = 0.05):
+    """Waits until `condition` returns a true value, and returns that. `pause` is in seconds."""
     end = time.monotonic() + PATIENCE
     while not (value := condition()):
         assert time.monotonic() < end, "the condition never came true"
-        time.sleep(0.05)
+        time.sleep(pause)
     return value
 
 

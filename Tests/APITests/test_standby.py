@@ -1,4 +1,5 @@
 """Tests the public API while the leader changes. It needs a cluster with two masters."""
+import os
 import unittest
 
 import grpc
@@ -8,10 +9,39 @@ from reflected import PATIENCE, Client, Session, connect, until
 
 
 class StandbyTests(unittest.TestCase):
+    def masters(self, address: str) -> list[dict]:
+        """The masters, or none while the leader changes."""
+        try:
+            return Client(address=address).ListMasters()["masters"]
+        except grpc.RpcError as error:
+            self.assertEqual(error.code(), grpc.StatusCode.UNAVAILABLE)
+            return []
+
+    def pair(self) -> list[dict]:
+        """Waits until there is a leader and a standby."""
+        return until(lambda: len(found := self.masters(os.environ["API_ADDRESS"])) == 2 and found)
+
+    def successor(self, leader: dict, address: str) -> dict:
+        """Asks at an address until another process leads, and returns its first description of itself."""
+        def other():
+            found = self.masters(address)
+            return found and found[0]["pid"] != leader["pid"] and found[0]
+
+        # A pause would miss the first milliseconds of the new leader.
+        return until(other, pause=0)
+
+    def test_the_first_answer_of_a_new_leader_has_its_addresses(self):
+        for _ in range(5):
+            leader, standby = self.pair()
+            try:
+                Client(address=leader["address"]).PromoteMaster()
+            except grpc.RpcError as error:
+                self.assertEqual(error.code(), grpc.StatusCode.UNAVAILABLE)
+            self.assertLessEqual({"address", "http_address"}, set(self.successor(leader, standby["address"])))
+
     def test_a_standby_is_healthy_and_takes_the_frameworks_over(self):
-        api = Client()
-        until(lambda: len(api.ListMasters()["masters"]) == 2)
-        leader, standby = api.ListMasters()["masters"]
+        leader, standby = self.pair()
+        api = Client(address=leader["address"])
         self.assertEqual(("leader" in leader, "leader" in standby), (True, False))
         watch = HealthStub(connect(None, standby["address"])).Watch(HealthCheckRequest(), timeout=PATIENCE)
         self.assertEqual(next(watch).status, Status.SERVING)
@@ -27,13 +57,7 @@ class StandbyTests(unittest.TestCase):
             self.assertEqual(error.code(), grpc.StatusCode.UNAVAILABLE)
         self.assertEqual(session.end()[0], "UNAVAILABLE")
 
-        def leads():
-            try:
-                return Client(address=standby["address"]).ListMasters()["masters"][0]["address"] == standby["address"]
-            except grpc.RpcError as error:
-                self.assertEqual(error.code(), grpc.StatusCode.UNAVAILABLE)
-
-        until(leads)
+        self.assertEqual(self.successor(leader, standby["address"])["address"], standby["address"])
         session = Session(Client(address=standby["address"]), **subscription)
         self.addCleanup(session.close)
         self.assertTrue(session.next("subscribed")["resumed"])

@@ -1,22 +1,44 @@
 import Dispatch
 import Glibc
-import ReeveModel
-import ReeveReplication
+package import ReeveModel
+package import ReeveReplication
 import ReeveRuntime
 
 /// The leader and its standbys.
-struct MasterGroup: Sendable {
-  let lease: any Lease
+package struct MasterGroup: Sendable {
+  private let lease: any Lease
   /// The last position of the journal.
-  let position: @Sendable () -> UInt64
+  private let position: @Sendable () -> UInt64
+  /// The leader's record. `nil`: it doesn't listen on both ports yet.
+  private let own = LatestValue<MasterRecord>()
 
   private static let answerTime = DispatchTimeInterval.milliseconds(10)
 
+  package init(lease: any Lease, position: @escaping @Sendable () -> UInt64) {
+    self.lease = lease
+    self.position = position
+  }
+
+  /// Sets the leader's addresses for gRPC and HTTP. All other methods wait for this call, because the first
+  /// requests arrive before the HTTP port is open.
+  package func listens(at address: String, http: String) {
+    own.value = MasterRecord(address: address, http: http)
+  }
+
+  /// The leader, followed by the standbys. Empty: the lease's store doesn't answer, or the task is cancelled.
+  private func records() async -> [MasterRecord] {
+    while own.value == nil, !Task.isCancelled { try? await Task.sleep(for: .milliseconds(5)) }
+    let stored = await onThread(lease.masters)
+    guard let own = own.value, !stored.isEmpty else { return [] }
+    // The store gets the leader's addresses later. Until then, its address there is empty.
+    return [own] + stored.filter { !$0.address.isEmpty && $0.address != own.address }
+  }
+
   /// All masters, the leader first.
-  var masters: [MasterView] {
+  package var masters: [MasterView] {
     get async {
       let position = position()
-      return await onThread(lease.masters).enumerated().map { i, record in
+      return await records().enumerated().map { i, record in
         MasterView(
           address: record.address,
           isLeading: i == 0,
@@ -32,7 +54,7 @@ struct MasterGroup: Sendable {
   func reachableAddresses() async throws(Refusal) -> [Address] {
     let known = await masters.compactMap { try? Address(parsing: $0.address) }.filter { $0.port != 0 }
     guard !known.isEmpty else {
-      throw Refusal(.unavailable, "the master hasn't published its address yet", hint: "try again")
+      throw Refusal(.unavailable, "the master can't read the addresses of the masters", hint: "try again")
     }
     return known.map(\.reachable)
   }
@@ -40,7 +62,7 @@ struct MasterGroup: Sendable {
   /// Transfers the leadership to a standby. An empty address: to the one that is least behind.
   /// - Returns: The address of the next leader.
   func promote(_ address: String) async throws(Refusal) -> String {
-    let all = await onThread(lease.masters)
+    let all = await records()
     let others = all.dropFirst()
     guard address.isEmpty || address != all.first?.address else { return address }
     let wanted = address.isEmpty ? others.max { $0.count < $1.count } : others.first { $0.address == address }

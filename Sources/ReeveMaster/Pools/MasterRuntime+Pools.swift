@@ -73,11 +73,7 @@ extension MasterRuntime {
   /// Waits up to 30 s for the addresses of the masters. A new leader can order machines before it listens.
   private func publishedAddresses() async throws(Refusal) -> [Address] {
     for _ in 0..<300 {
-      if let (own, group) = entrance.value, let all = try? await group.reachableAddresses(),
-        all.contains(where: { $0.port == own.port })
-      {
-        return all
-      }
+      if let all = try? await entrance.value?.group.reachableAddresses() { return all }
       await MonotonicTimer.shared.sleep(for: .milliseconds(100))
     }
     throw Refusal(.unavailable, "the master hasn't published its address yet")
