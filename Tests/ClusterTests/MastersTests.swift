@@ -188,6 +188,9 @@ extension ClusterTests.ParallelTests {
         try await waitUntil("the master has missed etcd", within: .seconds(30)) {
           cluster.log("master").contains("standby failed")
         }
+        // The master tries twice a second, but doesn't repeat the line.
+        try await Task.sleep(for: .seconds(1.5))
+        #expect(cluster.log("master").ranges(of: "standby failed").count == 1)
         try etcd.restart(in: cluster)
         try await started
         let ended = try await cluster.reeve("run", "--", "true")

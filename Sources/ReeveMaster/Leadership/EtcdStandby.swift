@@ -22,7 +22,7 @@ final class EtcdStandby: Sendable {
   /// Whether the process must end.
   let isEnding: LatestValue<Bool>
 
-  private let told = Mutex<(error: JournalError, at: ContinuousClock.Instant)?>(nil)
+  private let told = Mutex<(code: JournalError.Code, at: ContinuousClock.Instant)?>(nil)
 
   private static let reminder = Duration.seconds(30)
   private static let pause = Duration.milliseconds(50)
@@ -143,11 +143,12 @@ final class EtcdStandby: Sendable {
     )
   }
 
-  /// Logs an error when it first occurs, and repeats the line every 30 s while it persists.
+  /// Logs an error when it first occurs, and repeats the line every 30 s while it persists. Only the codes are
+  /// compared, because the texts name another member of etcd each time.
   private func tell(_ error: JournalError) {
     let isNews = told.withLock { told in
-      if let told, told.error == error, .now - told.at < Self.reminder { return false }
-      told = (error, .now)
+      if let told, told.code == error.code, .now - told.at < Self.reminder { return false }
+      told = (error.code, .now)
       return true
     }
     if isNews { log.error("standby failed, retrying", metadata: ["reason": "\(error)"]) }
