@@ -18,6 +18,7 @@ from reeve_scheduler import AsyncClient, Client, Cluster, FailureReason, JobStat
 from reeve_scheduler._api import common_pb2, job_pb2, job_service_pb2, node_service_pb2, task_pb2
 from reeve_scheduler._api.task_service_pb2 import StreamLogsResponse
 from reeve_scheduler.client.logs import LogReader
+from reeve_scheduler.client.spec import _FIELDS, Settings
 from reeve_scheduler.client.status import decode_job, encode_word
 
 
@@ -128,6 +129,17 @@ def test_repeated_output_is_dropped_and_lines_are_joined(caplog: pytest.LogCaptu
 def test_each_enum_has_all_values_of_the_api(kind: Any, wire: Any) -> None:
     words = [member for member in kind if member != "unknown" or kind is NodeState]
     assert {encode_word(wire, word, "") for word in words} == set(wire.values()) - {0}
+
+
+def test_the_client_can_set_each_task_field_of_the_api() -> None:
+    from_arguments = {"task_id", "command", "shell_command", "array", "dependencies", "directory", "inherited_env"}
+    from_settings = {field for field, _ in _FIELDS.values()}
+    assert from_arguments | from_settings == set(job_pb2.TaskSpec.DESCRIPTOR.fields_by_name)
+
+
+def test_each_setting_is_converted() -> None:
+    # These two settings choose the working directory together.
+    assert set(Settings.__annotations__) == set(_FIELDS) | {"directory", "sandbox"}
 
 
 def test_a_state_of_a_newer_cluster_is_unknown() -> None:
