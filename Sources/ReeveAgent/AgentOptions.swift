@@ -80,7 +80,7 @@ package struct AgentOptions: Sendable {
   package var interruptions = InterruptionOptions()
 
   /// Directories of the machine whose files are available as data.
-  package var shares: [Share]
+  package var shares: [DataShare]
   /// The maximum size of data fetched from other nodes, in bytes.
   package var cacheBytes: Int64
   /// The directory or the S3 URL for checkpoints that all agents share. `nil`: they are in `storage`, or agents
@@ -92,7 +92,7 @@ package struct AgentOptions: Sendable {
   package var allowedInputs: [String] = []
   let s3 = S3Client()
 
-  package struct Share: Sendable {
+  package struct DataShare: Sendable {
     package var set: String
     package var directory: String
 
@@ -107,7 +107,7 @@ package struct AgentOptions: Sendable {
     reach: AgentReach,
     data: String,
     supervisor: String,
-    shares: [Share] = [],
+    shares: [DataShare] = [],
     cacheBytes: Int64,
     checkpoints: String?,
     health: HealthOptions,

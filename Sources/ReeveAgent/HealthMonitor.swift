@@ -33,7 +33,7 @@ package struct HealthOptions: Sendable {
 /// Each check has its own thread. If one hangs, the others and the agent continue, and it isn't started a
 /// second time.
 final class HealthMonitor: Sendable {
-  private struct State {
+  private struct HealthMonitorState {
     /// The time at which the running check of the directory started. `nil`: none is running.
     var began: Instant?
     var told: Set<HealthCheck> = []
@@ -46,7 +46,7 @@ final class HealthMonitor: Sendable {
   private let directory: NodeDirectory
   private let probe: HealthProbe?
   private let path: String
-  private let state = Mutex(State())
+  private let state = Mutex(HealthMonitorState())
   private let log: Logger
   private let post: @Sendable (AgentEvent) -> Void
 

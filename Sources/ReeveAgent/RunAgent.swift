@@ -330,12 +330,12 @@ private struct Recovered {
 
 /// Keeps the supervisor's events until the agent can handle them.
 private final class StartupEventBuffer: Sendable {
-  private struct State {
+  private struct StartupEventBufferState {
     var waiting: [SupervisorEvent] = []
     var handle: (@Sendable ([SupervisorEvent]) -> Void)?
   }
 
-  private let state = Mutex(State())
+  private let state = Mutex(StartupEventBufferState())
 
   func handle(_ events: [SupervisorEvent]) {
     let handle = state.withLock { state in

@@ -12,7 +12,7 @@ final class TaskAccounts: Sendable {
     let description: String
   }
 
-  private struct Entry {
+  private struct CachedLookup {
     var result: Result<Account?, Unusable>
     var expires: ContinuousClock.Instant
   }
@@ -22,7 +22,7 @@ final class TaskAccounts: Sendable {
   private let canChangeUser: Bool
   private let isRoot = geteuid() == 0
   /// The results by user name. A lookup may need the network, and a node starts thousands of tasks per second.
-  private let entries = Mutex<[String: Entry]>([:])
+  private let entries = Mutex<[String: CachedLookup]>([:])
 
   private static let accountLifetime = Duration.seconds(10)
   /// A retry soon after the operator's repair must work.
@@ -74,7 +74,7 @@ final class TaskAccounts: Sendable {
     let lifetime = if case .success = result { Self.accountLifetime } else { Self.failureLifetime }
     entries.withLock { entries in
       if entries.count >= Self.entriesMax { entries = [:] }
-      entries[name] = Entry(result: result, expires: now + lifetime)
+      entries[name] = CachedLookup(result: result, expires: now + lifetime)
     }
     return try result.get()
   }

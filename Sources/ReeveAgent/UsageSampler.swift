@@ -61,7 +61,7 @@ final class UsageSampler: Sendable {
   func note(_ uses: [ProcessUse]) {
     if let answer = unanswered.withLock({ $0.isEmpty ? nil : $0.removeFirst() }) { return answer.give(uses) }
     let looks = uses.map { use in
-      UsageHistory.Look(
+      UsageHistory.CounterSample(
         attempt: AttemptID(use.attempt),
         total: TaskEnd.Usage(
           cpuMicros: use.cpuMicros,

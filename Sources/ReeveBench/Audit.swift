@@ -87,13 +87,13 @@ extension BenchCluster {
 
 /// The answers that clients got: accepted jobs, and how they ended.
 final class ClientObservations: Sendable {
-  private struct Told {
+  private struct ReceivedAnswers {
     var acknowledged: [JobID: Int] = [:]
     var latest: JobID?
     var shown: [JobProgress] = []
   }
 
-  private let told = Mutex(Told())
+  private let told = Mutex(ReceivedAnswers())
 
   func note(_ answer: Submitted) {
     told.withLock { told in

@@ -102,16 +102,16 @@ struct ClientLoad: Sendable {
 
 /// The jobs of a client. Each is created when it is sent, and kept until it is answered.
 private final class SubmissionQueue: Sendable {
-  private struct State {
+  private struct SubmissionQueueState {
     var left: Range<Int>
     var sent: [JobSpec] = []
     /// The number of sent jobs that must be sent again.
     var again = 0
   }
 
-  private let state: Mutex<State>
+  private let state: Mutex<SubmissionQueueState>
 
-  init(_ jobs: Range<Int>) { state = Mutex(State(left: jobs)) }
+  init(_ jobs: Range<Int>) { state = Mutex(SubmissionQueueState(left: jobs)) }
 
   var isEmpty: Bool { state.withLock { $0.left.isEmpty && $0.sent.isEmpty } }
 

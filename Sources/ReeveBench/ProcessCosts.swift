@@ -12,7 +12,7 @@ final class ProcessCosts {
   }
 
   /// The state of all counters at some time.
-  private struct Look {
+  private struct CostSample {
     /// The CPU time of each running process, in seconds.
     var seconds: OrderedDictionary<ClusterProcess, Double> = [:]
     /// The CPU time of all ended roles since their start, in seconds.
@@ -53,9 +53,9 @@ final class ProcessCosts {
     }
   }
 
-  private func look() -> Look {
+  private func look() -> CostSample {
     noteMemory()
-    var look = Look()
+    var look = CostSample()
     for process in cluster.processes {
       let times = ProcessTimes(of: process.pid)
       look.seconds[process] = times.own

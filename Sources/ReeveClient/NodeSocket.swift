@@ -4,7 +4,7 @@ import ReeveWire
 
 /// A task's connection to the socket of its node.
 struct NodeSocket: ~Copyable {
-  struct Failure: Error {
+  struct CallFailure: Error {
     /// Whether the error occurred before the request was sent. Sending the request again is then safe.
     var isBeforeRequest: Bool
     var reason: String
@@ -17,37 +17,37 @@ struct NodeSocket: ~Copyable {
 
   private let file: Int32
 
-  init(_ path: String) throws(Failure) {
+  init(_ path: String) throws(CallFailure) {
     do { file = try UnixSocket.connect(to: path) } catch {
-      throw Failure(isBeforeRequest: true, errno: error.code)
+      throw CallFailure(isBeforeRequest: true, errno: error.code)
     }
   }
 
   deinit { close(file) }
 
   /// Sends a request and waits for the answer.
-  consuming func exchange(_ request: Reeve_V1_TaskRequest) throws(Failure) -> Reeve_V1_TaskReply {
-    guard let frame = try? request.frame() else { throw Failure(errno: EMSGSIZE) }
+  consuming func exchange(_ request: Reeve_V1_TaskRequest) throws(CallFailure) -> Reeve_V1_TaskReply {
+    guard let frame = try? request.frame() else { throw CallFailure(errno: EMSGSIZE) }
     try send(frame)
     let length = try receive(4).reversed().reduce(0) { $0 << 8 | Int($1) }
     let bytes = try receive(length)
-    guard let reply = try? Reeve_V1_TaskReply(bytes: bytes) else { throw Failure(errno: EPROTO) }
+    guard let reply = try? Reeve_V1_TaskReply(bytes: bytes) else { throw CallFailure(errno: EPROTO) }
     return reply
   }
 
-  private borrowing func send(_ bytes: [UInt8]) throws(Failure) {
+  private borrowing func send(_ bytes: [UInt8]) throws(CallFailure) {
     var sent = 0
     while sent < bytes.count {
       let count = bytes.withUnsafeBytes {
         Glibc.send(file, $0.baseAddress?.advanced(by: sent), bytes.count - sent, Int32(MSG_NOSIGNAL))
       }
       if count < 0 && errno == EINTR { continue }
-      guard count > 0 else { throw Failure() }
+      guard count > 0 else { throw CallFailure() }
       sent += count
     }
   }
 
-  private borrowing func receive(_ wanted: Int) throws(Failure) -> [UInt8] {
+  private borrowing func receive(_ wanted: Int) throws(CallFailure) -> [UInt8] {
     var bytes = [UInt8](repeating: 0, count: wanted)
     var received = 0
     while received < wanted {
@@ -55,7 +55,7 @@ struct NodeSocket: ~Copyable {
         read(file, $0.baseAddress?.advanced(by: received), wanted - received)
       }
       if count < 0 && errno == EINTR { continue }
-      guard count > 0 else { throw Failure(errno: count == 0 ? ECONNRESET : errno) }
+      guard count > 0 else { throw CallFailure(errno: count == 0 ? ECONNRESET : errno) }
       received += count
     }
     return bytes

@@ -20,19 +20,19 @@ package struct OutagePolicy: Sendable {
 
 /// Measures how long a call has reached no master.
 final class Outage: Sendable {
-  private struct State {
+  private struct OutageState {
     var outagePolicy: OutagePolicy
     var began: ContinuousClock.Instant?
     var isAnnounced = false
   }
 
-  private let state: Mutex<State>
+  private let state: Mutex<OutageState>
 
   /// Shorter outages aren't announced, because a master's restart takes less.
   static let silentMax = Duration.seconds(1)
   private static let pauses = Duration.milliseconds(20)...Duration.seconds(2)
 
-  init(_ outagePolicy: OutagePolicy) { state = Mutex(State(outagePolicy: outagePolicy)) }
+  init(_ outagePolicy: OutagePolicy) { state = Mutex(OutageState(outagePolicy: outagePolicy)) }
 
   var outagePolicy: OutagePolicy {
     get { state.withLock { $0.outagePolicy } }
@@ -40,7 +40,7 @@ final class Outage: Sendable {
   }
 
   /// Ends the outage, because a master has answered.
-  func end() { state.withLock { $0 = State(outagePolicy: $0.outagePolicy) } }
+  func end() { state.withLock { $0 = OutageState(outagePolicy: $0.outagePolicy) } }
 
   /// Starts the outage, unless it has already started.
   func begin(at start: ContinuousClock.Instant) { state.withLock { $0.began = $0.began ?? start } }

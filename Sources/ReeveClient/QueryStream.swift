@@ -10,7 +10,7 @@ import Synchronization
 final class QueryStream: Sendable {
   private typealias Waiting = Promise<Result<Reeve_V1_Answer, any Error>>
 
-  private struct State {
+  private struct QueryStreamState {
     /// Queries for the open stream. `nil`: no stream is open.
     var outbox: Outbox<Reeve_V1_Query>?
     /// Unanswered queries. The master answers them in this order.
@@ -20,7 +20,7 @@ final class QueryStream: Sendable {
 
   private let stub: ReeveClient.Stub
   private let noticesSilence: Bool
-  private let state = Mutex(State())
+  private let state = Mutex(QueryStreamState())
 
   /// Time without an answer after which the master's presence is checked. The check may start up to twice as
   /// late.
@@ -108,7 +108,7 @@ final class QueryStream: Sendable {
   private func end(_ outbox: Outbox<Reeve_V1_Query>, _ error: any Error) {
     let waiting = state.withLock { state -> [Waiting] in
       guard state.outbox === outbox else { return [] }
-      defer { state = State() }
+      defer { state = QueryStreamState() }
       return state.waiting
     }
     for reply in waiting { reply.give(.failure(error)) }

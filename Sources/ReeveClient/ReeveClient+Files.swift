@@ -79,13 +79,13 @@ extension ReeveClient {
 
 /// Tracks which files were read completely.
 private final class ReadPosition: Sendable {
-  private struct State {
+  private struct ReadPositionState {
     var files = 0
     var parts = 0
     var offset: Int64 = 0
   }
 
-  private let state = Mutex(State())
+  private let state = Mutex(ReadPositionState())
 
   var files: Int { state.withLock { $0.files } }
   var parts: Int { state.withLock { $0.parts } }

@@ -10,11 +10,11 @@ extension ReeveClient {
     to task: String,
     of job: JobID,
     outagePolicy: OutagePolicy
-  ) async throws -> InputBuffer.Progress {
+  ) async throws -> InputBuffer.InputReceipt {
     let request = Reeve_V1_WriteInputRequest(piece, job: job, task: task)
     return try await persist(outagePolicy, heard: { 0 }) { [self] outage in
       let reply = try await callNow(outage) { try await $0.writeInput(request, options: callOptions) }
-      return try InputBuffer.Progress(wire: reply)
+      return try InputBuffer.InputReceipt(wire: reply)
     }
   }
 }

@@ -74,7 +74,7 @@ extension ReeveClient {
     outagePolicy: OutagePolicy = OutagePolicy(),
     onOutput: @escaping @Sendable (LogsPiece) async -> Void
   ) async throws -> LogsEnd {
-    let told = Told(startsAtEnd: wanted.lastLines > 0)
+    let told = DeliveredOutput(startsAtEnd: wanted.lastLines > 0)
     return try await persist(outagePolicy, heard: { told.count }) { [self] outage in
       var wanted = wanted
       // Delivered output is skipped by its position, counted from the beginning.
@@ -117,8 +117,8 @@ extension ReeveClient {
 }
 
 /// Tracks how much output of the last attempt was delivered.
-private final class Told: Sendable {
-  private struct State {
+private final class DeliveredOutput: Sendable {
+  private struct DeliveryState {
     var attempt: UInt64 = 0
     /// End positions of standard output and standard error. `nil`: the next part begins the stream.
     var ends: [UInt64?]
@@ -127,10 +127,10 @@ private final class Told: Sendable {
     var count = 0
   }
 
-  private let state: Mutex<State>
+  private let state: Mutex<DeliveryState>
 
   /// - Parameter startsAtEnd: Whether the first parts needn't be the beginnings of the streams.
-  init(startsAtEnd: Bool) { state = Mutex(State(ends: startsAtEnd ? [nil, nil] : [0, 0])) }
+  init(startsAtEnd: Bool) { state = Mutex(DeliveryState(ends: startsAtEnd ? [nil, nil] : [0, 0])) }
 
   /// Number of parts delivered so far.
   var count: Int { state.withLock { $0.count } }

@@ -45,15 +45,15 @@ extension ReeveClient {
 
 /// A counting semaphore that can be closed. Only one task may call `enter`.
 private final class SubmissionWindow: Sendable {
-  private struct State {
+  private struct SubmissionWindowState {
     var free: Int
     var isClosed = false
     var sleeper: CheckedContinuation<Void, Never>?
   }
 
-  private let state: Mutex<State>
+  private let state: Mutex<SubmissionWindowState>
 
-  init(_ size: Int) { state = Mutex(State(free: size)) }
+  init(_ size: Int) { state = Mutex(SubmissionWindowState(free: size)) }
 
   /// Waits for a free slot. `false`: the window is closed.
   func enter() async -> Bool {

@@ -25,7 +25,7 @@ package final class ReeveClient: Sendable {
     var channel: Channel { opened.channel }
   }
 
-  private struct State {
+  private struct ReeveClientState {
     var connection: Connection?
     /// Whether a master has ever answered. Before that, the address may be wrong.
     var isKnown = false
@@ -34,7 +34,7 @@ package final class ReeveClient: Sendable {
   private let cluster: ClusterAddress
   private let endpoints: MasterEndpoints
   private let outagePolicy: OutagePolicy
-  private let state = Mutex(State())
+  private let state = Mutex(ReeveClientState())
 
   /// - Parameters:
   ///   - cluster: the addresses of its masters.

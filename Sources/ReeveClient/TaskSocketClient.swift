@@ -76,7 +76,7 @@ package struct TaskSocketClient: ~Copyable {
     while true {
       let reply: Reeve_V1_TaskReply
       let asked = ContinuousClock.now
-      do throws(NodeSocket.Failure) {
+      do throws(NodeSocket.CallFailure) {
         reply = try NodeSocket(path).exchange(message)
       } catch {
         guard error.isBeforeRequest || !once else {

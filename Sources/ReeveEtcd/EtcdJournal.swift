@@ -11,9 +11,9 @@ package final class EtcdJournal: Journal, Sendable {
   private let after: UInt64
   private let position: Atomic<UInt64>
   private let appends = Atomic<Bool>(false)
-  private let look = Mutex(Look())
+  private let look = Mutex(SpaceCheck())
 
-  private struct Look {
+  private struct SpaceCheck {
     var at: ContinuousClock.Instant?
     var shortage: JournalError?
   }

@@ -25,20 +25,20 @@ public final class Framework: Sendable {
   private let options: FrameworkOptions
   private let cluster: ClusterAddress
   private let news: Mailboxes
-  private let state = Mutex(State())
+  private let state = Mutex(FrameworkState())
 
-  private struct State {
+  private struct FrameworkState {
     /// Messages for the open stream. `nil`: no stream is open.
     var outbox: Outbox<Reeve_V1_FrameworkUp>?
     var lastSerial: UInt64 = 0
     /// Unanswered requests by their serial number.
-    var pending: [UInt64: Pending] = [:]
+    var pending: [UInt64: UnansweredRequest] = [:]
     /// The last demand that the master has accepted, less the slices used since.
     var demand: [Demand] = []
     /// The reason why the framework has ended for good.
     var end: FrameworkError?
 
-    mutating func follow(_ taken: Pending) {
+    mutating func follow(_ taken: UnansweredRequest) {
       switch taken.consequence {
       case .none: break
       case .demand(let demand): self.demand = demand
@@ -61,7 +61,7 @@ public final class Framework: Sendable {
     }
   }
 
-  private struct Pending {
+  private struct UnansweredRequest {
     let message: Reeve_V1_FrameworkUp
     let consequence: Consequence
     let reply: Promise<Result<Void, FrameworkError>>
@@ -174,7 +174,11 @@ public final class Framework: Sendable {
       state.lastSerial += 1
       var message = message
       message.serial = state.lastSerial
-      state.pending[message.serial] = Pending(message: message, consequence: consequence, reply: reply)
+      state.pending[message.serial] = UnansweredRequest(
+        message: message,
+        consequence: consequence,
+        reply: reply
+      )
       state.outbox?.post(message)
     }
     try await reply.value.get()
@@ -313,7 +317,7 @@ public final class Framework: Sendable {
     let void = state.withLock { state in
       state.outbox = outbox
       if !state.demand.isEmpty { state.sayDemand() }
-      var void: [Pending] = []
+      var void: [UnansweredRequest] = []
       for (serial, pending) in state.pending.sorted(by: { $0.key < $1.key }) {
         if case .decline = pending.message.message {
           void.append(state.pending.removeValue(forKey: serial) ?? pending)

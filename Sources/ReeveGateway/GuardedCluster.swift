@@ -88,7 +88,7 @@ package struct GuardedCluster: Sendable {
   package func leave(_ listener: EventSubscriber) { feed.leave(listener) }
 
   /// Waits for a subscriber's next events. An empty list only means that the connection should get a pulse.
-  package func events(for listener: EventSubscriber) async -> [EventHub.Event] {
+  package func events(for listener: EventSubscriber) async -> [EventHub.TopicEvent] {
     let events = await listener.next()
     guard !caller.ownsAllJobs else { return events }
     let owners = await owners(of: Set(events.compactMap(\.task?.job)))

@@ -4,14 +4,14 @@ package import ReeveOutput
 
 /// The dependency graph of a job for display. Each entry is a task or a whole array.
 package struct JobGraph {
-  private struct Entry {
+  private struct GraphEntry {
     var name: String
     var from: Int
     var tasks: Int
     var after: [Int]
   }
 
-  private var entries: [Entry] = []
+  private var entries: [GraphEntry] = []
   private var more = 0
 
   /// Larger graphs are unreadable.
@@ -36,7 +36,7 @@ package struct JobGraph {
           $0.job == spec.id ? named[$0.task] : nil
         }
         entries.append(
-          Entry(
+          GraphEntry(
             name: spec.taskNames[entry],
             from: from + indices.lowerBound,
             tasks: indices.count,

@@ -29,7 +29,7 @@ struct Login: Sendable {
     }
     router.post("api/v1/login") { request, context in
       let body = try await readBody(of: request, upTo: Self.bodyMax, within: Self.bodyTime)
-      guard let given = try? JSONDecoder().decode(Given.self, from: Data(body)) else {
+      guard let given = try? JSONDecoder().decode(LoginBody.self, from: Data(body)) else {
         throw Refusal(.invalid, field: "token", "the request has no token", hint: "send {\"token\": \"…\"}")
       }
       let user: UserToken
@@ -64,7 +64,7 @@ struct Login: Sendable {
     )
   }
 
-  private struct Given: Decodable {
+  private struct LoginBody: Decodable {
     var token: String
   }
 }

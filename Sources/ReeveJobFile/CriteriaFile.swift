@@ -39,16 +39,16 @@ private struct CriteriaReader {
     return criteria
   }
 
-  private func terms(_ list: Int) throws(Refusal) -> [PriorityCriteria.Term] {
+  private func terms(_ list: Int) throws(Refusal) -> [PriorityCriteria.WeightedFactor] {
     guard document.kind(list) == .array else {
       throw wrong(list, "terms", "a list, such as [{term: age, weight: 10, per: 1h}]")
     }
-    var terms: [PriorityCriteria.Term] = []
+    var terms: [PriorityCriteria.WeightedFactor] = []
     for (_, node) in document.children(of: list) { terms.append(try term(node, "terms[\(terms.count)]")) }
     return terms
   }
 
-  private func term(_ node: Int, _ path: String) throws(Refusal) -> PriorityCriteria.Term {
+  private func term(_ node: Int, _ path: String) throws(Refusal) -> PriorityCriteria.WeightedFactor {
     guard document.kind(node) == .object else {
       throw wrong(node, path, "an object, such as {term: age, weight: 10}")
     }
@@ -62,7 +62,7 @@ private struct CriteriaReader {
     let per = try member(.per, of: node).map { value throws(Refusal) in
       try unit(value, of: factor, "\(path).per")
     }
-    return PriorityCriteria.Term(factor, weight: weight ?? 1, per: per)
+    return PriorityCriteria.WeightedFactor(factor, weight: weight ?? 1, per: per)
   }
 
   private func factor(_ node: Int, _ path: String) throws(Refusal) -> PriorityCriteria.Factor {

@@ -9,7 +9,7 @@ extension Document {
   /// - Returns: the node of the second of two equal keys. `nil`: all keys differ.
   static func secondOfEqualKeys(
     in object: Int,
-    _ nodes: [Node],
+    _ nodes: [ParsedValue],
     source: [UInt8],
     decoded: [UInt8]
   ) -> Int? {
@@ -37,14 +37,14 @@ extension Document {
     return nil
   }
 
-  static func duplicate(_ key: Int, _ nodes: [Node], source: [UInt8], decoded: [UInt8]) -> Refusal {
+  static func duplicate(_ key: Int, _ nodes: [ParsedValue], source: [UInt8], decoded: [UInt8]) -> Refusal {
     let name = String(decoding: nodes[key].text(source: source, decoded: decoded), as: UTF8.self)
     let position = TextPosition(of: Int(nodes[key].offset), in: source)
     return Refusal(.duplicate, "\(position): duplicate key \(name.quoted)", hint: "remove one of them")
   }
 }
 
-extension Document.Node {
+extension Document.ParsedValue {
   /// The text of a scalar.
   fileprivate func text(source: [UInt8], decoded: [UInt8]) -> ArraySlice<UInt8> {
     (isDecoded ? decoded : source)[Int(start)..<Int(start + length)]

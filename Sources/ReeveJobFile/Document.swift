@@ -6,10 +6,10 @@ package import ReeveModel
 /// values. Node 0 is the root. The children of an object are a key, its value, the next key, and so on. Keys
 /// are strings.
 package struct Document: Sendable {
-  package enum Kind: UInt8, Sendable { case null, bool, number, string, array, object }
+  package enum ValueKind: UInt8, Sendable { case null, bool, number, string, array, object }
 
-  package struct Node: Sendable {
-    package var kind: Kind
+  package struct ParsedValue: Sendable {
+    package var kind: ValueKind
     /// Whether the text is in `decoded` instead of the source, for example because it has escapes.
     package var isDecoded = false
     /// The position in the source, in bytes.
@@ -23,7 +23,7 @@ package struct Document: Sendable {
   package let source: [UInt8]
   /// Texts that differ from the source, for example because of escapes.
   package let decoded: [UInt8]
-  package let nodes: [Node]
+  package let nodes: [ParsedValue]
 
   /// The largest file, in bytes. Offsets could reach further.
   package static let largestFile = 1 << 30
@@ -41,7 +41,7 @@ package struct Document: Sendable {
     return try first == UInt8(ascii: "{") ? JSONParser.parse(source) : YAMLParser.parse(source)
   }
 
-  package func kind(_ node: Int) -> Kind { nodes[node].kind }
+  package func kind(_ node: Int) -> ValueKind { nodes[node].kind }
   package func count(_ container: Int) -> Int { Int(nodes[container].start) }
 
   /// The text of a scalar, as a range of bytes. Strings are unescaped, and other scalars are as written.

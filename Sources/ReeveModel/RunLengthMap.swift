@@ -2,7 +2,7 @@
 ///
 /// Runs are ascending and don't overlap. Adjacent runs have different values.
 @usableFromInline package struct RunLengthMap<Value: Hashable & Sendable>: Hashable, Sendable {
-  @usableFromInline package struct Run: Hashable, Sendable {
+  @usableFromInline package struct ValueRun: Hashable, Sendable {
     package var first: UInt32
     package var count: UInt32
     package var value: Value
@@ -20,12 +20,12 @@
     }
   }
 
-  @usableFromInline package private(set) var runs: [Run] = []
+  @usableFromInline package private(set) var runs: [ValueRun] = []
 
   package init() {}
 
   /// - Returns: `nil` if runs are empty, unordered or overlapping, or if they exceed `end`.
-  package init?(_ runs: [Run], end: Int) {
+  package init?(_ runs: [ValueRun], end: Int) {
     var next = 0
     for run in runs {
       guard run.count > 0, run.indices.lowerBound >= next, run.indices.upperBound <= end else { return nil }
@@ -66,13 +66,15 @@
     runs.replaceSubrange(start..<end, with: Self.merged(runs[start..<end], ranges, value))
   }
 
-  private static func merged(_ old: ArraySlice<Run>, _ ranges: [Range<Int>], _ value: Value?) -> [Run] {
-    var merged: [Run] = []
+  private static func merged(_ old: ArraySlice<ValueRun>, _ ranges: [Range<Int>], _ value: Value?)
+    -> [ValueRun]
+  {
+    var merged: [ValueRun] = []
     func append(_ indices: Range<Int>, _ value: Value) {
       if let last = merged.last, last.indices.upperBound == indices.lowerBound, last.value == value {
         merged[merged.count - 1].count += UInt32(indices.count)
       } else {
-        merged.append(Run(indices, value))
+        merged.append(ValueRun(indices, value))
       }
     }
     var next = 0

@@ -149,10 +149,10 @@ package struct SnapshotJob: Hashable, Sendable {
   package var closedFor: FailureReason
   package var states: TaskStates
   /// Priorities that differ from those of the templates.
-  package var priorities: [RunLengthMap<Int32>.Run]
-  package var unstartedEnds: [RunLengthMap<UnstartedEnd>.Run]
+  package var priorities: [RunLengthMap<Int32>.ValueRun]
+  package var unstartedEnds: [RunLengthMap<UnstartedEnd>.ValueRun]
   /// Memory steps of tasks that ran out of memory.
-  package var memorySteps: [RunLengthMap<UInt8>.Run]
+  package var memorySteps: [RunLengthMap<UInt8>.ValueRun]
   /// Whether ended tasks of the job were retried.
   package var wasReopened: Bool
   package var lastEnd: LastEnd
@@ -163,9 +163,9 @@ package struct SnapshotJob: Hashable, Sendable {
     closed: WallTime = .none,
     closedFor: FailureReason = .none,
     states: TaskStates,
-    priorities: [RunLengthMap<Int32>.Run] = [],
-    unstartedEnds: [RunLengthMap<UnstartedEnd>.Run] = [],
-    memorySteps: [RunLengthMap<UInt8>.Run] = [],
+    priorities: [RunLengthMap<Int32>.ValueRun] = [],
+    unstartedEnds: [RunLengthMap<UnstartedEnd>.ValueRun] = [],
+    memorySteps: [RunLengthMap<UInt8>.ValueRun] = [],
     wasReopened: Bool = false,
     lastEnd: LastEnd = LastEnd()
   ) {

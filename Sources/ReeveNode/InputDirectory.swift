@@ -13,14 +13,14 @@ package final class InputDirectory: Sendable {
     var taken: UInt64
   }
 
-  private struct State {
+  private struct InputDirectoryState {
     var pipes: [UInt64: InputPipe] = [:]
     /// Whole inputs that the supervisor may not have opened.
     var files: Set<UInt64> = []
   }
 
   /// The answer to `write`.
-  package struct Progress: Equatable, Sendable {
+  package struct WriteProgress: Equatable, Sendable {
     /// Number of bytes that the attempt has got.
     package var taken: UInt64
     /// Whether it takes no more.
@@ -28,7 +28,7 @@ package final class InputDirectory: Sendable {
   }
 
   private let directory: String
-  private let state = Mutex(State())
+  private let state = Mutex(InputDirectoryState())
 
   /// The capacity of a pipe. Linux allows it to all users, and otherwise 64 KiB stay.
   private static let pipeBytes: Int32 = 1 << 20
@@ -129,12 +129,12 @@ package final class InputDirectory: Sendable {
   ///   - offset: the position of the first one.
   ///   - attempt: the attempt.
   /// - Returns: what the attempt has got.
-  package func write(_ bytes: [UInt8], at offset: UInt64, to attempt: UInt64) -> Progress {
+  package func write(_ bytes: [UInt8], at offset: UInt64, to attempt: UInt64) -> WriteProgress {
     state.withLock { state in
-      guard var pipe = state.pipes[attempt] else { return Progress(taken: offset, isClosed: true) }
+      guard var pipe = state.pipes[attempt] else { return WriteProgress(taken: offset, isClosed: true) }
       defer { state.pipes[attempt] = pipe }
       guard offset <= pipe.taken, let file = pipe.file ?? openPipe(of: attempt) else {
-        return Progress(taken: pipe.taken, isClosed: false)
+        return WriteProgress(taken: pipe.taken, isClosed: false)
       }
       pipe.file = file
       var rest = bytes.dropFirst(Int(min(pipe.taken - offset, UInt64(bytes.count))))
@@ -142,13 +142,13 @@ package final class InputDirectory: Sendable {
         let count = rest.withUnsafeBytes { Glibc.write(file, $0.baseAddress, $0.count) }
         if count < 0, errno == EINTR { continue }
         // Without a reader, nothing more can be written.
-        if count < 0, errno == EPIPE { return Progress(taken: pipe.taken, isClosed: true) }
+        if count < 0, errno == EPIPE { return WriteProgress(taken: pipe.taken, isClosed: true) }
         guard count > 0 else { break }
         rest = rest.dropFirst(count)
         pipe.taken += UInt64(count)
         keepTaken(pipe.taken, by: attempt)
       }
-      return Progress(taken: pipe.taken, isClosed: false)
+      return WriteProgress(taken: pipe.taken, isClosed: false)
     }
   }
 

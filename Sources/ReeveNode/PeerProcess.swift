@@ -5,7 +5,7 @@ package struct PeerProcess: Equatable, Sendable {
   /// 0: unknown.
   package let pid: Int32
 
-  package enum State: Sendable {
+  package enum RunState: Sendable {
     case running
     /// Stopped by a signal.
     case stopped
@@ -24,7 +24,7 @@ package struct PeerProcess: Equatable, Sendable {
 
   init(pid: Int32) { self.pid = pid }
 
-  package var state: State {
+  package var state: RunState {
     switch ProcessStatus(of: pid)?.state {
     case "T": .stopped
     case "t": .traced

@@ -23,14 +23,14 @@ package final class ShellCommand: Sendable {
     case notStarted(FileError)
   }
 
-  private struct State {
+  private struct ShellCommandState {
     /// The process group that is running or couldn't be killed.
     var group: pid_t?
     var isClosed = false
   }
 
   private let program: HelperProgram
-  private let state = Mutex(State())
+  private let state = Mutex(ShellCommandState())
 
   /// - Parameters:
   ///   - line: the argument of `/bin/sh -c`.

@@ -32,7 +32,7 @@ package struct ExplanationSheet: Sendable {
     ]
   }
 
-  private static func fields(of term: Explanation.Term) -> [Field] {
+  private static func fields(of term: Explanation.PriorityPart) -> [Field] {
     [
       Field("term", .text(term.name)), Field("value", .millionths(rounding: term.value)),
       Field("weight", .millionths(rounding: term.weight)),

@@ -19,7 +19,7 @@ package struct PolicySheet: Sendable {
     ]
   }
 
-  private static func fields(of term: PriorityCriteria.Term) -> [Field] {
+  private static func fields(of term: PriorityCriteria.WeightedFactor) -> [Field] {
     var fields: [Field] = []
     if case .label(let name, let values) = term.factor {
       fields = [
@@ -55,7 +55,7 @@ package struct PolicySheet: Sendable {
 
   private var rule: PlacementRule { setting.placement ?? .pack }
 
-  private static func unit(of term: PriorityCriteria.Term) -> String {
+  private static func unit(of term: PriorityCriteria.WeightedFactor) -> String {
     switch term.factor {
     case .age, .deadline: Amounts.span(TimeSpan(microseconds: Int64(term.per * 1e6)))
     case .size: "\(Amounts.points(term.per)) CPUs"

@@ -2,14 +2,14 @@ import Synchronization
 
 /// A semaphore for tasks. Waiting tasks are admitted in their order.
 package final class AsyncSemaphore: Sendable {
-  private struct State {
+  private struct AsyncSemaphoreState {
     var free: Int
     var waiting: [CheckedContinuation<Void, Never>] = []
   }
 
-  private let state: Mutex<State>
+  private let state: Mutex<AsyncSemaphoreState>
 
-  package init(_ count: Int) { state = Mutex(State(free: count)) }
+  package init(_ count: Int) { state = Mutex(AsyncSemaphoreState(free: count)) }
 
   /// The permission of one task. It ends with `release`, or with the last reference.
   package final class Pass: Sendable {

@@ -16,8 +16,8 @@ package struct DistantCluster {
 
   private var master = MasterCore()
   private var cores: [RackCore] = []
-  private var nodes: [NodeNumber: Node] = [:]
-  private var queue = Heap<Event>()
+  private var nodes: [NodeNumber: DistantNode] = [:]
+  private var queue = Heap<ScheduledEvent>()
   private var scheduled = 0
   private var now: Int64 = 0
   private var requests: UInt64 = 0
@@ -28,14 +28,14 @@ package struct DistantCluster {
   package private(set) var messages = 0
 
   /// A node that starts launches in their order, as soon as a core is free.
-  private struct Node {
+  private struct DistantNode {
     var rack: Int
     var free: Int
     var waiting: [TaskAttempt] = []
   }
 
-  private struct Event: Comparable {
-    enum Kind {
+  private struct ScheduledEvent: Comparable {
+    enum ScheduledAction {
       case toMaster(MasterEvent)
       case toRack(Int, RackEvent)
       case end(NodeNumber, TaskAttempt, started: Int64)
@@ -43,10 +43,10 @@ package struct DistantCluster {
 
     var time: Int64
     var number: Int
-    var kind: Kind
+    var kind: ScheduledAction
 
-    static func < (a: Event, b: Event) -> Bool { (a.time, a.number) < (b.time, b.number) }
-    static func == (a: Event, b: Event) -> Bool { a.number == b.number }
+    static func < (a: ScheduledEvent, b: ScheduledEvent) -> Bool { (a.time, a.number) < (b.time, b.number) }
+    static func == (a: ScheduledEvent, b: ScheduledEvent) -> Bool { a.number == b.number }
   }
 
   /// - Parameters:
@@ -78,7 +78,7 @@ package struct DistantCluster {
       for i in 0..<nodesPerRack {
         toMaster(.nodeLocated(request(), node: "node-\(rack)-\(i)", rack: hello.rack))
         let number = NodeNumber(UInt32(rack * nodesPerRack + i) + 1)
-        nodes[number] = Node(rack: rack, free: coresPerNode)
+        nodes[number] = DistantNode(rack: rack, free: coresPerNode)
         toRack(rack, .nodeConnected(SessionNumber(UInt64(number.rawValue)), registration(of: number)))
       }
     }
@@ -154,9 +154,9 @@ package struct DistantCluster {
 
   // MARK: Messages
 
-  private mutating func schedule(_ kind: Event.Kind, after span: TimeSpan) {
+  private mutating func schedule(_ kind: ScheduledEvent.ScheduledAction, after span: TimeSpan) {
     scheduled += 1
-    queue.insert(Event(time: now + span.microseconds, number: scheduled, kind: kind))
+    queue.insert(ScheduledEvent(time: now + span.microseconds, number: scheduled, kind: kind))
   }
 
   private mutating func toMaster(_ event: MasterEvent) { schedule(.toMaster(event), after: latency) }
@@ -164,7 +164,7 @@ package struct DistantCluster {
     schedule(.toRack(rack, event), after: .zero)
   }
 
-  private mutating func take(_ kind: Event.Kind) {
+  private mutating func take(_ kind: ScheduledEvent.ScheduledAction) {
     switch kind {
     case .toMaster(let event): turn([event])
     case .toRack(let rack, let event): handle(rack, [event])

@@ -3,18 +3,18 @@ import ReeveModel
 /// A queue of events in virtual time. Simultaneous events keep the order in which they were scheduled.
 struct EventQueue<Happening: Sendable>: Sendable {
   /// An entry of the heap. The events are large, so they stay in their slots when entries move.
-  private struct Entry: Sendable {
+  private struct HeapEntry: Sendable {
     var time: Instant
     var sequence: UInt64
     var slot: Int
 
-    func precedes(_ other: Entry) -> Bool {
+    func precedes(_ other: HeapEntry) -> Bool {
       time == other.time ? sequence < other.sequence : time < other.time
     }
   }
 
   /// A binary heap: the first at the root.
-  private var entries: [Entry] = []
+  private var entries: [HeapEntry] = []
   private var slots: [Happening?] = []
   private var vacant: [Int] = []
   private var scheduled: UInt64 = 0
@@ -24,7 +24,7 @@ struct EventQueue<Happening: Sendable>: Sendable {
 
   mutating func schedule(_ happening: Happening, at time: Instant) {
     scheduled += 1
-    entries.append(Entry(time: time, sequence: scheduled, slot: keep(happening)))
+    entries.append(HeapEntry(time: time, sequence: scheduled, slot: keep(happening)))
     var child = entries.count - 1
     while child > 0 {
       let parent = (child - 1) / 2

@@ -37,7 +37,7 @@ struct ConnectionID: Hashable, Sendable, CustomStringConvertible {
 
 /// A stream between two processes, which ends when one of them dies.
 struct SimulatedConnection: Sendable {
-  enum Kind: Sendable {
+  enum ConnectionKind: Sendable {
     case rackSession
     case nodeSession
     case directory
@@ -46,7 +46,7 @@ struct SimulatedConnection: Sendable {
   }
 
   /// An end of the stream.
-  struct End: Sendable {
+  struct StreamEnd: Sendable {
     var process: ProcessID
     var life: Int
     var isOpen: Bool
@@ -64,19 +64,19 @@ struct SimulatedConnection: Sendable {
     var lastArrival: Instant
   }
 
-  var kind: Kind
+  var kind: ConnectionKind
   /// The node that has registered. Only for the session of a node.
   var node: NodeNumber?
   /// The generation of the rack scheduler. Only for the session of a node.
   var generation = Generation.none
-  var client: End
-  var server: End
+  var client: StreamEnd
+  var server: StreamEnd
   var up: Pipe
   var down: Pipe
   /// Whether messages still reach a process after it has closed its end, because they are in its mailbox.
   var isLeaky = false
 
-  func end(_ toServer: Bool) -> End { toServer ? server : client }
+  func end(_ toServer: Bool) -> StreamEnd { toServer ? server : client }
 }
 
 /// The connections that wait until a busy server accepts them.
@@ -110,7 +110,7 @@ extension World {
   private static var openingDelayMax: TimeSpan { .seconds(1) }
 
   /// Opens a stream. The client's end is open at once, before the server knows of the stream.
-  mutating func dial(_ kind: SimulatedConnection.Kind, from client: ProcessID, to server: ProcessID)
+  mutating func dial(_ kind: SimulatedConnection.ConnectionKind, from client: ProcessID, to server: ProcessID)
     -> ConnectionID
   {
     let id = ConnectionID(index: connections.count)
@@ -119,13 +119,13 @@ extension World {
     connections.append(
       SimulatedConnection(
         kind: kind,
-        client: SimulatedConnection.End(
+        client: SimulatedConnection.StreamEnd(
           process: client,
           life: self[client].number,
           isOpen: true,
           heardAt: now
         ),
-        server: SimulatedConnection.End(process: server, life: 0, isOpen: false, heardAt: arrival),
+        server: SimulatedConnection.StreamEnd(process: server, life: 0, isOpen: false, heardAt: arrival),
         up: SimulatedConnection.Pipe(lastArrival: arrival),
         down: SimulatedConnection.Pipe(lastArrival: arrival),
         isLeaky: options.faults && !faults.isHealed && chance.chance(0.5)

@@ -126,7 +126,7 @@ struct SimulatedRackProcess: Sendable {
 /// An agent and its machine. The machine's part outlives the agent.
 struct AgentProcess: Sendable {
   var life = Life()
-  private let node: Workload.Node
+  private let node: Workload.WorkloadNode
   var machine = SimulatedMachine()
   var core: AgentCore?
   var location: NodeLocation?
@@ -142,7 +142,7 @@ struct AgentProcess: Sendable {
   var failedChecks = 0
   var checkedAt = Instant(microseconds: 0)
 
-  init(_ node: Workload.Node) { self.node = node }
+  init(_ node: Workload.WorkloadNode) { self.node = node }
 
   var name: String { node.name }
   /// The rack that the agent requests. `nil`: the master chooses one.

@@ -59,7 +59,7 @@ enum WorkloadFeature: CaseIterable {
 
 extension Workload {
   /// The first submission of a job. All its other requests follow this one.
-  struct Submission {
+  struct FirstSubmission {
     var spec: JobSpec
     var time: Instant
     var client: Int
@@ -70,7 +70,7 @@ extension Workload {
   ///
   /// `mustEnd`: the job never ends by itself. Its submission must therefore succeed, so that it can be
   /// cancelled.
-  mutating func add(_ feature: WorkloadFeature, to job: Submission, mustEnd: Bool) {
+  mutating func add(_ feature: WorkloadFeature, to job: FirstSubmission, mustEnd: Bool) {
     let task = chance.below(job.spec.count)
     let entry = TaskLayout(of: job.spec).entry(at: task)
     let one = TaskSelector(job: job.spec.id, task: job.spec.taskName(at: task, TaskLayout(of: job.spec)))
@@ -149,7 +149,7 @@ extension Workload {
   }
 
   /// Adds tasks to an open job, and closes it. Some additions may come too late.
-  mutating func addMore(to job: Submission) {
+  mutating func addMore(to job: FirstSubmission) {
     for k in 0..<chance.within(1...4) {
       var more = JobSpec(id: job.spec.id, user: job.spec.user)
       more.addition = "more\(k)"
@@ -173,9 +173,10 @@ extension Workload {
   /// Criteria with which the given priority decides within a job.
   private static let criteria = PriorityCriteria(
     terms: [
-      PriorityCriteria.Term(.priority, weight: 2), PriorityCriteria.Term(.age),
-      PriorityCriteria.Term(.deadline),
-      PriorityCriteria.Term(.size, weight: -1), PriorityCriteria.Term(.fairShare, weight: 5),
+      PriorityCriteria.WeightedFactor(.priority, weight: 2), PriorityCriteria.WeightedFactor(.age),
+      PriorityCriteria.WeightedFactor(.deadline),
+      PriorityCriteria.WeightedFactor(.size, weight: -1),
+      PriorityCriteria.WeightedFactor(.fairShare, weight: 5),
     ],
     shares: [PriorityCriteria.UserShare(user: "u1", share: 2)]
   )
@@ -186,7 +187,7 @@ extension Workload {
     }
   }
 
-  private mutating func holdForAWhile(_ what: TaskSelector, of job: Submission) {
+  private mutating func holdForAWhile(_ what: TaskSelector, of job: FirstSubmission) {
     add(.order(.hold, [what]), thenAfterAWhile: .order(.release, [what]), to: job, within: .seconds(6))
   }
 
@@ -202,7 +203,7 @@ extension Workload {
     )
   }
 
-  private mutating func moveSomething(_ job: Submission) {
+  private mutating func moveSomething(_ job: FirstSubmission) {
     let node = "n\(chance.below(nodes.count))"
     let command = chance.pick([
       OperatorCommand.moveNodes([node], to: chance.pick(racks)), .moveNodes([node], to: nil),
@@ -213,7 +214,7 @@ extension Workload {
   }
 
   /// Drains a node and resumes it later. The master may not know the node yet.
-  private mutating func drainForAWhile(_ job: Submission) {
+  private mutating func drainForAWhile(_ job: FirstSubmission) {
     let node = "n\(chance.below(nodes.count))"
     let deadline = chance.chance(0.6) ? chance.skewedSpan(.milliseconds(1), .seconds(10)) : nil
     let drain = Request.order(.drain([node], within: deadline), [])
@@ -224,7 +225,7 @@ extension Workload {
   private mutating func add(
     _ request: Request,
     thenAfterAWhile undo: Request,
-    to job: Submission,
+    to job: FirstSubmission,
     within most: TimeSpan
   ) {
     add(request, to: job, within: most)
@@ -233,17 +234,17 @@ extension Workload {
     clients[job.client].append(Client.Errand(request: undo, time: time, after: first))
   }
 
-  private mutating func add(_ request: Request, to job: Submission, within most: TimeSpan) {
+  private mutating func add(_ request: Request, to job: FirstSubmission, within most: TimeSpan) {
     add(request, to: job, at: job.time + chance.skewedSpan(.zero, most))
   }
 
-  private mutating func add(_ request: Request, to job: Submission, at time: Instant) {
+  private mutating func add(_ request: Request, to job: FirstSubmission, at time: Instant) {
     clients[job.client].append(Client.Errand(request: request, time: time, after: job.errand))
   }
 
   /// Submits a job without waiting for the first answer, from any client. If the two jobs differ, either may
   /// be accepted.
-  private mutating func submitAtOnce(_ job: Submission, isOther: Bool) {
+  private mutating func submitAtOnce(_ job: FirstSubmission, isOther: Bool) {
     let spec = isOther ? other(job.spec) : job.spec
     let time = job.time + chance.skewedSpan(.zero, .milliseconds(50))
     var errand = Client.Errand(request: .submit(spec), time: time)
@@ -253,7 +254,7 @@ extension Workload {
   }
 
   /// Submits a short job that the master numbers. Any client may repeat the call, with the same key.
-  private mutating func submitWithoutID(_ job: Submission) {
+  private mutating func submitWithoutID(_ job: FirstSubmission) {
     var spec = JobSpec(id: JobID(""), user: job.spec.user)
     spec.key = "key-of-\(job.spec.id)"
     spec.templates = [
@@ -267,7 +268,7 @@ extension Workload {
     }
   }
 
-  private mutating func submitExtremeValues(_ job: Submission) {
+  private mutating func submitExtremeValues(_ job: FirstSubmission) {
     var spec = JobSpec(id: JobID("extreme-\(job.spec.id)"), user: job.spec.user)
     spec.mayWaitForNodes = true
     spec.templates = [extremeTemplate(), extremeTemplate()]
@@ -276,7 +277,12 @@ extension Workload {
       let words = Behaviour(milliseconds: Int64(chance.within(1...500)), status: 0).arguments
       spec.append(name: "t\(i)", template: i % 2, arguments: words, after: EmptyCollection<UInt32>())
     }
-    let own = Submission(spec: spec, time: job.time, client: job.client, errand: clients[job.client].count)
+    let own = FirstSubmission(
+      spec: spec,
+      time: job.time,
+      client: job.client,
+      errand: clients[job.client].count
+    )
     clients[job.client].append(Client.Errand(request: .submit(spec), time: job.time))
     for feature in [WorkloadFeature.asksWhy, .asksCluster, .cancelsJob] {
       add(feature, to: own, mustEnd: true)

@@ -13,7 +13,7 @@ extension Workload {
   }
 
   /// Draws a placement that at least this node can satisfy.
-  mutating func placement(on node: Node) -> PlacementRequest {
+  mutating func placement(on node: WorkloadNode) -> PlacementRequest {
     var request = PlacementRequest()
     guard chance.chance(0.3) else { return request }
     if chance.chance(0.4) { request.rule = chance.pick(PlacementRule.allCases) }

@@ -2,7 +2,7 @@ import ReeveModel
 
 /// The machines of a simulation, and the clients with their requests.
 struct Workload: Sendable {
-  struct Node: Sendable {
+  struct WorkloadNode: Sendable {
     var name: String
     var label: String?
     var total: Resources
@@ -13,7 +13,7 @@ struct Workload: Sendable {
   }
 
   private(set) var racks: [String]
-  private(set) var nodes: [Node]
+  private(set) var nodes: [WorkloadNode]
   var clients: [[Client.Errand]]
   var chance: Generator
   private let span: TimeSpan
@@ -35,7 +35,7 @@ struct Workload: Sendable {
       )
       let zone = TaskTemplate.Variable(name: "zone", value: chance.pick(["a", "b", "c"]))
       nodes.append(
-        Node(
+        WorkloadNode(
           name: "n\(i)",
           label: isLabelled ? "r\(i % rackCount)" : nil,
           total: total,
@@ -83,7 +83,7 @@ struct Workload: Sendable {
     clients[client].append(submit)
     clients[client].append(Client.Errand(request: .watch(spec.id), time: time, after: first))
     let mustCancel = isTooLarge || isEndless && spec.templates.contains { $0.timeLimit == nil }
-    let submission = Submission(spec: spec, time: time, client: client, errand: first)
+    let submission = FirstSubmission(spec: spec, time: time, client: client, errand: first)
     for feature in WorkloadFeature.allCases where chance.chance(feature.chance) {
       add(feature, to: submission, mustEnd: mustCancel)
     }
@@ -137,7 +137,7 @@ struct Workload: Sendable {
   )
 
   /// Draws constraints that at least this node meets while there is no fault.
-  private mutating func constraints(metBy node: Node) -> [AttributeConstraint] {
+  private mutating func constraints(metBy node: WorkloadNode) -> [AttributeConstraint] {
     let other = chance.pick(nodes).name
     guard !node.turns, chance.chance(0.8) else {
       return [AttributeConstraint("node", in: [node.name, other])]

@@ -12,14 +12,14 @@ struct FrameworkProcess: Sendable {
   /// Whether the framework wants offers that name their node.
   let isPinned: Bool
   /// The progress of each task, which survives crashes.
-  var tasks: [String: Progress]
+  var tasks: [String: TaskStage]
   var connection: ConnectionID?
   var isWelcome = false
   var isDone = false
   /// The number of accepts, from which their names are made.
   var accepts = 0
   /// The unanswered requests on this stream, by serial number.
-  var said: [UInt64: Said] = [:]
+  var said: [UInt64: RequestPurpose] = [:]
   var lastSerial: UInt64 = 0
   var lastMessage: UInt64 = 0
   /// Offers that the framework hasn't answered yet.
@@ -27,7 +27,7 @@ struct FrameworkProcess: Sendable {
   /// The results that the framework has received. They must not change.
   var ends: [String: TaskState] = [:]
 
-  enum Progress: Hashable, Sendable {
+  enum TaskStage: Hashable, Sendable {
     case toDo
     /// An accept was sent, but may not have arrived.
     case sent
@@ -35,7 +35,7 @@ struct FrameworkProcess: Sendable {
     case ended
   }
 
-  enum Said: Sendable {
+  enum RequestPurpose: Sendable {
     case accept([String])
     case tearDown
     case other
@@ -48,7 +48,7 @@ struct FrameworkProcess: Sendable {
     tasks = Dictionary(uniqueKeysWithValues: (0..<count).map { ("t\($0)", .toDo) })
   }
 
-  func names(_ progress: Progress) -> [String] { tasks.filter { $0.value == progress }.keys.sorted() }
+  func names(_ progress: TaskStage) -> [String] { tasks.filter { $0.value == progress }.keys.sorted() }
   var hasEnded: Bool { tasks.values.allSatisfy { $0 == .ended } }
 }
 
@@ -114,7 +114,11 @@ extension World {
     frameworks[i].hoarded = []
   }
 
-  private mutating func say(_ request: FrameworkRequest, as what: FrameworkProcess.Said = .other, _ i: Int) {
+  private mutating func say(
+    _ request: FrameworkRequest,
+    as what: FrameworkProcess.RequestPurpose = .other,
+    _ i: Int
+  ) {
     guard let id = frameworks[i].connection else { return }
     frameworks[i].lastSerial += 1
     let serial = frameworks[i].lastSerial

@@ -205,7 +205,7 @@ extension World {
 
   private mutating func startMachine(of pool: MachinePool, key: String) {
     let i = agents.count
-    let node = Workload.Node(
+    let node = Workload.WorkloadNode(
       name: "n\(i)",
       label: nil,
       total: pool.resources,

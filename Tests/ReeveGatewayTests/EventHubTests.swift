@@ -7,7 +7,7 @@ import Testing
 @Suite("Feed of events", .timeLimit(.minutes(1))) struct EventHubTests {
   private let cluster = QuietCluster()
 
-  private func texts(_ events: [EventHub.Event]) -> [String] { events.map { String(buffer: $0.bytes) } }
+  private func texts(_ events: [EventHub.TopicEvent]) -> [String] { events.map { String(buffer: $0.bytes) } }
 
   @Test func `slow listeners get only the newest state, and a resumed feed repeats nothing`() async {
     let feed = EventHub(cluster)

@@ -23,10 +23,11 @@ import Testing
     )
     #expect(
       criteria.terms == [
-        PriorityCriteria.Term(.priority), PriorityCriteria.Term(.age, weight: 2, per: 1_800),
-        PriorityCriteria.Term(.fairShare, weight: 100),
-        PriorityCriteria.Term(.label("team", values), weight: 10),
-        PriorityCriteria.Term(.label("urgency", .init()), per: 0.5),
+        PriorityCriteria.WeightedFactor(.priority),
+        PriorityCriteria.WeightedFactor(.age, weight: 2, per: 1_800),
+        PriorityCriteria.WeightedFactor(.fairShare, weight: 100),
+        PriorityCriteria.WeightedFactor(.label("team", values), weight: 10),
+        PriorityCriteria.WeightedFactor(.label("urgency", .init()), per: 0.5),
       ]
     )
     #expect(criteria.shares == [.init(user: "ada", share: 2.5), .init(user: "bob", share: 1)])

@@ -99,7 +99,9 @@ import Testing
       #expect("\(Reeve_Api_V1_FailureReason(reason))" == "\(reason)")
     }
     #expect(Reeve_Api_V1_FailureReason.allCases.count == FailureReason.allCases.count)
-    for code in Explanation.Code.allCases { #expect("\(Reeve_Api_V1_ExplanationCode(code))" == "\(code)") }
+    for code in Explanation.ReasonCode.allCases {
+      #expect("\(Reeve_Api_V1_ExplanationCode(code))" == "\(code)")
+    }
     for state in TaskState.allCases {
       #expect("\(Reeve_Api_V1_TaskState(state))" == state.shown)
       var job = JobProgress(id: JobID("a"))

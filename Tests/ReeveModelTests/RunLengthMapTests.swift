@@ -41,12 +41,12 @@ import Testing
   }
 
   @Test func `invalid runs are refused`() {
-    let run = RunLengthMap<Int>.Run(first: 2, count: 3, 7)
+    let run = RunLengthMap<Int>.ValueRun(first: 2, count: 3, 7)
     #expect(RunLengthMap([run], end: 5) != nil)
     #expect(RunLengthMap([run], end: 4) == nil)
     #expect(RunLengthMap([run, run], end: 9) == nil)
-    #expect(RunLengthMap([RunLengthMap<Int>.Run(first: 2, count: 0, 7)], end: 9) == nil)
-    #expect(RunLengthMap([RunLengthMap<Int>.Run(first: .max, count: .max, 7)], end: 9) == nil)
+    #expect(RunLengthMap([RunLengthMap<Int>.ValueRun(first: 2, count: 0, 7)], end: 9) == nil)
+    #expect(RunLengthMap([RunLengthMap<Int>.ValueRun(first: .max, count: .max, 7)], end: 9) == nil)
   }
 
   @Test func `a hundred thousand scattered changes take less than 5 s`() {

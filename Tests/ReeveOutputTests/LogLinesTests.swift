@@ -9,7 +9,7 @@ import Testing
     tail: Int? = nil,
     isShared: Bool = false
   ) throws -> LogLines {
-    var format = LogLines.Format()
+    var format = LogLines.LineFormat()
     (format.prefix, format.tail, format.isShared) = (prefix, tail, isShared)
     format.pattern = try grep.map { try LinePattern($0, field: "--grep") }
     return LogLines(format)

@@ -31,8 +31,8 @@ import Testing
     #expect(task.shortValue == "")
   }
 
-  @Test(arguments: [Explanation.Code.priority, .drained])
-  func `explain counts the tasks ahead once`(_ code: Explanation.Code) {
+  @Test(arguments: [Explanation.ReasonCode.priority, .drained])
+  func `explain counts the tasks ahead once`(_ code: Explanation.ReasonCode) {
     var explanation = Explanation(task: task, code: code, sentence: code == .priority ? "2 tasks ahead." : "")
     explanation.ahead = 2
     explanation.racks = [

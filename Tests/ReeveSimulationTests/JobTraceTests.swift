@@ -24,7 +24,7 @@ import Testing
     #expect(trace.computer == "Some SP2" && trace.cores == 128 && trace.lines == 1)
     #expect(
       trace.jobs == [
-        JobTrace.Job(
+        JobTrace.LoggedJob(
           number: 1,
           submit: .zero,
           run: .seconds(10),
@@ -79,7 +79,7 @@ import Testing
       var trace = JobTrace()
       for (i, job) in jobs.enumerated() {
         trace.jobs.append(
-          JobTrace.Job(
+          JobTrace.LoggedJob(
             number: i,
             submit: .zero,
             run: .seconds(10),
@@ -102,7 +102,9 @@ import Testing
     #expect(starts(small, (4, 2 << 30), (2, 2 << 30), (1, 0)) == [pool, pool, pool])
     #expect(starts(small, (3, 2 << 30), (3, 2 << 30), (1, 1 << 30)) == [pool, pool, late])
     var trace = JobTrace()
-    trace.jobs = [JobTrace.Job(number: 1, submit: .zero, run: .seconds(1), cores: 8, memoryPerCore: 2 << 30)]
+    trace.jobs = [
+      JobTrace.LoggedJob(number: 1, submit: .zero, run: .seconds(1), cores: 8, memoryPerCore: 2 << 30)
+    ]
     trace.fit(cores: 8, nodes: small)
     #expect(trace.jobs.isEmpty && trace.dropped == [.tooLarge: 1])
   }

@@ -222,7 +222,7 @@ extension RackAssignment {
 extension NodeStatus {
   package static func node(
     _ number: NodeNumber,
-    _ state: State,
+    _ state: Liveness,
     _ total: Resources,
     free: Resources? = nil,
     running: Int = 0,

@@ -156,7 +156,11 @@ struct ExtremeValues {
     ]
     let criteria = PriorityCriteria(
       terms: (0..<one(1, PriorityCriteria.termsMax)).map { i in
-        PriorityCriteria.Term(factors[i % factors.count], weight: one(-1e9, 0, 1e9), per: one(1e-9, 1e9))
+        PriorityCriteria.WeightedFactor(
+          factors[i % factors.count],
+          weight: one(-1e9, 0, 1e9),
+          per: one(1e-9, 1e9)
+        )
       },
       shares: (0..<one(0, 100)).map { _ in name() }.sorted().map { .init(user: $0, share: one(1e-9, 1e9)) }
     )

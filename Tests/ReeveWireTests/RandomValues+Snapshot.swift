@@ -46,11 +46,11 @@ extension RandomValues {
       closed: isFull ? wall() : WallTime(microseconds: 5),
       closedFor: reason(),
       states: states,
-      priorities: list { RunLengthMap.Run(first: $0.u32(), count: $0.u32(), $0.i32()) },
+      priorities: list { RunLengthMap.ValueRun(first: $0.u32(), count: $0.u32(), $0.i32()) },
       unstartedEnds: list {
-        RunLengthMap.Run(first: $0.u32(), count: $0.u32(), UnstartedEnd($0.reason(), at: $0.wall()))
+        RunLengthMap.ValueRun(first: $0.u32(), count: $0.u32(), UnstartedEnd($0.reason(), at: $0.wall()))
       },
-      memorySteps: list { RunLengthMap.Run(first: $0.u32(), count: $0.u32(), UInt8($0.bits(8))) },
+      memorySteps: list { RunLengthMap.ValueRun(first: $0.u32(), count: $0.u32(), UInt8($0.bits(8))) },
       wasReopened: bits(1) == 1,
       lastEnd: LastEnd(reason: reason(), status: i32())
     )
@@ -158,7 +158,7 @@ extension RandomValues {
     if criteria != .plain {
       let factors = PriorityCriteria.Factor.named + [.label(word(), labelValues())]
       criteria.terms = list { random in
-        PriorityCriteria.Term(
+        PriorityCriteria.WeightedFactor(
           random.one(of: factors),
           weight: Double(random.i32()) / 8,
           per: Double(random.u32()) + 1

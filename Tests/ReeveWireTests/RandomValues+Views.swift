@@ -103,7 +103,7 @@ extension RandomValues {
   mutating func explanation() -> Explanation {
     var explanation = Explanation(
       task: taskView(),
-      code: one(of: Explanation.Code.allCases),
+      code: one(of: Explanation.ReasonCode.allCases),
       sentence: word()
     )
     explanation.ahead = Int(bits(40))
@@ -123,7 +123,7 @@ extension RandomValues {
       )
     }
     explanation.terms = list {
-      Explanation.Term(name: $0.word(), value: Double($0.i32()) / 8, weight: Double($0.i32()) / 8)
+      Explanation.PriorityPart(name: $0.word(), value: Double($0.i32()) / 8, weight: Double($0.i32()) / 8)
     }
     let states = Array(TaskState.allCases.dropFirst(isFull ? 1 : 0))
     explanation.waitsFor = list {
@@ -167,7 +167,7 @@ extension RandomValues {
     RackView(
       number: rack(),
       name: word(),
-      state: one(of: RackView.State.allCases),
+      state: one(of: RackView.Connectivity.allCases),
       address: word(),
       nodes: Int(u32()),
       total: resources(),

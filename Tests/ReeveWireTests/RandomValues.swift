@@ -297,7 +297,7 @@ extension RandomValues {
     var status = NodeStatus(
       number: node(),
       name: word(),
-      state: one(of: NodeStatus.State.allCases),
+      state: one(of: NodeStatus.Liveness.allCases),
       total: nodeResources(),
       free: free(),
       running: Int(u32()),

@@ -39,14 +39,9 @@ import Testing
     }
   }
 
-  /// Names that several types have. Don't add any: choose a more precise name instead.
-  private static let repeatedNames: Set = [
-    "Account", "Amount", "AsyncIterator", "Candidate", "Claim", "Code", "Column", "Connection", "Count",
-    "Deadline", "Demand", "Details", "Edge", "End", "Entry", "Event", "Failure", "Fault", "Format", "Given",
-    "Item", "Job", "Key", "Kind", "Look", "Node", "Part", "Pending", "Progress", "Record",
-    "Resources", "Role", "Row", "Run", "Said", "Share", "Slot", "Source", "State", "Step", "Submission",
-    "Task", "TaskUpdate", "Term", "Told", "Turn", "User", "Versions", "Waiting",
-  ]
+  /// Names in the public interface of ReeveFramework. Two are also types of the model, and `AsyncSequence`
+  /// prescribes the third.
+  private static let repeatedNames: Set = ["Resources", "TaskUpdate", "AsyncIterator"]
 
   @Test func `each type name is declared once, also in other types`() throws {
     var locations: [Substring: [String]] = [:]

@@ -28,7 +28,7 @@ import Testing
   @Test func `every failure reason, state and explanation is listed`() throws {
     let reasons = FailureReason.allCases.filter { $0 != .none }.map(\.code)
     try expectLines(for: reasons, on: "reference/states.md")
-    try expectLines(for: Explanation.Code.allCases.map(\.rawValue), on: "reference/states.md")
+    try expectLines(for: Explanation.ReasonCode.allCases.map(\.rawValue), on: "reference/states.md")
     try expectLines(for: TaskState.allCases.map(\.shown), on: "reference/states.md")
     let text = try page("reference/states.md")
     for state in TaskState.allCases { #expect(text.contains("`\(state.phase)`"), "\(state)") }

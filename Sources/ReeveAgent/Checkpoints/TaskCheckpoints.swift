@@ -10,7 +10,7 @@ import Synchronization
 /// The steps for one attempt run in order on its own queue. Other threads never wait for them, because
 /// packing a large directory takes long, and a file system may hang.
 final class TaskCheckpoints: Sendable {
-  private struct Row: Sendable {
+  private struct CheckpointedAttempt: Sendable {
     let queue: DispatchQueue
     let task: TaskNumber
     /// The name or number of the task, under which the store keeps its checkpoints.
@@ -42,7 +42,7 @@ final class TaskCheckpoints: Sendable {
   private let others: CheckpointCopies?
   /// The directory for copies of directories that tasks keep changing.
   private let stopped: String
-  private let rows: Mutex<[AttemptID: Row]>
+  private let rows: Mutex<[AttemptID: CheckpointedAttempt]>
   private let threads = DispatchQueue(label: "reeve.checkpoints", attributes: .concurrent)
   private let signal: @Sendable (AttemptID, Int32) -> Void
   private let log: Logger
@@ -99,7 +99,7 @@ final class TaskCheckpoints: Sendable {
     let queue = DispatchQueue(label: "reeve.checkpoint", target: threads)
     // Users can read the names in a shared directory. Agents ask each other for task numbers.
     let key = others == nil ? name : "\(task)"
-    rows.withLock { $0[attempt] = Row(queue: queue, task: task, key: key) }
+    rows.withLock { $0[attempt] = CheckpointedAttempt(queue: queue, task: task, key: key) }
     return queue
   }
 
@@ -144,7 +144,7 @@ final class TaskCheckpoints: Sendable {
     let gone = rows.withLock { rows in
       rows.isEmpty
         ? []
-        : attempts.compactMap { one -> (AttemptID, Row)? in
+        : attempts.compactMap { one -> (AttemptID, CheckpointedAttempt)? in
           // The last checkpoint may not have a second copy yet.
           if let row = rows[one], !row.hasSucceeded, row.uncopied != nil, others != nil {
             rows[one]?.triesLeft = Self.lateTries
@@ -331,7 +331,7 @@ final class TaskCheckpoints: Sendable {
   private static let looks = 20
   private static let pause: useconds_t = 5_000
 
-  private func drop(_ row: Row, upTo attempt: AttemptID) {
+  private func drop(_ row: CheckpointedAttempt, upTo attempt: AttemptID) {
     Task(name: "checkpoints", executorPreference: FileThreads.shared) { [store, others, log] in
       // A transfer that is under way would restore the checkpoint.
       await row.copying?.value

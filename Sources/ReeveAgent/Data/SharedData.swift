@@ -10,7 +10,7 @@ struct SharedData: Sendable {
   private static let interval = Duration.seconds(30)
 
   /// - Throws: `Refusal` if a path isn't a directory, or if a name is invalid or used twice.
-  init(_ shares: [AgentOptions.Share], store: DataStore) throws(Refusal) {
+  init(_ shares: [AgentOptions.DataShare], store: DataStore) throws(Refusal) {
     var directories: [SharedDirectory] = []
     for share in shares {
       guard !directories.contains(where: { $0.set == share.set }) else {

@@ -10,7 +10,7 @@ struct ContainerLaunch {
   let use: ImageUse
   /// The absolute path of the attempt's sandbox.
   let sandbox: String
-  let shares: [AgentOptions.Share]
+  let shares: [AgentOptions.DataShare]
   let drivers: NodeDrivers
 
   /// The beginnings of inherited variables that describe the programs of a machine. They would break an image.

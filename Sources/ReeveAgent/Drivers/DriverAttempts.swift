@@ -8,7 +8,7 @@ import Synchronization
 /// Each attempt has a file named `ATTEMPT,DRIVER,ACCOUNT`, in which its driver can report a failure. The file
 /// stays until `clean` has succeeded and the master has the result, so that the next agent can do the rest.
 final class DriverAttempts: Sendable {
-  private struct Row {
+  private struct DriverAttempt {
     var file: String
     var driver: String
     /// The name of the task's account. Empty: that of the agent.
@@ -20,7 +20,7 @@ final class DriverAttempts: Sendable {
   }
 
   private let caller: DriverCaller
-  private let rows: Mutex<[AttemptID: Row]>
+  private let rows: Mutex<[AttemptID: DriverAttempt]>
   private let log: Logger
 
   /// - Parameters:
@@ -31,11 +31,11 @@ final class DriverAttempts: Sendable {
   init(_ caller: DriverCaller, _ state: SupervisorState, log: Logger) throws(FileError) {
     let running = Set(state.running.map(\.attempt))
     let known = running.union(state.ended.map(\.attempt) + state.failed.map(\.attempt))
-    var found: [AttemptID: Row] = [:]
+    var found: [AttemptID: DriverAttempt] = [:]
     for file in try caller.files.attemptFiles() {
       let parts = file.split(separator: ",", maxSplits: 2, omittingEmptySubsequences: false).map(String.init)
       guard parts.count == 3, let attempt = AttemptID(text: parts[0]) else { continue }
-      found[attempt] = Row(
+      found[attempt] = DriverAttempt(
         file: file,
         driver: parts[1],
         user: parts[2],
@@ -53,7 +53,7 @@ final class DriverAttempts: Sendable {
     -> String
   {
     let user = account?.name ?? ""
-    let row = Row(file: "\(attempt),\(program.name),\(user)", driver: program.name, user: user)
+    let row = DriverAttempt(file: "\(attempt),\(program.name),\(user)", driver: program.name, user: user)
     rows.withLock { $0[attempt] = row }
     return try caller.files.makeAttemptFile(row.file, for: program.usesEngine ? nil : account)
   }
@@ -92,7 +92,7 @@ final class DriverAttempts: Sendable {
     return problem
   }
 
-  private func clean(_ attempt: AttemptID, _ row: Row) -> String? {
+  private func clean(_ attempt: AttemptID, _ row: DriverAttempt) -> String? {
     guard let program = caller.program(row.driver) else { return "the agent no longer has this driver" }
     guard program.needsCleaning else { return nil }
     do {
@@ -132,8 +132,8 @@ final class DriverAttempts: Sendable {
   }
 
   /// Changes a row, and deletes it if nothing is left to do.
-  private func change(_ attempt: AttemptID, _ body: (inout Row) -> Void) {
-    let done: Row? = rows.withLock { rows in
+  private func change(_ attempt: AttemptID, _ body: (inout DriverAttempt) -> Void) {
+    let done: DriverAttempt? = rows.withLock { rows in
       guard var row = rows[attempt] else { return nil }
       body(&row)
       let isDone = row.isClean && row.isAcknowledged

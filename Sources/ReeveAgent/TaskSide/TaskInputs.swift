@@ -55,7 +55,7 @@ struct TaskInputs: Sendable {
   }
 
   /// Writes a piece, and waits for a while if the task doesn't read.
-  func write(_ piece: InputPiece) async -> InputBuffer.Progress {
+  func write(_ piece: InputPiece) async -> InputBuffer.InputReceipt {
     let (attempt, end) = (piece.attempt.rawValue, piece.offset + UInt64(piece.bytes.count))
     let deadline = ContinuousClock.now + Self.patience
     var pause = Self.pauses.lowerBound
@@ -69,7 +69,7 @@ struct TaskInputs: Sendable {
       guard !isComplete, !progress.isClosed, ContinuousClock.now < deadline,
         (try? await Task.sleep(for: pause)) != nil
       else {
-        return InputBuffer.Progress(
+        return InputBuffer.InputReceipt(
           attempt: piece.attempt,
           taken: progress.taken,
           isClosed: progress.isClosed || isComplete && piece.isLast

@@ -8,7 +8,7 @@ import Synchronization
 
 /// Answers requests of running tasks.
 final class TaskRequestHandler: Sendable {
-  private struct Row {
+  private struct AttemptRequests {
     var progress: TaskProgress?
     /// Requests that wait for a save which hasn't started. They get its error, or an empty text.
     var savers: [Outbox<String>] = []
@@ -17,7 +17,7 @@ final class TaskRequestHandler: Sendable {
   }
 
   let callers: TaskCallers
-  private let rows = Mutex<[AttemptID: Row]>([:])
+  private let rows = Mutex<[AttemptID: AttemptRequests]>([:])
   private let running: LockedDictionary<AttemptID, AttemptMetadata>
   private let resizing: ResizeRequests
   private let data: TaskData
@@ -51,7 +51,7 @@ final class TaskRequestHandler: Sendable {
       switch request.request {
       case .progress(let said):
         let progress = try TaskProgress(fraction: said.fraction, message: said.message)
-        rows.withLock { $0[attempt, default: Row()].progress = progress }
+        rows.withLock { $0[attempt, default: AttemptRequests()].progress = progress }
       case .checkpoint: try await save(attempt, tag)
       case .warning: reply.warning = try await warning(of: attempt)
       case .resize(let wire):
@@ -81,7 +81,7 @@ final class TaskRequestHandler: Sendable {
       )
     }
     let saver = Outbox<String>()
-    rows.withLock { $0[attempt, default: Row()].savers.append(saver) }
+    rows.withLock { $0[attempt, default: AttemptRequests()].savers.append(saver) }
     post(.checkpointAsked(attempt))
     let problem = try await answer(from: saver, about: attempt)
     if !problem.isEmpty { throw Refusal(.unavailable, problem) }
@@ -100,7 +100,7 @@ final class TaskRequestHandler: Sendable {
 
   private func warning(of attempt: AttemptID) async throws(Refusal) -> Reeve_V1_TaskWarning {
     let listener = Outbox<Reeve_V1_TaskWarning>()
-    rows.withLock { $0[attempt, default: Row()].listeners.append(listener) }
+    rows.withLock { $0[attempt, default: AttemptRequests()].listeners.append(listener) }
     defer { rows.withLock { $0[attempt]?.listeners.removeAll { $0 === listener } } }
     return try await answer(from: listener, about: attempt)
   }

@@ -23,10 +23,10 @@ import ReeveWire
   let runtimes = options.memberships.indices.map { i in
     AgentRuntime(
       options.memberships[i],
-      tasks: VirtualExecutor.Node(index: i, all: tasks),
+      tasks: VirtualExecutor.NodeExecutor(index: i, all: tasks),
       fence: FencingRecord(),
       log: log,
-      post: { loop.post(AgentFleet.Event(i, $0)) }
+      post: { loop.post(AgentFleet.FleetEvent(i, $0)) }
     )
   }
   let lines = VirtualNodeSessions(of: runtimes, log: log)
@@ -110,7 +110,7 @@ private struct NoFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
   ) async throws -> Reeve_V1_WriteInputReply {
     let attempt = AttemptID(request.attempt)
     var reply = Reeve_V1_WriteInputReply(
-      InputBuffer.Progress(attempt: attempt, taken: request.offset, isClosed: true)
+      InputBuffer.InputReceipt(attempt: attempt, taken: request.offset, isClosed: true)
     )
     // Simulated tasks don't miss uploaded files.
     reply.stored = request.hasUpload

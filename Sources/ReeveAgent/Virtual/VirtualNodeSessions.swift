@@ -3,7 +3,7 @@ import ReeveRuntime
 
 /// The streams of many simulated nodes to their rack schedulers.
 struct VirtualNodeSessions: Sendable {
-  let runtimes: [AgentRuntime<VirtualExecutor.Node>]
+  let runtimes: [AgentRuntime<VirtualExecutor.NodeExecutor>]
   let log: Logger
   private let switches = Outbox<Switch>()
   /// The maximum number of nodes that connect at the same time. If a thousand connected at once, each would
@@ -15,7 +15,7 @@ struct VirtualNodeSessions: Sendable {
     let isOn: Bool
   }
 
-  init(of runtimes: [AgentRuntime<VirtualExecutor.Node>], log: Logger) {
+  init(of runtimes: [AgentRuntime<VirtualExecutor.NodeExecutor>], log: Logger) {
     self.runtimes = runtimes
     self.log = log
   }
@@ -43,7 +43,10 @@ struct VirtualNodeSessions: Sendable {
   }
 
   /// Opens a node's stream after its last one has ended, so that messages can't overlap.
-  private func line(of runtime: AgentRuntime<VirtualExecutor.Node>, after last: Task<Void, Never>? = nil)
+  private func line(
+    of runtime: AgentRuntime<VirtualExecutor.NodeExecutor>,
+    after last: Task<Void, Never>? = nil
+  )
     -> Task<Void, Never>
   {
     Task {

@@ -23,7 +23,7 @@ struct ChaosScenario: Scenario {
         try await ClientLoad(cluster: cluster, tasks: setting.tasks).run()
       }
       result.tell("chaos.mixed", tasks: setting.tasks, report)
-      for fault in Trouble.Fault.allCases {
+      for fault in Trouble.ChaosFault.allCases {
         report(Figure("chaos.faults.\(fault)", Double(trouble.counts[fault] ?? 0), "times"))
       }
       trouble.accounts.tell(name, tasks: 2 * setting.tasks, report)
@@ -36,7 +36,7 @@ struct ChaosScenario: Scenario {
 /// A round begins only when all racks have recovered. On a slow machine, a rack might otherwise never have all
 /// of its nodes between two faults, and its tasks would never end.
 struct Trouble {
-  enum Fault: String, CaseIterable {
+  enum ChaosFault: String, CaseIterable {
     /// A master that could lead is killed.
     case standby
     case leader
@@ -49,7 +49,7 @@ struct Trouble {
   }
 
   let accounts: ProcessCosts
-  private(set) var counts: [Fault: Int] = [:]
+  private(set) var counts: [ChaosFault: Int] = [:]
   private let cluster: FragileCluster
   private let client: ReeveClient
   private var chance = SeededRandom(1)
@@ -70,7 +70,7 @@ struct Trouble {
         defer { group.cancelAll() }
         group.addTask { try await body() }
         while true {
-          let beginsRound = turn.isMultiple(of: Fault.allCases.count)
+          let beginsRound = turn.isMultiple(of: ChaosFault.allCases.count)
           group.addTask { [client] in
             try await Task.sleep(for: .seconds(1))
             if beginsRound { try await Self.waitForRecovery(client) }
@@ -94,7 +94,7 @@ struct Trouble {
   /// Causes the next fault.
   /// - Returns: whether that was possible.
   private mutating func strike() -> Bool {
-    let fault = Fault.allCases[turn % Fault.allCases.count]
+    let fault = ChaosFault.allCases[turn % ChaosFault.allCases.count]
     turn += 1
     let successors = cluster.successors
     let victim: RoleProcess?

@@ -11,7 +11,7 @@ struct PackingFill {
   /// The share of the most used resource at that point.
   private(set) var utilization = 0.0
 
-  init(_ rule: PackingRule, _ tasks: [TaskMix.Task], into empty: CapacityIndex) {
+  init(_ rule: PackingRule, _ tasks: [TaskMix.MixTask], into empty: CapacityIndex) {
     var rooms = empty
     var used = Resources.zero
     var (placed, refused) = (0, 0)
@@ -41,21 +41,21 @@ struct PackingStream {
   /// The arriving work, relative to the capacity of the nodes for the scarcest resource.
   private static let load = 1.2
 
-  private struct End: Comparable {
+  private struct PackedTaskEnd: Comparable {
     var at: Double
     var node: Int
     var need: Resources
-    static func < (a: End, b: End) -> Bool { (a.at, a.node) < (b.at, b.node) }
-    static func == (a: End, b: End) -> Bool { (a.at, a.node) == (b.at, b.node) }
+    static func < (a: PackedTaskEnd, b: PackedTaskEnd) -> Bool { (a.at, a.node) < (b.at, b.node) }
+    static func == (a: PackedTaskEnd, b: PackedTaskEnd) -> Bool { (a.at, a.node) == (b.at, b.node) }
   }
 
-  init(_ rule: PackingRule, _ tasks: [TaskMix.Task], onto empty: CapacityIndex) {
+  init(_ rule: PackingRule, _ tasks: [TaskMix.MixTask], onto empty: CapacityIndex) {
     let work = Self.work(of: tasks, in: empty.reduce(.zero) { $0 + $1.total })
     let between = work / Self.load / Double(tasks.count)
     let shapeOf = Self.shapes(of: tasks)
     let shapeCount = (shapeOf.max() ?? 0) + 1
     var rooms = empty
-    var ends = Heap<End>()
+    var ends = Heap<PackedTaskEnd>()
     var waiting: [Int] = []
     var (next, last, waited) = (0, 0.0, 0.0)
     while next < tasks.count || !ends.isEmpty {
@@ -77,7 +77,7 @@ struct PackingStream {
           return false
         }
         rooms.hold(tasks[i].need, on: node)
-        ends.insert(End(at: now + tasks[i].time.seconds, node: node, need: tasks[i].need))
+        ends.insert(PackedTaskEnd(at: now + tasks[i].time.seconds, node: node, need: tasks[i].need))
         last = max(last, now + tasks[i].time.seconds)
         waited += now - Double(i) * between
         return true
@@ -88,7 +88,7 @@ struct PackingStream {
   }
 
   /// The shortest time in which the nodes could do all work. The scarcest resource decides.
-  private static func work(of tasks: [TaskMix.Task], in total: Resources) -> Double {
+  private static func work(of tasks: [TaskMix.MixTask], in total: Resources) -> Double {
     let shares = tasks.map { (shares: $0.need.shares(of: total), time: $0.time.seconds) }
     return max(
       shares.reduce(0) { $0 + $1.shares.cpus * $1.time },
@@ -98,7 +98,7 @@ struct PackingStream {
   }
 
   /// The number of each task's shape. If a task fits on no node, the others of its shape don't, either.
-  private static func shapes(of tasks: [TaskMix.Task]) -> [Int] {
+  private static func shapes(of tasks: [TaskMix.MixTask]) -> [Int] {
     var numbers: [Resources: Int] = [:]
     return tasks.map { task in
       if let known = numbers[task.need] { return known }

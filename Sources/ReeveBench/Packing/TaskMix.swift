@@ -9,9 +9,9 @@ struct TaskMix: Sendable {
   var name: String
   /// The resources of the nodes in each rack.
   var racks: [[Resources]]
-  var tasks: [Task]
+  var tasks: [MixTask]
 
-  struct Task: Sendable {
+  struct MixTask: Sendable {
     var need: Resources
     /// The run time. Zero: unknown.
     var time: TimeSpan
@@ -78,7 +78,7 @@ extension TaskMix {
       let time =
         started.isEmpty
         ? 0 : try pods.whole("deletion_time", line) - pods.whole("scheduled_time", line)
-      return Task(need: need, time: .seconds(max(0, time)))
+      return MixTask(need: need, time: .seconds(max(0, time)))
     }
     let names = racks.keys.sorted()
     return TaskMix(name: "pods", racks: names.compactMap { racks[$0] }, tasks: tasks)
@@ -92,13 +92,13 @@ extension TaskMix {
     let log = try JobTrace(
       swf: try unzipped([UInt8](try read("\(folder)/traces/RICC-2010-2-first40k.swf.gz")))
     )
-    let tasks = log.jobs.flatMap { job -> [Task] in
+    let tasks = log.jobs.flatMap { job -> [MixTask] in
       let one = Resources(cpuMillis: 1_000, memory: job.memoryPerCore)
       let most = one.count(in: node)
       guard most > 0 else { return [] }
       // A few jobs have most of the cores. Each job is limited to a few parts, so that the mix stays varied.
       return stride(from: 0, to: min(job.cores, 4 * most), by: most).map {
-        Task(need: one * min(most, job.cores - $0), time: job.run)
+        MixTask(need: one * min(most, job.cores - $0), time: job.run)
       }
     }
     let racks = (0..<26).map { Array(repeating: node, count: $0 < 10 ? 40 : 39) }

@@ -43,9 +43,9 @@ final class SandboxFetch: Sendable {
   let attempt: AttemptChoice?
   let overwrites: Bool
   let outagePolicy: OutagePolicy
-  private let state = Mutex(State())
+  private let state = Mutex(SandboxFetchState())
 
-  private struct State {
+  private struct SandboxFetchState {
     var result = FetchResult()
     /// The first reason why the files of a task can't be fetched.
     var failure: Refusal?

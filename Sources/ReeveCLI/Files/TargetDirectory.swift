@@ -8,7 +8,7 @@ import Synchronization
 ///
 /// A file appears under its name when it is complete.
 final class TargetDirectory: Sendable {
-  private struct State {
+  private struct TargetDirectoryState {
     /// The file that is being written. -1: none.
     var file: Int32 = -1
     /// Its name until it is complete.
@@ -22,7 +22,7 @@ final class TargetDirectory: Sendable {
 
   let path: String
   private let files: [String: TaskFile]
-  private let state = Mutex(State())
+  private let state = Mutex(TargetDirectoryState())
 
   /// - Parameters:
   ///   - path: The directory. It is created with the first file.
@@ -115,7 +115,7 @@ final class TargetDirectory: Sendable {
     }
   }
 
-  private func begin(_ name: String, _ state: inout State) throws(UnwritableFile) {
+  private func begin(_ name: String, _ state: inout TargetDirectoryState) throws(UnwritableFile) {
     Self.discard(&state)
     let parent = Self.parent(of: name)
     try makeDirectory(parent)
@@ -131,7 +131,7 @@ final class TargetDirectory: Sendable {
     state.part = part
   }
 
-  private func write(_ part: FilePart, _ state: inout State) throws(UnwritableFile) {
+  private func write(_ part: FilePart, _ state: inout TargetDirectoryState) throws(UnwritableFile) {
     var written = 0
     while written < part.bytes.count {
       let count = part.bytes.withUnsafeBytes { bytes in
@@ -148,7 +148,7 @@ final class TargetDirectory: Sendable {
     }
   }
 
-  private func finish(_ part: FilePart, _ state: inout State) throws(UnwritableFile) {
+  private func finish(_ part: FilePart, _ state: inout TargetDirectoryState) throws(UnwritableFile) {
     let name = path(of: part.path)
     // The next fetch skips files with the same time and size.
     let modified = files[part.path]?.modified.microseconds ?? 0
@@ -177,7 +177,7 @@ final class TargetDirectory: Sendable {
     state.result.bytes += part.offset + Int64(part.bytes.count)
   }
 
-  private static func discard(_ state: inout State) {
+  private static func discard(_ state: inout TargetDirectoryState) {
     guard state.file >= 0 else { return }
     close(state.file)
     if state.isNamed { unlink(state.part) }

@@ -81,7 +81,7 @@ extension SubmitOptions {
   }
 
   /// Parses the options of a `#REEVE` line.
-  private static func parse(_ line: ScriptDirectives.Given<[String]>) throws(Refusal) -> LineOptions {
+  private static func parse(_ line: ScriptDirectives.NumberedValue<[String]>) throws(Refusal) -> LineOptions {
     do {
       return try LineOptions.parse(line.value)
     } catch {
@@ -134,7 +134,7 @@ extension TaskOptions {
     jobName: String,
     isArray: Bool
   ) {
-    func path(_ name: ScriptDirectives.Given<SlurmFileName>?) -> String? {
+    func path(_ name: ScriptDirectives.NumberedValue<SlurmFileName>?) -> String? {
       name?.value.path(jobName: jobName, user: Self.localUser, isArray: isArray)
     }
     stderr = stderr ?? path(directives.error) ?? (stdout == nil ? path(directives.output) : nil)

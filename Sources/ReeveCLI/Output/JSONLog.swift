@@ -30,12 +30,12 @@ struct JSONLog: LogHandler {
 
 /// The option for the log format.
 struct LogOption: ParsableArguments {
-  enum Format: String, ExpressibleByArgument, CaseIterable {
+  enum LogEncoding: String, ExpressibleByArgument, CaseIterable {
     case text, json
   }
 
   @Option(help: ArgumentHelp("Format of the log, with one event per line", valueName: "format"))
-  var logFormat = Format.text
+  var logFormat = LogEncoding.text
 
   /// Installs the log handler. Call this before anything is logged.
   func begin() {

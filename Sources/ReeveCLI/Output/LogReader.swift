@@ -8,7 +8,7 @@ import Synchronization
 struct LogReader: Sendable {
   let client: ReeveClient
   let what: TaskSelector
-  var format: LogLines.Format
+  var format: LogLines.LineFormat
   let outagePolicy: OutagePolicy
   var streams = LogStreams.both
   var follows = false
@@ -29,7 +29,7 @@ struct LogReader: Sendable {
   /// Tasks per page.
   private static let page = 1_000
 
-  init(client: ReeveClient, what: TaskSelector, format: LogLines.Format, outagePolicy: OutagePolicy) {
+  init(client: ReeveClient, what: TaskSelector, format: LogLines.LineFormat, outagePolicy: OutagePolicy) {
     self.client = client
     self.what = what
     self.format = format

@@ -5,7 +5,7 @@ import Synchronization
 
 /// Collects the reasons why output isn't shown.
 final class LogSummary: Sendable {
-  private struct State {
+  private struct LogSummaryState {
     var shown = 0
     /// Lines that matched a pattern.
     var matches = 0
@@ -16,7 +16,7 @@ final class LogSummary: Sendable {
     var isLimitKnown = false
   }
 
-  private let state = Mutex(State())
+  private let state = Mutex(LogSummaryState())
 
   func add(_ end: LogsEnd, matches: Int) {
     state.withLock { state in

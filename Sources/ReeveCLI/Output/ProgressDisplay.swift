@@ -7,14 +7,14 @@ import Synchronization
 ///
 /// On a terminal, a single line is rewritten. Elsewhere, a new line is printed every ten seconds.
 final class ProgressDisplay: Sendable {
-  private struct State {
+  private struct ProgressDisplayState {
     var progress: Progress
     var pace: UpdatePace
     var isLineOpen = false
     var hasEnded = false
   }
 
-  private let state: Mutex<State>
+  private let state: Mutex<ProgressDisplayState>
   private let isQuiet: Bool
   private let isTerminal = StandardError.isTerminal
   private let jobs: Int
@@ -26,7 +26,7 @@ final class ProgressDisplay: Sendable {
     // The first plain line comes after a full pause, so that short jobs print only their last line.
     let pace =
       isTerminal ? UpdatePace(pause: .milliseconds(100)) : UpdatePace(pause: .seconds(10), from: now)
-    state = Mutex(State(progress: Progress(at: now), pace: pace))
+    state = Mutex(ProgressDisplayState(progress: Progress(at: now), pace: pace))
   }
 
   func note(_ job: JobProgress) {
@@ -68,7 +68,7 @@ final class ProgressDisplay: Sendable {
     }
   }
 
-  private func show(_ state: inout State, _ now: Instant) {
+  private func show(_ state: inout ProgressDisplayState, _ now: Instant) {
     state.pace.update(at: now)
     if isTerminal {
       let line = state.progress.line(at: now, width: StandardError.width)
@@ -79,7 +79,7 @@ final class ProgressDisplay: Sendable {
     }
   }
 
-  private func clear(_ state: inout State) {
+  private func clear(_ state: inout ProgressDisplayState) {
     if state.isLineOpen { StandardError.write("\r\u{1b}[K") }
     state.isLineOpen = false
   }

@@ -9,7 +9,7 @@ final class TaskLog: Sendable {
   /// A text for standard output or standard error.
   private typealias Part = (isStderr: Bool, bytes: [UInt8])
 
-  private struct State {
+  private struct TaskLogState {
     /// Standard output and standard error of the task.
     var lines: [LogLines]
     var attempt = AttemptID.none
@@ -19,7 +19,7 @@ final class TaskLog: Sendable {
     var hasTurn: Bool
   }
 
-  private let state: Mutex<State>
+  private let state: Mutex<TaskLogState>
   private let streams: LogStreams
   private let follows: Bool
   private let name: String
@@ -34,7 +34,7 @@ final class TaskLog: Sendable {
   /// the task's turn comes when that is fulfilled.
   init(
     _ name: String,
-    _ format: LogLines.Format,
+    _ format: LogLines.LineFormat,
     _ streams: LogStreams,
     follows: Bool,
     after previous: Promise<Void>?
@@ -43,7 +43,7 @@ final class TaskLog: Sendable {
     self.streams = streams
     self.follows = follows
     self.previous = previous
-    state = Mutex(State(lines: [LogLines(format), LogLines(format)], hasTurn: previous == nil))
+    state = Mutex(TaskLogState(lines: [LogLines(format), LogLines(format)], hasTurn: previous == nil))
   }
 
   /// Takes the next part of a stream. Waits if too much output is held.
@@ -71,7 +71,7 @@ final class TaskLog: Sendable {
     return state.withLock { $0.lines[0].count + $0.lines[1].count }
   }
 
-  private func endLines(_ state: inout State) {
+  private func endLines(_ state: inout TaskLogState) {
     for stream in 0...1 { write((stream == 1 && streams == .both, state.lines[stream].end()), &state) }
   }
 
@@ -85,7 +85,7 @@ final class TaskLog: Sendable {
     }
   }
 
-  private func write(_ part: Part, _ state: inout State) {
+  private func write(_ part: Part, _ state: inout TaskLogState) {
     guard !part.bytes.isEmpty else { return }
     guard state.hasTurn else {
       state.held.append(part)

@@ -8,7 +8,7 @@ import Synchronization
 ///
 /// A separate thread waits for signals and for the end of processes. Signals reach it through a pipe.
 final class RoleSupervisor: Sendable {
-  private struct Role {
+  private struct SupervisedRole {
     var name: String
     var arguments: [String]
     var yields: Bool
@@ -20,15 +20,15 @@ final class RoleSupervisor: Sendable {
     var started = Instant(microseconds: 0)
   }
 
-  private struct State {
-    var roles: [Role] = []
+  private struct RoleSupervisorState {
+    var roles: [SupervisedRole] = []
     var isEnding = false
     /// When the user hears which processes remain, or when they are killed.
     var deadline: Instant?
     var killsAtDeadline = false
   }
 
-  private let state = Mutex(State())
+  private let state = Mutex(RoleSupervisorState())
   private let ended = Promise<Void>()
   private let logs: String?
   private let parentDeathPipe: ParentDeathPipe
@@ -57,7 +57,9 @@ final class RoleSupervisor: Sendable {
   ///   - yields: whether other processes get the CPU first.
   func add(_ name: String, _ arguments: [String], yields: Bool = false) {
     state.withLock { state in
-      state.roles.append(Role(name: name, arguments: arguments, yields: yields, due: BootClock.boot()))
+      state.roles.append(
+        SupervisedRole(name: name, arguments: arguments, yields: yields, due: BootClock.boot())
+      )
     }
     SignalPipe.wake()
   }
@@ -106,7 +108,7 @@ final class RoleSupervisor: Sendable {
     }
   }
 
-  private func beginEnd(_ state: inout State) {
+  private func beginEnd(_ state: inout RoleSupervisorState) {
     guard !state.isEnding else { return }
     state.isEnding = true
     state.deadline = BootClock.boot() + Self.patience
@@ -116,7 +118,7 @@ final class RoleSupervisor: Sendable {
     }
   }
 
-  private func killOverdue(_ state: inout State) {
+  private func killOverdue(_ state: inout RoleSupervisorState) {
     guard let deadline = state.deadline, BootClock.boot() >= deadline else { return }
     let left = state.roles.filter { $0.pid > 0 }.map(\.name)
     guard state.killsAtDeadline || left.isEmpty else {
@@ -132,7 +134,7 @@ final class RoleSupervisor: Sendable {
     }
   }
 
-  private func reap(_ state: inout State) {
+  private func reap(_ state: inout RoleSupervisorState) {
     for i in state.roles.indices where state.roles[i].pid > 0 {
       var status: Int32 = 0
       guard waitpid(state.roles[i].pid, &status, WNOHANG) == state.roles[i].pid else { continue }
@@ -154,7 +156,7 @@ final class RoleSupervisor: Sendable {
     }
   }
 
-  private func startDue(_ state: inout State) {
+  private func startDue(_ state: inout RoleSupervisorState) {
     guard !state.isEnding else { return }
     let now = BootClock.boot()
     for i in state.roles.indices {

@@ -60,7 +60,7 @@ struct Logs: Verb {
   }
 
   @concurrent func perform() async throws -> Int32 {
-    var format = LogLines.Format()
+    var format = LogLines.LineFormat()
     format.tail = tail
     format.pattern = try grep.map { text throws(Refusal) in try LinePattern(text, field: "--grep") }
     return try await connection.with { [format] client in

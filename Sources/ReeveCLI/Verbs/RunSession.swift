@@ -41,7 +41,7 @@ enum RunInterruption {
 ///
 /// If this process is told to end, or can't write the output, it cancels the job first.
 struct RunSession: Sendable {
-  private enum Event: Sendable {
+  private enum RunEvent: Sendable {
     case submitted(Submitted)
     case interrupted(RunInterruption)
     case ended(LogsEnd)
@@ -55,7 +55,7 @@ struct RunSession: Sendable {
   /// Whether the job continues after an interruption.
   private let keeps: Bool
   private let client: ReeveClient
-  private let events = Outbox<Event>()
+  private let events = Outbox<RunEvent>()
 
   /// How long an interrupted process waits for the answer to its submission. The job may run already.
   private static let submissionTimeout = Duration.seconds(2)
@@ -112,7 +112,7 @@ struct RunSession: Sendable {
     throw CancellationError()
   }
 
-  private func start(_ body: @escaping @concurrent @Sendable () async throws -> Event) {
+  private func start(_ body: @escaping @concurrent @Sendable () async throws -> RunEvent) {
     Task {
       do { events.post(try await body()) } catch { events.post(.failed(error)) }
     }

@@ -273,7 +273,7 @@ extension AgentCore {
     let shared = spawn.shared
     spawn.units = attempts.hold(
       spawn.attempt,
-      AttemptTable.Row(
+      AttemptTable.AgentAttempt(
         task: spawn.task,
         resources: shared.template.resources,
         memoryMax: shared.template.memoryMax,

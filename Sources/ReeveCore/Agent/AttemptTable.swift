@@ -4,7 +4,7 @@ package import ReeveModel
 package struct AttemptTable: Sendable {
   package let total: Resources
   package private(set) var free: Resources
-  private var rows: [AttemptID: Row] = [:]
+  private var rows: [AttemptID: AgentAttempt] = [:]
   package private(set) var units: CustomResourcePool
   /// The number of attempts that have the node for themselves. More than one is possible only after a
   /// recovery.
@@ -14,7 +14,7 @@ package struct AttemptTable: Sendable {
   /// The times at which started attempts get a warning.
   private var warnings = AttemptDeadlines()
 
-  package struct Row: Hashable, Sendable {
+  package struct AgentAttempt: Hashable, Sendable {
     package var task: TaskNumber
     package var resources: Resources
     /// The memory to which the attempt may grow, in bytes. `nil`: no more than requested.
@@ -69,14 +69,14 @@ package struct AttemptTable: Sendable {
     free = total
   }
 
-  package subscript(attempt: AttemptID) -> Row? { rows[attempt] }
+  package subscript(attempt: AttemptID) -> AgentAttempt? { rows[attempt] }
   package var count: Int { rows.count }
   /// All attempts, sorted.
   package var names: [AttemptID] { rows.keys.sorted() }
   /// The number of time limits in the heap, including those of some ended attempts.
   package var watched: Int { limits.count }
 
-  package mutating func hold(_ attempt: AttemptID, _ row: Row) {
+  package mutating func hold(_ attempt: AttemptID, _ row: AgentAttempt) {
     rows[attempt] = row
     free -= row.resources
     if row.isExclusive { exclusives += 1 }
@@ -84,7 +84,7 @@ package struct AttemptTable: Sendable {
 
   /// Adds an attempt with custom resources, exclusive use or anti-affinity.
   /// - Returns: the custom resources that it got.
-  package mutating func hold(_ attempt: AttemptID, _ row: Row, asking: PlacementRequest)
+  package mutating func hold(_ attempt: AttemptID, _ row: AgentAttempt, asking: PlacementRequest)
     -> [CustomResourceAmount]
   {
     var row = row
@@ -112,7 +112,7 @@ package struct AttemptTable: Sendable {
   /// Its time limit is counted in wall time. If that clock was set back, the attempt gets at most one more
   /// full limit. Warnings aren't recorded, so that the attempt may get a second one.
   package mutating func recover(_ found: RecoveredAttempt, at now: Now) {
-    var row = Row(
+    var row = AgentAttempt(
       task: found.start.task,
       resources: found.resources,
       memoryMax: found.memoryMax,
@@ -198,7 +198,7 @@ package struct AttemptTable: Sendable {
     }
   }
 
-  private mutating func limit(_ attempt: AttemptID, _ row: Row, from start: Instant) {
+  private mutating func limit(_ attempt: AttemptID, _ row: AgentAttempt, from start: Instant) {
     guard let limit = row.timeLimit else { return }
     limits.insert(attempt, at: start + limit)
     guard let warning = row.warning else { return }

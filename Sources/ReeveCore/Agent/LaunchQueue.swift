@@ -6,9 +6,9 @@ package import ReeveModel
 /// Each starts as soon as enough attempts have ended, without a round trip to the rack. Waiting launches have
 /// no resources, and registrations don't contain them. The rack then sends them again.
 package struct LaunchQueue: Sendable {
-  private var waiting = Deque<Item>()
+  private var waiting = Deque<QueuedSpawn>()
 
-  private struct Item: Sendable {
+  private struct QueuedSpawn: Sendable {
     let spawn: AgentEffect.Spawn
     /// The time at which the launch returns to the rack.
     let due: Instant
@@ -25,7 +25,7 @@ package struct LaunchQueue: Sendable {
   package var nextDeadline: Instant? { waiting.first?.due }
 
   package mutating func append(_ spawn: AgentEffect.Spawn, until due: Instant) {
-    waiting.append(Item(spawn: spawn, due: due))
+    waiting.append(QueuedSpawn(spawn: spawn, due: due))
   }
 
   package mutating func popFirst() -> AgentEffect.Spawn? { waiting.popFirst()?.spawn }

@@ -7,15 +7,15 @@ package struct UsageHistory: Sendable {
   /// The number of samples that are kept for each attempt.
   package static let length = 30
 
-  private var rows: [AttemptID: Row] = [:]
+  private var rows: [AttemptID: AttemptSamples] = [:]
 
-  private struct Row: Sendable {
+  private struct AttemptSamples: Sendable {
     var seen: Instant
     var use: AttemptUse
   }
 
   /// A sample of an attempt's counters.
-  package struct Look: Hashable, Sendable {
+  package struct CounterSample: Hashable, Sendable {
     package var attempt: AttemptID
     /// The total use since the start.
     package var total: TaskEnd.Usage
@@ -36,13 +36,13 @@ package struct UsageHistory: Sendable {
   package subscript(attempt: AttemptID) -> AttemptUse? { rows[attempt]?.use }
 
   /// Adds samples of all running attempts. Attempts without a sample have ended and are removed.
-  package mutating func note(_ looks: [Look], at now: Instant) {
-    var next: [AttemptID: Row] = [:]
+  package mutating func note(_ looks: [CounterSample], at now: Instant) {
+    var next: [AttemptID: AttemptSamples] = [:]
     next.reserveCapacity(looks.count)
     for look in looks {
       var row =
         rows[look.attempt]
-        ?? Row(seen: now, use: AttemptUse(attempt: look.attempt, total: .init(), live: .init()))
+        ?? AttemptSamples(seen: now, use: AttemptUse(attempt: look.attempt, total: .init(), live: .init()))
       // The first sample has no earlier one to compute the CPU use from.
       if row.seen < now {
         let spent = look.total.cpu.microseconds - row.use.total.cpu.microseconds

@@ -253,7 +253,7 @@ extension RackCore {
     forget(index, returned: true)
   }
 
-  mutating func leaveBacklog(_ row: RackAttempts.Row) {
+  mutating func leaveBacklog(_ row: RackAttempts.RackAttempt) {
     backlog.remove(sequence: row.sequence, shape: row.shape, inputs: row.inputs)
   }
 

@@ -113,8 +113,8 @@ extension RackCore {
     }
   }
 
-  private var versions: OfferReporter.Versions {
-    OfferReporter.Versions(
+  private var versions: OfferReporter.OfferInputs {
+    OfferReporter.OfferInputs(
       nodes: nodes.version,
       backlog: backlog.version,
       master: master.version,

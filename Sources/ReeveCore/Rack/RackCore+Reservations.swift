@@ -45,7 +45,7 @@ extension RackCore {
   ///   - isVoid: selects the reservations to drop, and sees the effect of earlier drops. Default: all.
   mutating func dropReservations(
     on node: Int,
-    where isVoid: (RackReservations.Row, NodeTable) -> Bool = { _, _ in true }
+    where isVoid: (RackReservations.RackReservation, NodeTable) -> Bool = { _, _ in true }
   ) {
     for (i, row) in reservations.rows.enumerated().reversed() where row.node == node && isVoid(row, nodes) {
       if row.isHeld {
@@ -106,7 +106,7 @@ extension RackCore {
     return true
   }
 
-  private mutating func fittingNode(for row: RackReservations.Row) -> Int? {
+  private mutating func fittingNode(for row: RackReservations.RackReservation) -> Int? {
     if let node = row.node, nodes.takesLaunches(node), nodes.fits(row.shape, on: node) > 0 {
       return node
     }
@@ -143,10 +143,10 @@ extension RackCore {
   /// Attempts without a known time limit never do.
   private func plannedEnds(where isWanted: (Int) -> Bool) -> [ReleaseTimeline] {
     let isWanted = nodes.rooms.indices.map(isWanted)
-    var ends = isWanted.map { _ in [ReleaseTimeline.End]() }
+    var ends = isWanted.map { _ in [ReleaseTimeline.ExpectedRelease]() }
     attempts.forEachHeld { row in
       if isWanted[row.node] {
-        ends[row.node].append(ReleaseTimeline.End(at: row.endsBy, resources: row.resources))
+        ends[row.node].append(ReleaseTimeline.ExpectedRelease(at: row.endsBy, resources: row.resources))
       }
     }
     return ends.map { ReleaseTimeline($0) }

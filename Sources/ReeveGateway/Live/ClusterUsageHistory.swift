@@ -14,7 +14,7 @@ final class ClusterUsageHistory: Sendable {
     var failed = 0
   }
 
-  private struct State {
+  private struct ClusterUsageHistoryState {
     /// Samples in order, oldest first, with one per step. `nil`: no sample was taken.
     var samples: [Sample?] = []
     /// Number of steps from 1970 to the last sample.
@@ -22,7 +22,7 @@ final class ClusterUsageHistory: Sendable {
     var tally = Tally()
   }
 
-  private let state = Mutex(State())
+  private let state = Mutex(ClusterUsageHistoryState())
 
   /// Seconds.
   static let step = 10

@@ -16,7 +16,7 @@ package final class EventHub: Sendable {
     case task(TaskSelector)
   }
 
-  package enum Said: Equatable, Sendable {
+  package enum TopicContent: Equatable, Sendable {
     case cluster(ClusterOverview)
     case job(JobProgress)
     case task(TaskView)
@@ -25,49 +25,55 @@ package final class EventHub: Sendable {
   }
 
   /// A state of a topic, encoded once for all subscribers.
-  package struct Event: Sendable {
+  package struct TopicEvent: Sendable {
     /// Increases with each event.
     package let serial: UInt64
-    package let said: Said
+    package let content: TopicContent
     /// Encoded as a server-sent event.
     package let bytes: ByteBuffer
     private let topic: Topic
     private let id: String
     private let time: WallTime
 
-    fileprivate init(_ said: Said, about topic: Topic, serial: UInt64, id: String, at time: WallTime) {
-      (self.said, self.topic, self.serial, self.id, self.time) = (said, topic, serial, id, time)
-      bytes = .event(said.kind, id: id, said.fields(about: topic) + [Field("at", .time(time))])
+    fileprivate init(
+      _ content: TopicContent,
+      about topic: Topic,
+      serial: UInt64,
+      id: String,
+      at time: WallTime
+    ) {
+      (self.content, self.topic, self.serial, self.id, self.time) = (content, topic, serial, id, time)
+      bytes = .event(content.kind, id: id, content.fields(about: topic) + [Field("at", .time(time))])
     }
 
-    var task: TaskView? { if case .task(let task) = said { task } else { nil } }
+    var task: TaskView? { if case .task(let task) = content { task } else { nil } }
 
     /// The event for subscribers that may not read the task's job.
-    var redacted: Event {
+    var redacted: TopicEvent {
       guard var task else { return self }
       task.redact()
-      return Event(.task(task), about: topic, serial: serial, id: id, at: time)
+      return TopicEvent(.task(task), about: topic, serial: serial, id: id, at: time)
     }
   }
 
   /// The longest time without data on a connection. Otherwise proxies might close it.
   private static let pulse = Duration.seconds(15)
 
-  private struct Source {
-    var last: Event?
+  private struct TopicSource {
+    var last: TopicEvent?
     var listeners: [ObjectIdentifier: EventSubscriber] = [:]
     var task: Task<Void, Never>?
   }
 
-  private struct State {
-    var sources: [Topic: Source] = [:]
+  private struct EventHubState {
+    var sources: [Topic: TopicSource] = [:]
     var serial: UInt64 = 0
   }
 
   /// Distinguishes the event numbers of this master from those of earlier ones.
   let name = String(UInt32.random(in: 0 ... .max), radix: 36)
   private let sources: FeedSources
-  private let state = Mutex(State())
+  private let state = Mutex(EventHubState())
 
   package init(_ cluster: any ClusterAPI) { sources = FeedSources(cluster: cluster) }
 
@@ -76,7 +82,7 @@ package final class EventHub: Sendable {
     let listener = EventSubscriber(topics)
     state.withLock { state in
       for topic in topics {
-        state.sources[topic, default: Source()].listeners[ObjectIdentifier(listener)] = listener
+        state.sources[topic, default: TopicSource()].listeners[ObjectIdentifier(listener)] = listener
         if let event = state.sources[topic]?.last, event.serial > last { listener.tell(topic, event) }
         guard state.sources[topic]?.task == nil else { continue }
         state.sources[topic]?.task = Task { @concurrent [self] in
@@ -118,19 +124,25 @@ package final class EventHub: Sendable {
     }
   }
 
-  private func publish(_ said: Said, about topic: Topic) {
+  private func publish(_ content: TopicContent, about topic: Topic) {
     let time = BootClock().now().wall
     state.withLock { state in
-      guard let source = state.sources[topic], source.last?.said != said else { return }
+      guard let source = state.sources[topic], source.last?.content != content else { return }
       state.serial += 1
-      let event = Event(said, about: topic, serial: state.serial, id: "\(name)-\(state.serial)", at: time)
+      let event = TopicEvent(
+        content,
+        about: topic,
+        serial: state.serial,
+        id: "\(name)-\(state.serial)",
+        at: time
+      )
       state.sources[topic]?.last = event
       for listener in source.listeners.values { listener.tell(topic, event) }
     }
   }
 }
 
-extension EventHub.Said {
+extension EventHub.TopicContent {
   fileprivate var kind: String {
     switch self {
     case .cluster: "cluster"
@@ -168,18 +180,18 @@ extension EventHub.Topic {
 
 /// Buffers the events of one subscriber, at most one per topic.
 package final class EventSubscriber: Sendable {
-  private struct State {
-    var waiting: [EventHub.Topic: EventHub.Event] = [:]
+  private struct EventSubscriberState {
+    var waiting: [EventHub.Topic: EventHub.TopicEvent] = [:]
     var sleeper: CheckedContinuation<Void, Never>?
     var isWoken = false
   }
 
   let topics: Set<EventHub.Topic>
-  private let state = Mutex(State())
+  private let state = Mutex(EventSubscriberState())
 
   init(_ topics: Set<EventHub.Topic>) { self.topics = topics }
 
-  fileprivate func tell(_ topic: EventHub.Topic, _ event: EventHub.Event) {
+  fileprivate func tell(_ topic: EventHub.Topic, _ event: EventHub.TopicEvent) {
     state.withLock { state in
       state.waiting[topic] = event
       return state.sleeper.take()
@@ -195,7 +207,7 @@ package final class EventSubscriber: Sendable {
   }
 
   /// Waits for events and returns them in order. Supports one reader at a time.
-  package func next() async -> [EventHub.Event] {
+  package func next() async -> [EventHub.TopicEvent] {
     await withTaskCancellationHandler {
       await withCheckedContinuation { continuation in
         let isReady = state.withLock { state in

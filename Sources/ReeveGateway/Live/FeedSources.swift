@@ -12,7 +12,9 @@ struct FeedSources: Sendable {
   private static let lookEvery = Duration.seconds(2)
 
   /// Reports the states of a topic until the task is cancelled.
-  @concurrent func run(_ topic: EventHub.Topic, tell: @escaping @Sendable (EventHub.Said) -> Void) async {
+  @concurrent func run(_ topic: EventHub.Topic, tell: @escaping @Sendable (EventHub.TopicContent) -> Void)
+    async
+  {
     while !Task.isCancelled {
       switch topic {
       case .cluster:
@@ -28,7 +30,7 @@ struct FeedSources: Sendable {
     }
   }
 
-  @concurrent private func run(_ job: JobID, _ tell: @Sendable (EventHub.Said) -> Void) async {
+  @concurrent private func run(_ job: JobID, _ tell: @Sendable (EventHub.TopicContent) -> Void) async {
     do throws(Refusal) {
       try await cluster.watch(job) { progress in
         tell(.job(progress))
@@ -38,7 +40,10 @@ struct FeedSources: Sendable {
     try? await Task.sleep(for: Self.rest)
   }
 
-  @concurrent private func run(_ task: TaskSelector, _ tell: @escaping @Sendable (EventHub.Said) -> Void)
+  @concurrent private func run(
+    _ task: TaskSelector,
+    _ tell: @escaping @Sendable (EventHub.TopicContent) -> Void
+  )
     async
   {
     // Queries run one after the other. Otherwise an older state could follow a newer one.
@@ -63,7 +68,9 @@ struct FeedSources: Sendable {
   }
 
   /// Reports a task with its current resource usage.
-  @concurrent private func look(at task: TaskSelector, _ tell: @Sendable (EventHub.Said) -> Void) async {
+  @concurrent private func look(at task: TaskSelector, _ tell: @Sendable (EventHub.TopicContent) -> Void)
+    async
+  {
     let filter = Query.TaskFilter(what: task, limit: 1, details: true)
     guard case .tasks(let tasks, _) = await cluster.answer(.tasks(filter)), let view = tasks.first,
       !Task.isCancelled

@@ -3,11 +3,11 @@ import ReeveModel
 /// Reads strings and numbers.
 extension JSONParser {
   /// Reads the string whose opening quote is at `at`. Text without escapes isn't copied.
-  mutating func string() throws(Refusal) -> Document.Node {
+  mutating func string() throws(Refusal) -> Document.ParsedValue {
     let open = at
     at += 1
     try plainText(of: open)
-    var node = Document.Node(kind: .string, offset: UInt32(open))
+    var node = Document.ParsedValue(kind: .string, offset: UInt32(open))
     if byte == UInt8(ascii: "\"") {
       node.start = UInt32(open + 1)
       node.length = UInt32(at - open - 1)
@@ -127,7 +127,7 @@ extension JSONParser {
   }
 
   /// Reads a number and keeps its text, because the key decides how it is read. A `Double` could lose digits.
-  mutating func number() throws(Refusal) -> Document.Node {
+  mutating func number() throws(Refusal) -> Document.ParsedValue {
     let start = at
     if byte == UInt8(ascii: "-") { at += 1 }
     if byte == 0x30 {

@@ -11,7 +11,7 @@ package struct JSONParser {
   let source: [UInt8]
   var at = 0
   var decoded: [UInt8] = []
-  private var nodes: [Document.Node] = []
+  private var nodes: [Document.ParsedValue] = []
   private var depth = 0
 
   /// - Throws: `.syntax` with line and column; `.duplicate` for a key that comes twice; `.tooLarge` from 1 GiB on.
@@ -67,7 +67,7 @@ package struct JSONParser {
     }
   }
 
-  private mutating func word(_ word: StaticString, _ kind: Document.Kind) throws(Refusal) {
+  private mutating func word(_ word: StaticString, _ kind: Document.ValueKind) throws(Refusal) {
     let start = at
     for i in 0..<word.utf8CodeUnitCount {
       guard byte == word.utf8Start[i] else { throw unexpected("\(word)") }
@@ -114,7 +114,7 @@ package struct JSONParser {
   }
 
   /// - Returns: the node of the container, whose count and end are not known yet.
-  private mutating func open(_ kind: Document.Kind) throws(Refusal) -> Int {
+  private mutating func open(_ kind: Document.ValueKind) throws(Refusal) -> Int {
     guard depth < Document.deepest else {
       throw failure(at: at, "values are nested more than \(Document.deepest) levels deep")
     }

@@ -134,7 +134,8 @@ extension JobFileReader {
       throw wrong(after, field, "a list of task IDs, such as [\"fetch\"]")
     }
     for (_, entry) in document.children(of: after) {
-      let edge = document.kind(entry) == .object ? try conditional(entry, field) : Edge(task: entry)
+      let edge =
+        document.kind(entry) == .object ? try conditional(entry, field) : ParsedDependency(task: entry)
       if edge.job != nil {
         try appendOuter(edge, field)
         continue
@@ -163,14 +164,14 @@ extension JobFileReader {
     )
   }
 
-  private mutating func appendOuter(_ edge: Edge, _ field: JobFileField) throws(Refusal) {
+  private mutating func appendOuter(_ edge: ParsedDependency, _ field: JobFileField) throws(Refusal) {
     guard let node = edge.job, isText(node) else { return }
     if let task = edge.task, !isText(task) { throw wrong(task, field, "a task ID, such as \"fetch\"") }
     appendOuter(JobID(document.string(node)), edge.task.map(document.string) ?? "", edge.kind)
   }
 
   /// A parsed dependency.
-  private struct Edge {
+  private struct ParsedDependency {
     /// The nodes that name the task and the job.
     var task: Int?
     var job: Int?
@@ -180,8 +181,8 @@ extension JobFileReader {
   /// Reads a dependency with conditions, such as `{"task": "fetch", "when": "failed"}`.
   ///
   /// `"each": true` connects the tasks of two arrays one by one. `"job"` names an earlier job.
-  private func conditional(_ entry: Int, _ field: JobFileField) throws(Refusal) -> Edge {
-    var edge = Edge()
+  private func conditional(_ entry: Int, _ field: JobFileField) throws(Refusal) -> ParsedDependency {
+    var edge = ParsedDependency()
     for (keyNode, value) in document.children(of: entry) {
       let word = document.string(keyNode)
       switch DependencyKey(rawValue: word) {

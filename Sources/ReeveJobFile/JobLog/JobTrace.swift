@@ -5,7 +5,7 @@ package import ReeveModel
 /// The log comes from a real machine or from a model of one.
 package struct JobTrace: Equatable, Sendable {
   /// The jobs in the order of the file.
-  package var jobs: [Job] = []
+  package var jobs: [LoggedJob] = []
   /// The number of jobs that were read, including omitted ones.
   package var lines = 0
   /// The number of omitted jobs, by reason.
@@ -17,7 +17,7 @@ package struct JobTrace: Equatable, Sendable {
 
   package init() {}
 
-  package struct Job: Equatable, Sendable {
+  package struct LoggedJob: Equatable, Sendable {
     package var number: Int
     /// The time since the beginning of the log.
     package var submit: TimeSpan

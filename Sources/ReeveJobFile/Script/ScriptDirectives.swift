@@ -5,41 +5,41 @@ package import ReeveModel
 /// As in Slurm, the head ends at the first line that is neither empty nor a comment.
 package struct ScriptDirectives: Sendable {
   /// A value, with the number of its line.
-  package struct Given<Value: Sendable>: Sendable {
+  package struct NumberedValue<Value: Sendable>: Sendable {
     package var line: Int
     package var value: Value
   }
 
   /// The words of each `#REEVE` line: options of `reeve submit`.
-  package var own: [Given<[String]>] = []
+  package var own: [NumberedValue<[String]>] = []
 
   // The following options come from `#SBATCH` lines. If an option is repeated, the last value counts.
-  package var name: Given<String>?
+  package var name: NumberedValue<String>?
   package var allocation = SlurmAllocation()
-  package var disk: Given<Int64>?
+  package var disk: NumberedValue<Int64>?
   /// The time limit. A value of `nil`: no limit.
-  package var time: Given<TimeSpan?>?
-  package var begin: Given<WallTime>?
+  package var time: NumberedValue<TimeSpan?>?
+  package var begin: NumberedValue<WallTime>?
   /// The signal before the time limit, such as `USR1@60s`.
-  package var warning: Given<String>?
+  package var warning: NumberedValue<String>?
   /// The signal of the warning, if only the steps of the script get it. `nil`: its shell gets it, too.
   package var stepSignal: String?
-  package var priority: Given<Int32>?
-  package var onNodeLoss: Given<NodeLossChoice>?
-  package var directory: Given<String>?
-  package var exports: Given<SlurmExports>?
-  package var output: Given<SlurmFileName>?
+  package var priority: NumberedValue<Int32>?
+  package var onNodeLoss: NumberedValue<NodeLossChoice>?
+  package var directory: NumberedValue<String>?
+  package var exports: NumberedValue<SlurmExports>?
+  package var output: NumberedValue<SlurmFileName>?
   /// `nil`: standard error goes to the same file as standard output.
-  package var error: Given<SlurmFileName>?
-  package var appendsOutput: Given<Bool>?
+  package var error: NumberedValue<SlurmFileName>?
+  package var appendsOutput: NumberedValue<Bool>?
   /// The indices as they are written.
-  package var array: Given<String>?
-  package var dependencies: [Given<SlurmDependency>] = []
+  package var array: NumberedValue<String>?
+  package var dependencies: [NumberedValue<SlurmDependency>] = []
   package var isHeld = false
   /// Whether the script has a `#SBATCH` line.
   package var isForSlurm = false
   /// Notices for the user about options that are ignored or have another effect.
-  package var notices: [Given<String>] = []
+  package var notices: [NumberedValue<String>] = []
 
   init(_ lines: ScriptLines) throws(Refusal) {
     var isHead = true

@@ -11,9 +11,9 @@ extension YAMLParser {
     _ tag: UnsafePointer<UInt8>?,
     isPlain: Bool,
     at offset: Int
-  ) throws(Refusal) -> Document.Kind {
+  ) throws(Refusal) -> Document.ValueKind {
     guard let tag = Self.name(of: tag) else { return isPlain ? Self.plainKind(of: text) : .string }
-    let wanted: Document.Kind
+    let wanted: Document.ValueKind
     switch tag {
     case Self.coreTag + "str", "!": return .string
     case Self.coreTag + "int", Self.coreTag + "float": wanted = .number
@@ -46,7 +46,7 @@ extension YAMLParser {
   ///
   /// This is the core schema of YAML 1.2, but numbers must be decimal and have no leading zeros. Some
   /// programs read `010` as ten, and others as eight.
-  static func plainKind(of text: UnsafeBufferPointer<UInt8>) -> Document.Kind {
+  static func plainKind(of text: UnsafeBufferPointer<UInt8>) -> Document.ValueKind {
     guard let first = text.first else { return .null }
     if (0x30...0x39).contains(first) || "+-.".utf8.contains(first) {
       return isNumber(text) ? .number : .string

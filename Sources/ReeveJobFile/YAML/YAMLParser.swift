@@ -13,7 +13,7 @@ package struct YAMLParser {
 
   let source: [UInt8]
   var decoded: [UInt8] = []
-  var nodes: [Document.Node] = []
+  var nodes: [Document.ParsedValue] = []
   var offsets: OffsetCursor
   /// The containers that haven't ended yet.
   private var open: [Container] = []
@@ -113,7 +113,7 @@ package struct YAMLParser {
 
   private mutating func scalar(_ event: borrowing yaml_event_t, at offset: Int) throws(Refusal) {
     let isKey = open.last?.wantsKey ?? false
-    var node = Document.Node(kind: .string, isDecoded: true, offset: UInt32(offset))
+    var node = Document.ParsedValue(kind: .string, isDecoded: true, offset: UInt32(offset))
     let text = UnsafeBufferPointer(start: event.data.scalar.value, count: event.data.scalar.length)
     let isPlain = event.data.scalar.style == YAML_PLAIN_SCALAR_STYLE
     if isKey {
@@ -139,7 +139,7 @@ package struct YAMLParser {
     endValue()
   }
 
-  private mutating func open(_ kind: Document.Kind, at offset: Int) throws(Refusal) {
+  private mutating func open(_ kind: Document.ValueKind, at offset: Int) throws(Refusal) {
     if open.last?.wantsKey ?? false {
       throw failure(at: offset, "a key must be a string, not a list or an object")
     }

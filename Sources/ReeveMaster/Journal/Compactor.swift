@@ -14,7 +14,7 @@ import Synchronization
 /// It reads the last snapshot and the journal from the disk, on a thread of its own. The core isn't
 /// interrupted, and a snapshot contains only durable entries.
 final class Compactor: Sendable {
-  private struct Account {
+  private struct JournalGrowth {
     /// Payload bytes in the journal since the last snapshot.
     var bytes = 0
     /// The last durable position.
@@ -24,7 +24,7 @@ final class Compactor: Sendable {
     var isDue = false
   }
 
-  private let account: Mutex<Account>
+  private let account: Mutex<JournalGrowth>
   private let due = MonotonicSemaphore()
   private let compaction: Compaction
   private let minimum: Int
@@ -40,7 +40,7 @@ final class Compactor: Sendable {
     self.minimum = minimum
     self.log = log
     let limit = Self.limit(minimum, snapshotBytes: restored.bytes)
-    account = Mutex(Account(bytes: restored.journalBytes, position: restored.position, limit: limit))
+    account = Mutex(JournalGrowth(bytes: restored.journalBytes, position: restored.position, limit: limit))
   }
 
   /// The payload bytes after which a snapshot is due. The limit grows with the size of the snapshots, so that

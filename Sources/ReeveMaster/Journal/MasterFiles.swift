@@ -140,14 +140,14 @@ package struct MasterFiles {
   package func replay(
     _ body: (_ position: UInt64, _ entries: [JournalEntry], _ wall: WallTime, _ bytes: Int) throws -> Void
   ) throws {
-    func take(_ turn: Turn) throws {
+    func take(_ turn: RecordedTurn) throws {
       history.note(turn.entries, isReplay: true)
       try body(turn.position, turn.entries, turn.wall, turn.bytes)
     }
-    var ahead = OrderedParallelMap<Turn>()
+    var ahead = OrderedParallelMap<RecordedTurn>()
     do {
       try journal.replay { position, payload in
-        try ahead.add(bytes: payload.count, { try Turn(position, payload) }, take: take)
+        try ahead.add(bytes: payload.count, { try RecordedTurn(position, payload) }, take: take)
       }
       try ahead.finish(take: take)
     } catch let entry as UnreadableEntry {
@@ -155,7 +155,7 @@ package struct MasterFiles {
     }
   }
 
-  private struct Turn: Sendable {
+  private struct RecordedTurn: Sendable {
     let position: UInt64
     let entries: [JournalEntry]
     let wall: WallTime

@@ -4,7 +4,7 @@ import Synchronization
 
 /// Processes pieces in parallel, and passes on the results in order on the caller's thread.
 struct OrderedParallelMap<Piece: Sendable>: ~Copyable {
-  private final class Slot: Sendable {
+  private final class ResultSlot: Sendable {
     private let result = Mutex<Result<Piece, any Error>?>(nil)
     private let isDone = MonotonicSemaphore()
 
@@ -22,7 +22,7 @@ struct OrderedParallelMap<Piece: Sendable>: ~Copyable {
   }
 
   /// Pieces in progress, or finished and not yet taken. The oldest comes first.
-  private var slots: [(slot: Slot, bytes: Int)] = []
+  private var slots: [(slot: ResultSlot, bytes: Int)] = []
   private var bytes = 0
   /// The limit for the input of all slots. A result can take ten times as much memory.
   private static var bytesMax: Int { 8 << 20 }
@@ -35,7 +35,7 @@ struct OrderedParallelMap<Piece: Sendable>: ~Copyable {
     _ work: @escaping @Sendable () throws -> Piece,
     take: (Piece) throws -> Void
   ) throws {
-    let slot = Slot()
+    let slot = ResultSlot()
     // These threads aren't from Swift's pool, which may all be waiting here.
     DispatchQueue.global(qos: .userInitiated).async { slot.work(work) }
     slots.append((slot, size))

@@ -114,12 +114,12 @@ func firstFree<R: Sendable>(
 
 /// The open connections, both from clients and to the leader.
 private final class Connections: Sendable {
-  private struct State {
+  private struct ProxyState {
     var open: [ObjectIdentifier: any NIOCore.Channel] = [:]
     var isClosed = false
   }
 
-  private let state = Mutex(State())
+  private let state = Mutex(ProxyState())
 
   /// Registers a connection, or closes it if `close` was called before. Otherwise its client would wait
   /// forever.

@@ -23,7 +23,7 @@ struct LogRelay: Sendable {
   private static let triesMax = 25
 
   /// Whether to read each stream. If both go to one file, it is read once.
-  private func isWanted(of source: Source) -> [Bool] {
+  private func isWanted(of source: SourceAttempt) -> [Bool] {
     let files = [false, true].map {
       source.task.outputFile(isStderr: $0, of: source.attempt, on: source.node)
     }
@@ -44,7 +44,7 @@ struct LogRelay: Sendable {
     /// The part of each stream to start with.
     var tail = LogTail()
 
-    mutating func add(_ part: Part) {
+    mutating func add(_ part: StreamResult) {
       offsets[part.stream] = part.offset
       isWhole = isWhole && part.isWhole
       if problem.isEmpty { (problem, code) = (part.problem, part.code) }
@@ -52,7 +52,7 @@ struct LogRelay: Sendable {
   }
 
   /// The result of reading one stream.
-  private struct Part {
+  private struct StreamResult {
     var stream: Int
     /// The offset that was reached.
     var offset: UInt64
@@ -62,7 +62,7 @@ struct LogRelay: Sendable {
   }
 
   /// An attempt whose output is read.
-  private struct Source {
+  private struct SourceAttempt {
     var task: TaskView
     var attempt: AttemptID
     var hasStarted: Bool
@@ -104,8 +104,8 @@ struct LogRelay: Sendable {
   }
 
   /// Finds the wanted attempt. The address is that of the current attempt's node.
-  private func source(_ task: TaskView, _ address: String) async throws(Refusal) -> Source {
-    var source = Source(
+  private func source(_ task: TaskView, _ address: String) async throws(Refusal) -> SourceAttempt {
+    var source = SourceAttempt(
       task: task,
       attempt: task.attempt,
       hasStarted: task.started != .none,
@@ -150,7 +150,7 @@ struct LogRelay: Sendable {
 
   /// Sends the output that is available now, and the result if no more follows.
   /// - Returns: Whether the relay is finished.
-  @concurrent private func bring(_ source: Source, _ relayed: inout Relayed) async throws -> Bool {
+  @concurrent private func bring(_ source: SourceAttempt, _ relayed: inout Relayed) async throws -> Bool {
     if source.attempt != relayed.attempt { relayed = Relayed(attempt: source.attempt, tail: relayed.tail) }
     if source.hasStarted, !relayed.isWhole { try await relay(source, &relayed) }
     guard source.isOver || !follows else { return false }
@@ -179,7 +179,7 @@ struct LogRelay: Sendable {
     return true
   }
 
-  private func reasonForNoOutput(of source: Source) -> Refusal {
+  private func reasonForNoOutput(of source: SourceAttempt) -> Refusal {
     // The details are those of the last attempt.
     let isLast = source.attempt == source.task.attempt
     let message = isLast ? source.task.details?.end?.message ?? "" : ""
@@ -191,11 +191,11 @@ struct LogRelay: Sendable {
   }
 
   /// Reads both streams from their last offsets: in parallel to follow them, otherwise one after the other.
-  @concurrent private func relay(_ source: Source, _ relayed: inout Relayed) async throws {
+  @concurrent private func relay(_ source: SourceAttempt, _ relayed: inout Relayed) async throws {
     let (offsets, tail) = (relayed.offsets, relayed.tail)
     relayed.tries += 1
     relayed.isWhole = true
-    await withTaskGroup(of: Part.self) { group in
+    await withTaskGroup(of: StreamResult.self) { group in
       for (stream, isWanted) in isWanted(of: source).enumerated() where isWanted {
         let tail = offsets[stream] == 0 ? tail : LogTail()
         group.addTask { await relay(source, stream, offset: offsets[stream], tail) }
@@ -208,14 +208,14 @@ struct LogRelay: Sendable {
   }
 
   @concurrent private func relay(
-    _ source: Source,
+    _ source: SourceAttempt,
     _ stream: Int,
     offset: UInt64,
     _ tail: LogTail
-  ) async -> Part {
+  ) async -> StreamResult {
     let problem = replacement(of: stream, in: source)
     guard problem.isEmpty else {
-      return Part(stream: stream, offset: offset, isWhole: true, problem: problem)
+      return StreamResult(stream: stream, offset: offset, isWhole: true, problem: problem)
     }
     let reached = LatestValue<UInt64>()
     do {
@@ -233,9 +233,9 @@ struct LogRelay: Sendable {
         try await told(.output(isStderr: stream == 1, LogPiece(chunk, of: source.attempt)))
         reached.value = chunk.offset + UInt64(chunk.data.count)
       }
-      return Part(stream: stream, offset: reached.value ?? offset, isWhole: true)
+      return StreamResult(stream: stream, offset: reached.value ?? offset, isWhole: true)
     } catch let error as RPCError where error.finalCode != nil {
-      return Part(
+      return StreamResult(
         stream: stream,
         offset: reached.value ?? offset,
         isWhole: true,
@@ -243,12 +243,12 @@ struct LogRelay: Sendable {
         code: error.finalCode ?? .notFound
       )
     } catch {
-      return Part(stream: stream, offset: reached.value ?? offset, isWhole: false)
+      return StreamResult(stream: stream, offset: reached.value ?? offset, isWhole: false)
     }
   }
 
   /// Says that the file of an earlier attempt has the output of the latest one. Empty: it hasn't.
-  private func replacement(of stream: Int, in source: Source) -> String {
+  private func replacement(of stream: Int, in source: SourceAttempt) -> String {
     let (task, isStderr) = (source.task, stream == 1)
     guard source.attempt != task.attempt, task.started != .none, !task.outputFiles.appends,
       let file = task.outputFile(isStderr: isStderr, of: source.attempt, on: source.node),
@@ -259,7 +259,7 @@ struct LogRelay: Sendable {
   }
 
   /// Sends the last lines that were stored with the result, for streams without any other output.
-  @concurrent private func standIn(_ source: Source, _ relayed: Relayed) async throws {
+  @concurrent private func standIn(_ source: SourceAttempt, _ relayed: Relayed) async throws {
     guard source.attempt == source.task.attempt, let end = source.task.details?.end else { return }
     let tails = [end.stdoutTail, end.stderrTail]
     for (stream, isWanted) in isWanted(of: source).enumerated() where isWanted {

@@ -143,7 +143,7 @@ struct SchedulerService: Reeve_V1_Scheduler.SimpleServiceProtocol {
     defer { cluster.leave(listener) }
     while !Task.isCancelled {
       for event in await cluster.events(for: listener) {
-        try await response.write(Reeve_V1_Event(event.said))
+        try await response.write(Reeve_V1_Event(event.content))
       }
     }
   }
@@ -215,9 +215,9 @@ extension Reeve_V1_SubmitReply {
 }
 
 extension Reeve_V1_Event {
-  fileprivate init(_ said: EventHub.Said) {
+  fileprivate init(_ content: EventHub.TopicContent) {
     self.init()
-    switch said {
+    switch content {
     case .cluster(let overview): cluster = Reeve_V1_ClusterOverview(overview)
     case .job(let job): self.job = Reeve_V1_JobProgress(job)
     case .task(let task): self.task = Reeve_V1_TaskViewColumns([task])

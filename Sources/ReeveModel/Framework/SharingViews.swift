@@ -1,13 +1,13 @@
 /// A framework, as shown to users.
 package struct FrameworkView: Hashable, Sendable {
-  package enum State: String, Sendable, CaseIterable {
+  package enum Presence: String, Sendable, CaseIterable {
     case connected
     /// The stream has ended. The framework may return.
     case away
   }
 
   /// Why the framework gets no more offers now. Codes are part of the API.
-  package enum Code: String, Sendable, CaseIterable {
+  package enum OfferCode: String, Sendable, CaseIterable {
     /// The stream has ended, and offers need a stream.
     case away
     /// The framework has no demand.
@@ -33,7 +33,7 @@ package struct FrameworkView: Hashable, Sendable {
   }
 
   package var info: FrameworkInfo
-  package var state: State
+  package var state: Presence
   /// Time until a disconnected framework is removed.
   package var leaves: TimeSpan
   package var used: Resources
@@ -45,7 +45,7 @@ package struct FrameworkView: Hashable, Sendable {
   package var demands: [DemandView]
   /// Progress of the framework's tasks.
   package var job: JobProgress
-  package var code: Code
+  package var code: OfferCode
   /// The reason in a sentence for users.
   package var sentence: String
 
@@ -82,7 +82,7 @@ package struct FrameworkView: Hashable, Sendable {
 
   package init(
     info: FrameworkInfo,
-    state: State,
+    state: Presence,
     leaves: TimeSpan = .zero,
     used: Resources = .zero,
     offered: Resources = .zero,
@@ -90,7 +90,7 @@ package struct FrameworkView: Hashable, Sendable {
     fairShare: Double = 0,
     demands: [DemandView] = [],
     job: JobProgress,
-    code: Code,
+    code: OfferCode,
     sentence: String
   ) {
     self.info = info

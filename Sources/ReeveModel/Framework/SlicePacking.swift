@@ -17,7 +17,7 @@ package struct SlicePacking: Sendable {
     whole = slices
     offered = slices.map(\.count)
     let total = slices.reduce(Resources.zero) { $0 + $1.size * $1.count }
-    let amounts = slices.map { Amount($0.size, of: total) }
+    let amounts = slices.map { RankedSize($0.size, of: total) }
     smallestFirst = slices.indices.sorted { (amounts[$0], $0) < (amounts[$1], $1) }
     contents = slices.map { _ in [:] }
   }
@@ -30,7 +30,7 @@ package struct SlicePacking: Sendable {
     for (size, count) in tasks { counts[size, default: 0] += count }
     fillExactly(with: &counts)
     let total = whole.reduce(Resources.zero) { $0 + $1.size * $1.count }
-    let amounts = counts.map { (amount: Amount($0.key, of: total), count: $0.value) }
+    let amounts = counts.map { (amount: RankedSize($0.key, of: total), count: $0.value) }
     for (amount, count) in amounts.sorted(by: { $1.amount < $0.amount }) {
       var rest = count
       fill(&rest, with: amount.size)
@@ -42,7 +42,7 @@ package struct SlicePacking: Sendable {
   /// Orders sizes by dominant share, then by the sum of shares, then by each resource.
   ///
   /// The last step makes the order total.
-  private struct Amount: Comparable {
+  private struct RankedSize: Comparable {
     let most: Double
     let all: Double
     let size: Resources
@@ -54,7 +54,7 @@ package struct SlicePacking: Sendable {
       self.size = size
     }
 
-    static func < (one: Amount, other: Amount) -> Bool {
+    static func < (one: RankedSize, other: RankedSize) -> Bool {
       (one.most, one.all, one.size.cpuMillis, one.size.memory, one.size.disk)
         < (other.most, other.all, other.size.cpuMillis, other.size.memory, other.size.disk)
     }

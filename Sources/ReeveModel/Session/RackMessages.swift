@@ -202,7 +202,7 @@ package struct RackOffer: Hashable, Sendable {
 }
 
 package struct NodeStatus: Hashable, Sendable {
-  package enum State: String, Sendable, CaseIterable {
+  package enum Liveness: String, Sendable, CaseIterable {
     case up
     case suspect
     case lost
@@ -212,7 +212,7 @@ package struct NodeStatus: Hashable, Sendable {
 
   package var number: NodeNumber
   package var name: String
-  package var state: State
+  package var state: Liveness
   package var total: Resources
   package var free: Resources
   package var running: Int
@@ -240,7 +240,7 @@ package struct NodeStatus: Hashable, Sendable {
   package init(
     number: NodeNumber,
     name: String,
-    state: State,
+    state: Liveness,
     total: Resources = .zero,
     free: Resources = .zero,
     running: Int = 0,

@@ -23,15 +23,15 @@ package struct TaskEnd: Hashable, Sendable {
   /// Details of attempts with failures or outputs. `nil` for plain success, which saves an allocation.
   package var detail: Detail? {
     get { if case .kept(let detail) = details { detail } else { nil } }
-    set { details = newValue.map { Details.kept($0) } ?? .none }
+    set { details = newValue.map { BoxedDetails.kept($0) } ?? .none }
   }
-  private var details: Details
+  private var details: BoxedDetails
 
   /// Boxed details. Most ends have none, and are copied a dozen times.
   ///
   /// The type isn't private because Swift prints private types with an address. Traces would then differ
   /// between processes.
-  indirect enum Details: Hashable, Sendable {
+  indirect enum BoxedDetails: Hashable, Sendable {
     case none
     case kept(Detail)
   }
@@ -113,7 +113,7 @@ package struct TaskEnd: Hashable, Sendable {
     self.started = started
     self.ended = ended
     self.usage = usage
-    details = detail.map { Details.kept($0) } ?? .none
+    details = detail.map { BoxedDetails.kept($0) } ?? .none
   }
 }
 

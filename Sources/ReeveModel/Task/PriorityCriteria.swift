@@ -1,16 +1,16 @@
 /// The formula for the priority of a task: a weighted sum of terms.
 package struct PriorityCriteria: Hashable, Sendable {
-  package var terms: [Term]
+  package var terms: [WeightedFactor]
   /// Users with a share other than 1. Sorted by name, without repeats.
   package var shares: [UserShare]
 
-  package init(terms: [Term], shares: [UserShare] = []) {
+  package init(terms: [WeightedFactor], shares: [UserShare] = []) {
     self.terms = terms
     self.shares = shares
   }
 
   /// Uses only the priority that the user set.
-  package static let plain = PriorityCriteria(terms: [Term(.priority)])
+  package static let plain = PriorityCriteria(terms: [WeightedFactor(.priority)])
 
   /// The share that a user is entitled to, relative to others.
   package func due(of user: String) -> Double {
@@ -28,7 +28,7 @@ package struct PriorityCriteria: Hashable, Sendable {
     }
   }
 
-  package struct Term: Hashable, Sendable {
+  package struct WeightedFactor: Hashable, Sendable {
     package var factor: Factor
     package var weight: Double
     /// The amount that counts as 1, in seconds for times and cores for sizes.
@@ -74,11 +74,11 @@ package struct PriorityCriteria: Hashable, Sendable {
   /// Maps the words of a label to numbers.
   package struct LabelValues: Hashable, Sendable {
     /// Sorted by word, without repeats. Empty: the label itself is a number.
-    package var table: [Entry]
+    package var table: [WordValue]
     /// The value for tasks without the label, or with an unknown word.
     package var otherwise: Double
 
-    package struct Entry: Hashable, Sendable {
+    package struct WordValue: Hashable, Sendable {
       package var word: String
       package var value: Double
 
@@ -88,7 +88,7 @@ package struct PriorityCriteria: Hashable, Sendable {
       }
     }
 
-    package init(table: [Entry] = [], otherwise: Double = 0) {
+    package init(table: [WordValue] = [], otherwise: Double = 0) {
       self.table = table
       self.otherwise = otherwise
     }
@@ -212,7 +212,7 @@ extension PriorityCriteria {
   }
 }
 
-extension PriorityCriteria.Term {
+extension PriorityCriteria.WeightedFactor {
   fileprivate func validate(_ path: String) throws(Refusal) {
     try PriorityCriteria.check(number: weight, "\(path).weight")
     try PriorityCriteria.check(unit: per, "\(path).per", "the amount that counts as 1, such as \(example)")

@@ -1,6 +1,6 @@
 /// A rack, as shown to users.
 package struct RackView: Hashable, Sendable {
-  package enum State: String, Sendable, CaseIterable {
+  package enum Connectivity: String, Sendable, CaseIterable {
     case connected
     /// The rack scheduler is connected, but some of its nodes haven't reported yet.
     case recovering
@@ -9,7 +9,7 @@ package struct RackView: Hashable, Sendable {
 
   package var number: RackNumber
   package var name: String
-  package var state: State
+  package var state: Connectivity
   package var address: String
   package var nodes: Int
   package var total: Resources
@@ -21,7 +21,7 @@ package struct RackView: Hashable, Sendable {
   package init(
     number: RackNumber,
     name: String,
-    state: State,
+    state: Connectivity,
     address: String = "",
     nodes: Int = 0,
     total: Resources = .zero,

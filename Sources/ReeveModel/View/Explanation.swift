@@ -1,7 +1,7 @@
 /// Explains the state of a task, from the data that the allocator uses.
 package struct Explanation: Hashable, Sendable {
   /// Why a task isn't running. The first code that applies is the answer. Codes are part of the API.
-  package enum Code: String, Sendable, CaseIterable {
+  package enum ReasonCode: String, Sendable, CaseIterable {
     /// The task has ended. `task.reason` has the cause.
     case ended
     /// The task's node is lost, and the task waits for it because of `onNodeLoss`.
@@ -57,13 +57,13 @@ package struct Explanation: Hashable, Sendable {
   }
 
   package var task: TaskView
-  package var code: Code
+  package var code: ReasonCode
   /// The explanation in a sentence for users.
   package var sentence: String
   /// Number of tasks before it in the queue. 0 if it isn't queued.
   package var ahead: Int
   /// The terms of its rank in the queue. Empty if it isn't queued.
-  package var terms: [Term]
+  package var terms: [PriorityPart]
   /// The task that it inherits its priority from. `nil`: the priority is its own.
   package var prioritySource: TaskView.PrioritySource?
   /// Number of suitable nodes per rack, after each step of the check.
@@ -73,7 +73,7 @@ package struct Explanation: Hashable, Sendable {
   /// Number of all dependencies that aren't met.
   package var waitsForCount: Int
 
-  package struct Term: Hashable, Sendable {
+  package struct PriorityPart: Hashable, Sendable {
     package var name: String
     package var value: Double
     package var weight: Double
@@ -150,7 +150,7 @@ package struct Explanation: Hashable, Sendable {
     package var shown: String { task.isEmpty ? "open" : state.shown }
   }
 
-  package init(task: TaskView, code: Code, sentence: String) {
+  package init(task: TaskView, code: ReasonCode, sentence: String) {
     self.task = task
     self.code = code
     self.sentence = sentence

@@ -99,7 +99,8 @@ extension AttemptArchive {
 
   /// Moves everything of a job to the trash.
   @discardableResult
-  private func discard(_ job: String, in group: String, _ state: inout State) -> DiscardedFiles {
+  private func discard(_ job: String, in group: String, _ state: inout AttemptArchiveState) -> DiscardedFiles
+  {
     let pack = "\(group)/output/\(job)"
     if state.pack?.path == pack { state.closePack() }
     state.indexes[pack] = nil
@@ -111,7 +112,7 @@ extension AttemptArchive {
 
   /// - Returns: whether there was such a file.
   @discardableResult
-  private func moveToTrash(_ path: String, _ state: inout State) -> Bool {
+  private func moveToTrash(_ path: String, _ state: inout AttemptArchiveState) -> Bool {
     mkdir(trash, 0o700)
     while true {
       state.trashed += 1
@@ -123,7 +124,7 @@ extension AttemptArchive {
   }
 
   /// Notes that files of a group were removed.
-  private func note(_ group: FileGroup, in state: inout State) {
+  private func note(_ group: FileGroup, in state: inout AttemptArchiveState) {
     let last = state.removed[group.hasFailed]
     guard group.end > last ?? .none else { return }
     let marker = FileGroup(start: group.end, end: group.end, hasFailed: group.hasFailed)

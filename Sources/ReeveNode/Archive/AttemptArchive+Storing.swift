@@ -136,7 +136,9 @@ extension AttemptArchive {
     }
   }
 
-  private func append(_ record: [UInt8], to path: String, _ state: inout State) throws(FileError) {
+  private func append(_ record: [UInt8], to path: String, _ state: inout AttemptArchiveState)
+    throws(FileError)
+  {
     if state.pack?.path != path {
       state.closePack()
       let flags = O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_CLOEXEC

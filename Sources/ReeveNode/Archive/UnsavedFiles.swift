@@ -24,14 +24,14 @@ package final class UnsavedFiles: Sendable {
   /// An item with a number that rises with each one. The same data may be added again with new content.
   package typealias Numbered = (serial: Int, item: UnsavedItem)
 
-  private struct State {
+  private struct UnsavedFilesState {
     var items: [Numbered]
     var lastSerial: Int
     var file: Int32 = -1
   }
 
   private let path: String
-  private let state: Mutex<State>
+  private let state: Mutex<UnsavedFilesState>
 
   /// Reads the items that an earlier agent has left in the node's directory.
   /// - Throws: if the file can't be opened.
@@ -42,7 +42,9 @@ package final class UnsavedFiles: Sendable {
       throw FileError(action: "open \(path)", errno: errno)
     }
     let items = text.split(separator: "\n").compactMap { UnsavedItem(line: $0) }
-    state = Mutex(State(items: zip(1..., items).map { ($0, $1) }, lastSerial: items.count, file: file))
+    state = Mutex(
+      UnsavedFilesState(items: zip(1..., items).map { ($0, $1) }, lastSerial: items.count, file: file)
+    )
   }
 
   deinit { state.withLock { _ = close($0.file) } }

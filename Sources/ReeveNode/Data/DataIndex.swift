@@ -6,7 +6,7 @@ import ReeveModel
 /// The first line contains the boot ID. Each other line adds or removes a file: `+ CHECKSUM SIZE ORIGIN KIND
 /// INODE MODIFIED NAME` or `- NAME`.
 struct DataIndex: Sendable {
-  struct Entry: Sendable {
+  struct IndexedFile: Sendable {
     var held: HeldData
     var stamp: FileStamp
   }
@@ -14,14 +14,14 @@ struct DataIndex: Sendable {
   private let path: String
 
   /// - Returns: the index, its entries, and whether it was written since the last boot.
-  static func open(directory: String) throws -> (DataIndex, [Entry], Bool) {
+  static func open(directory: String) throws -> (DataIndex, [IndexedFile], Bool) {
     let index = DataIndex(path: "\(directory)/index")
-    var entries: [DataName: Entry] = [:]
+    var entries: [DataName: IndexedFile] = [:]
     let lines = (Files.text(index.path) ?? "").split(separator: "\n")
     for line in lines.dropFirst() {
       let words = line.split(separator: " ", maxSplits: 1)
       guard words.count == 2 else { continue }
-      if words[0] == "+", let entry = Entry(line: words[1]) {
+      if words[0] == "+", let entry = IndexedFile(line: words[1]) {
         entries[entry.held.item.name] = entry
       } else if words[0] == "-", let name = try? DataName(parsing: String(words[1])) {
         entries[name] = nil
@@ -33,7 +33,7 @@ struct DataIndex: Sendable {
   private static let boot = (Files.text("/proc/sys/kernel/random/boot_id") ?? "").filter { !$0.isNewline }
 
   /// Replaces the file with a new one that contains only these entries.
-  mutating func rewrite(_ entries: [Entry]) throws {
+  mutating func rewrite(_ entries: [IndexedFile]) throws {
     let text = Self.boot + "\n" + entries.map { "+ \($0.line)\n" }.joined()
     try write(text, to: path + ".new", O_TRUNC)
     guard rename(path + ".new", path) == 0 else {
@@ -41,7 +41,7 @@ struct DataIndex: Sendable {
     }
   }
 
-  mutating func append(_ entry: Entry) throws { try write("+ \(entry.line)\n", to: path, O_APPEND) }
+  mutating func append(_ entry: IndexedFile) throws { try write("+ \(entry.line)\n", to: path, O_APPEND) }
 
   /// Errors are ignored, because the next start also detects missing files.
   mutating func remove(_ name: DataName) { try? write("- \(name)\n", to: path, O_APPEND) }
@@ -56,7 +56,7 @@ struct DataIndex: Sendable {
   }
 }
 
-extension DataIndex.Entry {
+extension DataIndex.IndexedFile {
   fileprivate var line: String {
     let item = held.item
     return

@@ -27,7 +27,7 @@ extension DataStore {
       guard !found.isEmpty else { throw missing(pattern, in: files) }
       paths += found.filter { !paths.contains($0) }
     }
-    var rows: [Row] = []
+    var rows: [StoreRow] = []
     for path in paths { rows.append(try stage(path, of: files, set: set, origin: origin)) }
     for row in rows { try install(row) }
     return rows.map(\.held)
@@ -45,7 +45,7 @@ extension DataStore {
     of files: SandboxFiles,
     set: String,
     origin: AttemptID
-  ) throws(DataError) -> Row {
+  ) throws(DataError) -> StoreRow {
     let name: DataName
     do throws(Refusal) { name = try DataName(set: set, path: path) } catch {
       throw DataError(.missing, error.message)
@@ -85,6 +85,6 @@ extension DataStore {
           + "new content"
       )
     }
-    return Row(held: HeldData(item, isCopy: false), stamp: stamp, path: staged)
+    return StoreRow(held: HeldData(item, isCopy: false), stamp: stamp, path: staged)
   }
 }

@@ -1,7 +1,7 @@
 /// The output of one stream of a task, divided into lines to select and to mark them.
 package struct LogLines: Sendable {
   /// Selects and marks the lines.
-  package struct Format: Sendable {
+  package struct LineFormat: Sendable {
     /// Precedes each line.
     package var prefix = ""
     /// `nil`: all lines.
@@ -14,7 +14,7 @@ package struct LogLines: Sendable {
     package init() {}
   }
 
-  private let format: Format
+  private let format: LineFormat
   private let prefix: [UInt8]
   private var kept: LastLines?
   /// The beginning of an incomplete line.
@@ -25,7 +25,7 @@ package struct LogLines: Sendable {
   /// Longer lines are divided, so that binary output doesn't fill the memory.
   private static let lineMax = 1 << 20
 
-  package init(_ format: Format) {
+  package init(_ format: LineFormat) {
     self.format = format
     prefix = Array(format.prefix.utf8)
     kept = format.tail.map { LastLines($0) }

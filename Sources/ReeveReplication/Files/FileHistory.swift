@@ -11,13 +11,13 @@ import Synchronization
 /// replay therefore writes missing records again. If the disk is full, records stay in memory. The journal
 /// isn't trimmed until they are written.
 package final class FileHistory: Sendable {
-  private let state: Mutex<State>
+  private let state: Mutex<FileHistoryState>
   private let ends: Descriptor
   private let details: Descriptor
 
-  fileprivate struct State {
+  fileprivate struct FileHistoryState {
     /// Records that couldn't be written yet.
-    var pending: [TaskNumber: Pending] = [:]
+    var pending: [TaskNumber: PendingEnd] = [:]
     /// The offset for the next details. It is never 0, because 0 means that there are none.
     var detailsEnd: Int
     var nodes: [String]
@@ -26,7 +26,7 @@ package final class FileHistory: Sendable {
     var rackNames: [String]
   }
 
-  fileprivate struct Pending {
+  fileprivate struct PendingEnd {
     var end: TaskEnd
     var rack: RackNumber
   }
@@ -38,7 +38,9 @@ package final class FileHistory: Sendable {
     if mkdir(folder, 0o700) != 0, errno != EEXIST { throw JournalError.system(errno, "make", folder) }
     ends = try Descriptor(opening: folder + "/ends", flags: O_RDWR | O_CREAT)
     details = try Descriptor(opening: folder + "/details", flags: O_RDWR | O_CREAT)
-    state = Mutex(State(detailsEnd: max(8, try details.size()), nodes: [], racks: [], rackNames: []))
+    state = Mutex(
+      FileHistoryState(detailsEnd: max(8, try details.size()), nodes: [], racks: [], rackNames: [])
+    )
   }
 
   /// Adds the results in durable journal entries. With `isReplay`, existing records aren't written again.
@@ -145,7 +147,7 @@ package final class FileHistory: Sendable {
 
   // MARK: Records
 
-  private func write(_ ends: [TaskEnd], _ state: inout State) {
+  private func write(_ ends: [TaskEnd], _ state: inout FileHistoryState) {
     var start = 0
     // Tasks often end in the order of their numbers, so neighbouring records are written with one call.
     while start < ends.count {
@@ -156,7 +158,7 @@ package final class FileHistory: Sendable {
     }
   }
 
-  private func write(_ run: ArraySlice<TaskEnd>, _ state: inout State) {
+  private func write(_ run: ArraySlice<TaskEnd>, _ state: inout FileHistoryState) {
     guard let first = run.first, run.count > 1, state.pending.isEmpty else {
       for end in run { write(end, state.rack(of: end.node), &state) }
       return
@@ -167,21 +169,23 @@ package final class FileHistory: Sendable {
       for end in run { bytes += try record(of: end, state.rack(of: end.node), &state).encoded }
       try ends.write(bytes[...], at: HistoryRecord.offset(of: first.task))
     } catch {
-      for end in run { state.pending[end.task] = Pending(end: end, rack: state.rack(of: end.node)) }
+      for end in run { state.pending[end.task] = PendingEnd(end: end, rack: state.rack(of: end.node)) }
     }
   }
 
-  private func write(_ end: TaskEnd, _ rack: RackNumber, _ state: inout State) {
+  private func write(_ end: TaskEnd, _ rack: RackNumber, _ state: inout FileHistoryState) {
     do {
       let record = try record(of: end, rack, &state)
       try ends.write(record.encoded[...], at: HistoryRecord.offset(of: end.task))
       state.pending[end.task] = nil
     } catch {
-      state.pending[end.task] = Pending(end: end, rack: rack)
+      state.pending[end.task] = PendingEnd(end: end, rack: rack)
     }
   }
 
-  private func record(of end: TaskEnd, _ rack: RackNumber, _ state: inout State) throws -> HistoryRecord {
+  private func record(of end: TaskEnd, _ rack: RackNumber, _ state: inout FileHistoryState) throws
+    -> HistoryRecord
+  {
     var record = HistoryRecord(end, rack: rack)
     if let detail = end.detail {
       let bytes = HistoryDetail.encode(detail, of: end.task)
@@ -215,7 +219,7 @@ package final class FileHistory: Sendable {
   }
 }
 
-extension FileHistory.State {
+extension FileHistory.FileHistoryState {
   fileprivate func fill(_ view: inout TaskView, _ end: TaskEnd, _ rack: RackNumber) {
     view.reason = end.reason
     view.status = end.status

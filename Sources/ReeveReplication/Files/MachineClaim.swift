@@ -59,14 +59,14 @@ package final class MachineClaim: Sendable {
     package static let usual = Timing(silence: .seconds(20), validity: .seconds(15), interval: .seconds(1))
   }
 
-  private struct State {
+  private struct MachineClaimState {
     var renewed = ContinuousClock.now
     var isLost = false
   }
 
   let fileSystem: String
   private let timing: Timing
-  private let state = Mutex(State())
+  private let state = Mutex(MachineClaimState())
 
   init(on fileSystem: String, _ timing: Timing) { (self.fileSystem, self.timing) = (fileSystem, timing) }
 

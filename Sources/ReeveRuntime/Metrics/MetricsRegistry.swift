@@ -5,18 +5,18 @@ import Synchronization
 ///
 /// It has counters, gauges, and histograms for durations from 10 µs to 10 s.
 package final class MetricsRegistry: MetricsFactory {
-  private struct Key: Hashable {
+  private struct MetricKey: Hashable {
     var label: String
     var dimensions: [String]
   }
 
   private enum Instrument: Sendable {
-    case count(Count)
+    case count(CounterCell)
     case level(Level)
     case times(Times)
   }
 
-  private let instruments = Mutex<[Key: Instrument]>([:])
+  private let instruments = Mutex<[MetricKey: Instrument]>([:])
 
   /// The registry of this process.
   package static let own: MetricsRegistry = {
@@ -34,7 +34,7 @@ package final class MetricsRegistry: MetricsFactory {
     _ wrap: (I) -> Instrument,
     _ unwrap: (Instrument) -> I?
   ) -> I {
-    let key = Key(label: label, dimensions: dimensions.map { "\($0.0)=\(MetricsText.quoted($0.1))" })
+    let key = MetricKey(label: label, dimensions: dimensions.map { "\($0.0)=\(MetricsText.quoted($0.1))" })
     return instruments.withLock { instruments in
       if let known = instruments[key].flatMap(unwrap) { return known }
       let new = make()
@@ -44,7 +44,7 @@ package final class MetricsRegistry: MetricsFactory {
   }
 
   package func makeCounter(label: String, dimensions: [(String, String)]) -> any CounterHandler {
-    instrument(label, dimensions, { Count() }, { .count($0) }) {
+    instrument(label, dimensions, { CounterCell() }, { .count($0) }) {
       if case .count(let known) = $0 { known } else { nil }
     }
   }
@@ -90,7 +90,7 @@ package final class MetricsRegistry: MetricsFactory {
   }
 }
 
-private final class Count: CounterHandler {
+private final class CounterCell: CounterHandler {
   private let count = Atomic<Int64>(0)
   var value: Int64 { count.load(ordering: .relaxed) }
   func increment(by amount: Int64) { count.add(amount, ordering: .relaxed) }

@@ -1,10 +1,10 @@
 extension Metric {
-  fileprivate var kind: MetricsText.Kind { rawValue.hasSuffix("_total") ? .counter : .gauge }
+  fileprivate var kind: MetricsText.MetricType { rawValue.hasSuffix("_total") ? .counter : .gauge }
 }
 
 /// Metrics in the text format of Prometheus (version 0.0.4).
 package struct MetricsText: Sendable {
-  package enum Kind: String, Sendable {
+  package enum MetricType: String, Sendable {
     case counter, gauge, histogram
   }
 
@@ -28,7 +28,7 @@ package struct MetricsText: Sendable {
     add(metric.rawValue, metric.kind, [], value)
   }
 
-  mutating func add(_ name: String, _ kind: Kind, _ labels: [String], _ value: Double) {
+  mutating func add(_ name: String, _ kind: MetricType, _ labels: [String], _ value: Double) {
     let name = Self.legal(name)
     begin(name, kind)
     line(name, labels, Self.number(value))
@@ -46,7 +46,7 @@ package struct MetricsText: Sendable {
     line("\(name)_count", labels, "\(count)")
   }
 
-  private mutating func begin(_ name: String, _ kind: Kind) {
+  private mutating func begin(_ name: String, _ kind: MetricType) {
     guard name != last else { return }
     last = name
     if let metric = Metric(rawValue: name) { text += "# HELP \(name) \(metric.help)\n" }

@@ -4,12 +4,12 @@ import Synchronization
 ///
 /// This is an allow list. A credential that the journal doesn't know is rejected.
 package final class ActiveCredentials: Sendable {
-  private struct State {
+  private struct ActiveCredentialsState {
     var ids: Set<UInt64> = []
     var observers: [@Sendable (Set<UInt64>) -> Void] = []
   }
 
-  private let state = Mutex(State())
+  private let state = Mutex(ActiveCredentialsState())
 
   package init() {}
 

@@ -6,7 +6,7 @@ import Synchronization
 
 /// The open connections of a server with their certificates. It limits connections and calls per client.
 final class ConnectionTable: Sendable {
-  private struct Entry {
+  private struct TrackedConnection {
     let channel: any NIOCore.Channel
     /// `nil`: the client has sent no certificate.
     var certificate: Result<CertifiedProcess, Refusal>?
@@ -18,10 +18,10 @@ final class ConnectionTable: Sendable {
     var credentials: Set<UInt64> = []
   }
 
-  private struct State {
+  private struct ConnectionTableState {
     var last: UInt64 = 0
     var numbers: [ObjectIdentifier: UInt64] = [:]
-    var entries: [UInt64: Entry] = [:]
+    var entries: [UInt64: TrackedConnection] = [:]
     /// Connections without a successful login, the oldest first.
     var strangers = OrderedSet<UInt64>()
     var connections: [String: Int] = [:]
@@ -31,7 +31,7 @@ final class ConnectionTable: Sendable {
   }
 
   /// Counts against a limit of its client until it is released.
-  final class Claim: Sendable {
+  final class LimitTicket: Sendable {
     private let end: @Sendable () -> Void
     fileprivate init(end: @escaping @Sendable () -> Void) { self.end = end }
     deinit { end() }
@@ -50,7 +50,7 @@ final class ConnectionTable: Sendable {
   /// The header that tells the interceptor the connection of a call.
   static let header = "reeve-connection"
 
-  private let state = Mutex(State())
+  private let state = Mutex(ConnectionTableState())
   /// Connections of all users. The other descriptors remain for racks, nodes, HTTP and the journal.
   private let allUsersMax = fileLimit() / 2
 
@@ -61,7 +61,7 @@ final class ConnectionTable: Sendable {
     let (number, oldest) = state.withLock { state in
       state.last += 1
       state.numbers[key] = state.last
-      state.entries[state.last] = Entry(channel: channel)
+      state.entries[state.last] = TrackedConnection(channel: channel)
       state.strangers.append(state.last)
       let oldest = state.strangers.count > Self.strangersMax ? state.strangers.removeFirst() : 0
       return (state.last, state.entries[oldest]?.channel)
@@ -115,14 +115,14 @@ final class ConnectionTable: Sendable {
   /// Counts a large message that has begun to arrive, until the result is released.
   /// - Returns: `nil` if the client has no limit, or hasn't logged in yet.
   /// - Throws: If the client's incomplete messages are too large together. The connection is then closed.
-  func reserve(_ bytes: Int, on number: UInt64) throws(Refusal) -> Claim? {
+  func reserve(_ bytes: Int, on number: UInt64) throws(Refusal) -> LimitTicket? {
     let found = state.withLock { state -> (client: String, total: Int, channel: any NIOCore.Channel)? in
       guard let entry = state.entries[number], entry.isLimited, let client = entry.client else { return nil }
       state.bytes[client, default: 0] += bytes
       return (client, state.bytes[client, default: 0], entry.channel)
     }
     guard let (client, total, channel) = found else { return nil }
-    let claim = Claim { self.state.withLock { $0.bytes.decrement(client, by: bytes) } }
+    let claim = LimitTicket { self.state.withLock { $0.bytes.decrement(client, by: bytes) } }
     guard total > Self.incompleteBytesMax else { return claim }
     Self.abort(channel)
     throw Self.closed
@@ -147,7 +147,7 @@ final class ConnectionTable: Sendable {
 
   /// Counts a call. With a login, its connection is no longer closed for others.
   /// - Throws: `unavailable` if the client has too many connections or calls.
-  func begin(on number: UInt64, by peer: Peer) throws(Refusal) -> Claim {
+  func begin(on number: UInt64, by peer: Peer) throws(Refusal) -> LimitTicket {
     let (client, isLimited) = (peer.account, peer.isLimited)
     let limit = peer.identity == .anonymous ? Self.anonymousCallsMax : isLimited ? Self.callsMax : .max
     let firstUse = try state.withLock { state throws(Refusal) -> (any NIOCore.Channel)? in
@@ -166,10 +166,10 @@ final class ConnectionTable: Sendable {
       return isNew ? state.entries[number]?.channel : nil
     }
     if let firstUse, case .user(let token) = peer.identity { Self.abort(firstUse, atExpiryOf: token) }
-    return Claim { self.state.withLock { $0.calls.decrement(client) } }
+    return LimitTicket { self.state.withLock { $0.calls.decrement(client) } }
   }
 
-  private func admit(_ peer: Peer, _ number: UInt64, _ state: inout State) throws(Refusal) {
+  private func admit(_ peer: Peer, _ number: UInt64, _ state: inout ConnectionTableState) throws(Refusal) {
     let (limit, isUser) = (min(Self.connectionsMax, allUsersMax / 4), peer.caller != nil)
     guard !peer.isLimited || state.connections[peer.account, default: 0] < limit else {
       throw Refusal(

@@ -53,7 +53,7 @@ package final class PeerCheck: ServerInterceptor {
       -> StreamingServerResponse<Output>
   ) async throws -> StreamingServerResponse<Output> {
     var peer = Peer(.anonymous, address: String(context.remotePeer.drop { $0 != ":" }.dropFirst()))
-    let call: ConnectionTable.Claim
+    let call: ConnectionTable.LimitTicket
     do throws(Refusal) {
       let connection = try connections.number(in: request.metadata)
       let allowed = allowed(context.descriptor)

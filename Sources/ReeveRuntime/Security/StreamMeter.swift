@@ -31,7 +31,7 @@ final class StreamMeter: ChannelDuplexHandler {
   private var length = 0
   /// The missing bytes of the current message.
   private var missing = 0
-  private var claim: ConnectionTable.Claim?
+  private var claim: ConnectionTable.LimitTicket?
 
   init(_ connection: UInt64, in table: ConnectionTable) {
     (self.connection, self.table) = (connection, table)

@@ -58,7 +58,7 @@ struct PolicyOrder: Checker {
   }
 
   private func standing(
-    of task: ReferenceLedger.Task,
+    of task: ReferenceLedger.LedgerTask,
     _ number: Int,
     _ urgencies: [Int32],
     _ ledger: ReferenceLedger

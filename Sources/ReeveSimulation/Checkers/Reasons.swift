@@ -11,13 +11,13 @@ struct Reasons: Checker {
   private static let timeout = TimeSpan.seconds(2)
   private static let looksMax = 4
 
-  private struct Claim {
+  private struct ImminentStart {
     var since: Instant
     var looks = 0
   }
 
   private var turns = 0
-  private var claims: [TaskNumber: Claim] = [:]
+  private var claims: [TaskNumber: ImminentStart] = [:]
 
   mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
@@ -32,7 +32,7 @@ struct Reasons: Checker {
   }
 
   private mutating func look(at core: MasterCore, _ now: Now) -> [String] {
-    var next: [TaskNumber: Claim] = [:]
+    var next: [TaskNumber: ImminentStart] = [:]
     var found: [String] = []
     guard case .tasks(let waiting, _)? = ask(.queue(limit: Self.tasks), core, now) else { return [] }
     for task in waiting {
@@ -40,7 +40,7 @@ struct Reasons: Checker {
       guard case .explained(let why)? = ask(.explain(what), core, now), why.code == .notYetConsidered else {
         continue
       }
-      var claim = claims[task.number] ?? Claim(since: now.boot)
+      var claim = claims[task.number] ?? ImminentStart(since: now.boot)
       claim.looks += 1
       next[task.number] = claim
       if claim.looks > Self.looksMax, claim.since + Self.timeout < now.boot {

@@ -7,7 +7,7 @@ package import ReeveModel
 /// assigned once and starts once. Before that, the task's dependencies within its job have ended.
 package struct RecordAudit: Sendable {
   /// Tasks that were submitted together.
-  private struct Part: Sendable {
+  private struct AuditedPart: Sendable {
     let spec: JobSpec
     let layout: TaskLayout
     /// The index of the first task in `tasks`.
@@ -15,7 +15,7 @@ package struct RecordAudit: Sendable {
     var ended = TaskCounts()
   }
 
-  private struct Task: Sendable {
+  private struct AuditedTask: Sendable {
     /// The last attempt that the task got.
     var attempt = AttemptID.none
     /// The state of the task. Blocked tasks are `queued`, too.
@@ -26,9 +26,9 @@ package struct RecordAudit: Sendable {
     mutating func end(as state: TaskState) { (self.state, hasEnded) = (state, true) }
   }
 
-  private var parts: [Part] = []
+  private var parts: [AuditedPart] = []
   private var partsOf: [JobID: [Int]] = [:]
-  private var tasks: [Task] = []
+  private var tasks: [AuditedTask] = []
   private var highest = AttemptID.none
   /// The first problems, as sentences.
   package private(set) var findings: [String] = []
@@ -95,8 +95,8 @@ package struct RecordAudit: Sendable {
       find("job \(job.spec.id) begins with task \(job.firstTask), after \(tasks.count)")
     }
     partsOf[job.spec.id, default: []].append(parts.count)
-    parts.append(Part(spec: job.spec, layout: TaskLayout(of: job.spec), first: tasks.count))
-    tasks.append(contentsOf: repeatElement(Task(), count: parts[parts.count - 1].layout.count))
+    parts.append(AuditedPart(spec: job.spec, layout: TaskLayout(of: job.spec), first: tasks.count))
+    tasks.append(contentsOf: repeatElement(AuditedTask(), count: parts[parts.count - 1].layout.count))
   }
 
   private mutating func assign(_ attempt: AttemptID, to number: TaskNumber) {

@@ -3,8 +3,8 @@ import ReeveModel
 /// The state that follows from durable entries, computed simply and without the master's own tables.
 struct ReferenceLedger: Sendable {
   /// All tasks with the same job ID.
-  struct Job: Sendable {
-    var parts: [Part]
+  struct LedgerJob: Sendable {
+    var parts: [LedgerPart]
     var isOpen: Bool
     var isStopped = false
     /// The number of new rounds.
@@ -17,7 +17,7 @@ struct ReferenceLedger: Sendable {
   }
 
   /// Tasks that were submitted together.
-  struct Part: Sendable {
+  struct LedgerPart: Sendable {
     var spec: JobSpec
     var layout: TaskLayout
     var firstTask: Int
@@ -25,18 +25,18 @@ struct ReferenceLedger: Sendable {
   }
 
   /// A dependency on some tasks or on a whole job, with the condition that all of them must meet.
-  struct Edge: Sendable {
+  struct LedgerDependency: Sendable {
     var targets: [Int]
     var whole: JobID?
     var condition: DependencyKind.Condition
   }
 
-  struct Task: Sendable {
+  struct LedgerTask: Sendable {
     var job: JobID
     /// The template, with the memory that the task requests now.
     var template: TaskTemplate
     var memorySteps: [Int64]
-    var edges: [Edge]
+    var edges: [LedgerDependency]
     var dependents: [Int] = []
     var priority: Int32
     var isHeld = false
@@ -67,12 +67,12 @@ struct ReferenceLedger: Sendable {
     }
   }
 
-  private(set) var jobs: [JobID: Job] = [:]
+  private(set) var jobs: [JobID: LedgerJob] = [:]
   /// The jobs of frameworks, which place their own tasks without a policy.
   private(set) var frameworkJobs: Set<JobID> = []
-  private var parts: [JobNumber: Part] = [:]
+  private var parts: [JobNumber: LedgerPart] = [:]
   /// All tasks in the order of their numbers, which begin at 1.
-  private(set) var tasks: [Task] = []
+  private(set) var tasks: [LedgerTask] = []
   private(set) var highestAttempt = AttemptID.none
   private(set) var highestTerm = Term(0)
   private(set) var highestGeneration = Generation.none
@@ -86,7 +86,7 @@ struct ReferenceLedger: Sendable {
   private(set) var unfinishedCount = 0
   private var taskOf: [AttemptID: Int] = [:]
 
-  func task(_ number: TaskNumber) -> Task? {
+  func task(_ number: TaskNumber) -> LedgerTask? {
     number.rawValue >= 1 && number.rawValue <= UInt64(tasks.count) ? tasks[number.index - 1] : nil
   }
 
@@ -105,14 +105,14 @@ struct ReferenceLedger: Sendable {
   }
 
   /// The states of a dependency's targets, and whether all of them have ended.
-  private func states(of edge: Edge) -> (states: [TaskState], areOver: Bool) {
+  private func states(of edge: LedgerDependency) -> (states: [TaskState], areOver: Bool) {
     let job = edge.whole.flatMap { jobs[$0] }
     var states = (job?.tasks ?? edge.targets).map { tasks[$0 - 1].state }
     if job?.isStopped == true { states.append(.cancelled) }
     return (states, states.allSatisfy(\.isTerminal) && job?.isOpen != true)
   }
 
-  func isMet(_ edge: Edge) -> Bool {
+  func isMet(_ edge: LedgerDependency) -> Bool {
     let (states, areOver) = states(of: edge)
     guard areOver else { return false }
     return switch edge.condition {
@@ -124,7 +124,7 @@ struct ReferenceLedger: Sendable {
     }
   }
 
-  func isUnmeetable(_ edge: Edge) -> Bool {
+  func isUnmeetable(_ edge: LedgerDependency) -> Bool {
     let (states, areOver) = states(of: edge)
     if areOver { return !isMet(edge) }
     return edge.condition == .succeeded
@@ -153,7 +153,7 @@ struct ReferenceLedger: Sendable {
     return urgencies
   }
 
-  func isReady(_ task: Task) -> Bool { task.edges.allSatisfy(isMet) }
+  func isReady(_ task: LedgerTask) -> Bool { task.edges.allSatisfy(isMet) }
 
   func tasks(in runs: [TaskRange]) -> [TaskNumber] {
     runs.flatMap { run in (run.first.rawValue..<run.end.rawValue).map { TaskNumber($0) } }
@@ -234,15 +234,15 @@ struct ReferenceLedger: Sendable {
     lastWall = max(lastWall, job.submitted)
     let (spec, first, layout) = (job.spec, tasks.count + 1, TaskLayout(of: job.spec))
     let templates = job.templates
-    let part = Part(spec: spec, layout: layout, firstTask: first)
+    let part = LedgerPart(spec: spec, layout: layout, firstTask: first)
     parts[job.number] = part
-    jobs[spec.id, default: Job(parts: [], isOpen: spec.isOpen)].parts.append(part)
+    jobs[spec.id, default: LedgerJob(parts: [], isOpen: spec.isOpen)].parts.append(part)
     for index in 0..<layout.count {
       let entry = layout.entry(at: index)
       let template = templates[Int(spec.taskTemplates[entry])]
       let edges = edges(of: index, entry, of: job, first, layout)
       let array = layout.array(at: index)
-      var task = Task(
+      var task = LedgerTask(
         job: spec.id,
         template: template,
         memorySteps: template.memorySteps,
@@ -270,18 +270,18 @@ struct ReferenceLedger: Sendable {
     of job: SubmittedJob,
     _ first: Int,
     _ layout: TaskLayout
-  ) -> [Edge] {
-    var edges: [Edge] = []
+  ) -> [LedgerDependency] {
+    var edges: [LedgerDependency] = []
     for edge in job.spec.dependencyRange(entry) {
       let kind = job.spec.dependencyKind(edge)
       let targets = layout.indices(ofEntry: Int(job.spec.dependencies[edge]))
       let element = targets.lowerBound + index - layout.indices(ofEntry: entry).lowerBound
       let indices = kind.isEach ? element..<element + 1 : targets
-      edges.append(Edge(targets: indices.map { first + $0 }, condition: kind.condition))
+      edges.append(LedgerDependency(targets: indices.map { first + $0 }, condition: kind.condition))
     }
     for (external, target) in zip(job.spec.externalDependencies, job.externalTargets)
     where Int(external.entry) == entry {
-      var edge = Edge(targets: [], condition: external.kind.condition)
+      var edge = LedgerDependency(targets: [], condition: external.kind.condition)
       let known = parts[target.job]?.firstTask ?? 1
       let element = target.indices.lowerBound + index - layout.indices(ofEntry: entry).lowerBound
       if target.isWhole {

@@ -8,9 +8,9 @@ package struct NodeRooms: Sendable {
   package let node: Resources
   package let count: Int
   private var racks: [CapacityIndex]
-  private var parts: [TaskNumber: [Part]] = [:]
+  private var parts: [TaskNumber: [RoomPart]] = [:]
 
-  private struct Part: Sendable {
+  private struct RoomPart: Sendable {
     var rack: Int
     var node: Int
     var resources: Resources
@@ -27,18 +27,18 @@ package struct NodeRooms: Sendable {
   }
 
   /// The resources that a job takes per core. Memory counts only if the nodes have any.
-  func process(of job: JobTrace.Job) -> Resources {
+  func process(of job: JobTrace.LoggedJob) -> Resources {
     Resources(cpuMillis: 1_000, memory: node.memory > 0 ? job.memoryPerCore : 0)
   }
 
   /// The number of processes of a job that fit on an empty node.
-  func most(of job: JobTrace.Job) -> Int { process(of: job).count(in: node) }
+  func most(of job: JobTrace.LoggedJob) -> Int { process(of: job).count(in: node) }
 
   /// Places all processes of a job, with as many on each node as possible.
   /// - Returns: `false` if they don't fit. No process is placed then.
-  mutating func place(_ job: JobTrace.Job, as task: TaskNumber) -> Bool {
+  mutating func place(_ job: JobTrace.LoggedJob, as task: TaskNumber) -> Bool {
     let (process, most) = (process(of: job), most(of: job))
-    var (placed, left): ([Part], Int) = ([], job.cores)
+    var (placed, left): ([RoomPart], Int) = ([], job.cores)
     while left > 0 {
       guard most > 0, let part = hold(process * min(left, most)) else {
         for part in placed { racks[part.rack].release(part.resources, on: part.node) }
@@ -60,12 +60,12 @@ package struct NodeRooms: Sendable {
   /// Takes resources in the same way as a cluster.
   ///
   /// The rack with the most free cores comes first. On it, the node with the least left over is chosen.
-  private mutating func hold(_ resources: Resources) -> Part? {
+  private mutating func hold(_ resources: Resources) -> RoomPart? {
     let free = racks.map { $0.reduce(0) { $0 + $1.free.cpuMillis } }
     for rack in racks.indices.sorted(by: { (-free[$0], $0) < (-free[$1], $1) }) {
       guard let node = racks[rack].bestNode(for: resources, by: .pack) else { continue }
       racks[rack].hold(resources, on: node)
-      return Part(rack: rack, node: node, resources: resources)
+      return RoomPart(rack: rack, node: node, resources: resources)
     }
     return nil
   }

@@ -50,7 +50,7 @@ package struct PoolScheduler: Sendable {
   }
 
   private mutating func start(
-    _ run: ReadyQueue.Run,
+    _ run: ReadyQueue.LaneRun,
     of queue: inout ReadyQueue,
     at now: Instant
   ) -> [TaskNumber] {
@@ -61,7 +61,7 @@ package struct PoolScheduler: Sendable {
   }
 
   private mutating func overtake(
-    _ head: ReadyQueue.Run,
+    _ head: ReadyQueue.LaneRun,
     in queue: inout ReadyQueue,
     at now: Instant,
     _ place: (TaskNumber) -> Bool
@@ -71,7 +71,7 @@ package struct PoolScheduler: Sendable {
       ? planned.reservation(for: head.resources, free: free) : nil
     var started: [TaskNumber] = []
     // Free resources only shrink in a pass. So a lane is skipped once its first task can't start.
-    func mayStart(_ run: ReadyQueue.Run) -> Bool {
+    func mayStart(_ run: ReadyQueue.LaneRun) -> Bool {
       let resources = run.resources
       return resources.fits(in: free)
         && reservation?.admits(resources, until: now.end(after: run.limit)) ?? true

@@ -28,10 +28,10 @@ package struct TraceReplay: Sendable {
     self.policy.backfills = backfillMode == .backfill
   }
 
-  private struct End: Comparable {
+  private struct ReplayedTaskEnd: Comparable {
     var at: Instant
     var task: TaskNumber
-    static func < (a: End, b: End) -> Bool { (a.at, a.task) < (b.at, b.task) }
+    static func < (a: ReplayedTaskEnd, b: ReplayedTaskEnd) -> Bool { (a.at, a.task) < (b.at, b.task) }
   }
 
   /// The start of each job, since the beginning of the log. All jobs must fit on the machine.
@@ -47,7 +47,7 @@ package struct TraceReplay: Sendable {
     let total = nodes.map { $0.node * $0.count } ?? Resources(cpuMillis: Int64(cores) * 1_000)
     var pool = PoolScheduler(total, backfillMode: backfillMode)
     func index(of task: TaskNumber) -> Int { arrivals[task.index - 1] }
-    var ends = Heap<End>()
+    var ends = Heap<ReplayedTaskEnd>()
     var next = 0
     while let now = [ends.min?.at, next < jobs.count ? submit(jobs[arrivals[next]]) : nil].compactMap({ $0 })
       .min()
@@ -74,18 +74,18 @@ package struct TraceReplay: Sendable {
         let job = jobs[index(of: task)]
         starts[index(of: task)] = TimeSpan(microseconds: now.microseconds)
         used[job.user, default: .zero] += resources(of: job)
-        ends.insert(End(at: now + job.run, task: task))
+        ends.insert(ReplayedTaskEnd(at: now + job.run, task: task))
       }
     }
     return starts
   }
 
-  private func submit(_ job: JobTrace.Job) -> Instant { Instant(microseconds: job.submit.microseconds) }
+  private func submit(_ job: JobTrace.LoggedJob) -> Instant { Instant(microseconds: job.submit.microseconds) }
 
   /// Adds a job to the queue. Tasks are numbered in the order of submission, because the queue uses their
   /// numbers.
   private func submit(
-    _ job: JobTrace.Job,
+    _ job: JobTrace.LoggedJob,
     as index: Int,
     to queue: inout ReadyQueue,
     _ shapes: inout ShapeTable
@@ -105,7 +105,7 @@ package struct TraceReplay: Sendable {
     queue.add(run, shape: shape, resources, of: job.user, limit: job.limit)
   }
 
-  private func resources(of job: JobTrace.Job) -> Resources {
+  private func resources(of job: JobTrace.LoggedJob) -> Resources {
     (nodes?.process(of: job) ?? Resources(cpuMillis: 1_000)) * job.cores
   }
 }

@@ -44,18 +44,18 @@ extension Array where Element == SnapshotJob {
     for change in wire.priorities {
       try check("priorities", indices: [change.job], of: count)
       self[Int(change.job)].priorities.append(
-        RunLengthMap.Run(first: change.first, count: change.count, change.priority)
+        RunLengthMap.ValueRun(first: change.first, count: change.count, change.priority)
       )
     }
     for run in wire.calledOff {
       try check("called_off", indices: [run.job], of: count)
-      self[Int(run.job)].unstartedEnds.append(try RunLengthMap.Run(wire: run))
+      self[Int(run.job)].unstartedEnds.append(try RunLengthMap.ValueRun(wire: run))
     }
     for change in wire.memorySteps {
       try check("memory_steps", indices: [change.job], of: count)
       try check("memory_steps", [change.step], bits: UInt8.bitWidth)
       self[Int(change.job)].memorySteps.append(
-        RunLengthMap.Run(first: change.first, count: change.count, UInt8(change.step))
+        RunLengthMap.ValueRun(first: change.first, count: change.count, UInt8(change.step))
       )
     }
     try check("reopened", indices: wire.reopened, of: count)
@@ -85,7 +85,7 @@ extension JobSpec {
 }
 
 extension Reeve_V1_SnapshotPriority {
-  fileprivate init(_ change: RunLengthMap<Int32>.Run, of index: Int) {
+  fileprivate init(_ change: RunLengthMap<Int32>.ValueRun, of index: Int) {
     self.init()
     job = UInt32(index)
     first = change.first
@@ -95,7 +95,7 @@ extension Reeve_V1_SnapshotPriority {
 }
 
 extension Reeve_V1_SnapshotMemoryStep {
-  fileprivate init(_ change: RunLengthMap<UInt8>.Run, of index: Int) {
+  fileprivate init(_ change: RunLengthMap<UInt8>.ValueRun, of index: Int) {
     self.init()
     job = UInt32(index)
     first = change.first
@@ -105,7 +105,7 @@ extension Reeve_V1_SnapshotMemoryStep {
 }
 
 extension Reeve_V1_SnapshotCalledOff {
-  fileprivate init(_ run: RunLengthMap<UnstartedEnd>.Run, of index: Int) {
+  fileprivate init(_ run: RunLengthMap<UnstartedEnd>.ValueRun, of index: Int) {
     self.init()
     job = UInt32(index)
     first = run.first
@@ -115,7 +115,7 @@ extension Reeve_V1_SnapshotCalledOff {
   }
 }
 
-extension RunLengthMap<UnstartedEnd>.Run {
+extension RunLengthMap<UnstartedEnd>.ValueRun {
   fileprivate init(wire: Reeve_V1_SnapshotCalledOff) throws(WireError) {
     let reason = try FailureReason("called_off.reason", number: wire.reason)
     let wall = try WallTime("called_off.wall_micros", wire: wire.wallMicros)

@@ -28,7 +28,7 @@ extension NodeView {
     var status = NodeStatus(
       number: NodeNumber(wire.number),
       name: wire.name,
-      state: try NodeStatus.State(wire: wire.state),
+      state: try NodeStatus.Liveness(wire: wire.state),
       total: try Resources("total", wire: wire.total, in: Limits.nodeAmounts),
       free: try Resources("free", wire: wire.free, in: Limits.nodeFreeAmounts),
       running: Int(wire.running),
@@ -68,7 +68,7 @@ extension RackView {
     self.init(
       number: RackNumber(wire.number),
       name: wire.name,
-      state: try State(wire: wire.state),
+      state: try Connectivity(wire: wire.state),
       address: wire.address,
       nodes: Int(wire.nodes),
       total: try Resources("total", wire: wire.total, in: Limits.amounts),

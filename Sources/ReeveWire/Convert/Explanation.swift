@@ -20,7 +20,7 @@ extension Reeve_V1_Explanation {
 
 extension Explanation {
   package init(wire: Reeve_V1_Explanation) throws(WireError) {
-    guard let code = Code(rawValue: wire.code) else {
+    guard let code = ReasonCode(rawValue: wire.code) else {
       throw WireError("code", "unknown code \"\(wire.code)\"")
     }
     self.init(
@@ -32,7 +32,7 @@ extension Explanation {
     racks = try parts("racks", wire.racks, RackFunnel.init(wire:))
     waitsFor = try parts("waits_for", wire.waitsFor, Ancestor.init(wire:))
     waitsForCount = try check("waits_for_count", count: wire.waitsForCount)
-    terms = wire.terms.map { Term(name: $0.name, value: $0.value, weight: $0.weight) }
+    terms = wire.terms.map { PriorityPart(name: $0.name, value: $0.value, weight: $0.weight) }
     prioritySource = wire.hasPrioritySource ? TaskView.PrioritySource(wire: wire.prioritySource) : nil
   }
 }

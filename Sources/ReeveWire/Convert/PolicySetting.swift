@@ -66,12 +66,12 @@ extension PriorityCriteria {
     for (a, b) in zip(shares, shares.dropFirst()) where a.user == b.user {
       throw WireError("shares", "duplicate entry \(a.user.quoted)")
     }
-    self.init(terms: try parts("terms", wire.terms, Term.init(wire:)), shares: shares)
+    self.init(terms: try parts("terms", wire.terms, WeightedFactor.init(wire:)), shares: shares)
   }
 }
 
 extension Reeve_V1_PriorityTerm {
-  fileprivate init(_ term: PriorityCriteria.Term) {
+  fileprivate init(_ term: PriorityCriteria.WeightedFactor) {
     self.init()
     factor = term.factor.word
     weight = term.weight
@@ -83,13 +83,13 @@ extension Reeve_V1_PriorityTerm {
   }
 }
 
-extension PriorityCriteria.Term {
+extension PriorityCriteria.WeightedFactor {
   fileprivate init(wire: Reeve_V1_PriorityTerm) throws(WireError) {
     let factor: PriorityCriteria.Factor
     if let known = PriorityCriteria.Factor.named.first(where: { $0.word == wire.factor }) {
       factor = known
     } else if wire.factor == "label" {
-      let table = wire.values.map { PriorityCriteria.LabelValues.Entry(word: $0.word, value: $0.value) }
+      let table = wire.values.map { PriorityCriteria.LabelValues.WordValue(word: $0.word, value: $0.value) }
         .sorted { $0.word < $1.word }
       for (a, b) in zip(table, table.dropFirst()) where a.word == b.word {
         throw WireError("values", "duplicate entry \(a.word.quoted)")

@@ -130,7 +130,7 @@ extension NodeStatus {
     self.init(
       number: NodeNumber(wire.number),
       name: wire.name,
-      state: try State(wire: wire.state),
+      state: try Liveness(wire: wire.state),
       total: try Resources("total", wire: wire.total, in: Limits.nodeAmounts),
       free: try Resources("free", wire: wire.free, in: Limits.nodeFreeAmounts),
       running: Int(wire.running),

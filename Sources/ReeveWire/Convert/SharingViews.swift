@@ -31,7 +31,7 @@ extension FrameworkView {
         user: wire.user,
         failover: try TimeSpan("failover_micros", wire: wire.failoverMicros)
       ),
-      state: try State(wire: wire.state),
+      state: try Presence(wire: wire.state),
       leaves: try TimeSpan("leaves_micros", wire: wire.leavesMicros),
       used: try Resources("used", wire: wire.used, in: Limits.amounts),
       offered: try Resources("offered", wire: wire.offered, in: Limits.amounts),
@@ -39,7 +39,7 @@ extension FrameworkView {
       fairShare: wire.fairShare,
       demands: try parts("demands", wire.demands, DemandView.init(wire:)),
       job: try part("job") { () throws(WireError) in try JobProgress(wire: wire.job) },
-      code: try Code(wire: wire.code),
+      code: try OfferCode(wire: wire.code),
       sentence: wire.sentence
     )
   }

@@ -25,7 +25,7 @@ extension InputPiece {
 }
 
 extension Reeve_V1_WriteInputReply {
-  package init(_ progress: InputBuffer.Progress) {
+  package init(_ progress: InputBuffer.InputReceipt) {
     self.init()
     attempt = progress.attempt.rawValue
     taken = progress.taken
@@ -40,7 +40,7 @@ extension Reeve_V1_WriteInputReply {
   }
 }
 
-extension InputBuffer.Progress {
+extension InputBuffer.InputReceipt {
   /// - Throws: the refusal, if the reply contains one.
   package init(wire: Reeve_V1_WriteInputReply) throws {
     if wire.hasProblem { throw try Refusal(wire: wire.problem) }

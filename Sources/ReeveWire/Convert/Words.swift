@@ -32,7 +32,7 @@ extension TaskState {
   }
 }
 
-extension NodeStatus.State {
+extension NodeStatus.Liveness {
   init(wire word: String) throws(WireError) {
     guard let state = Self(rawValue: word) else {
       throw WireError("state", "unknown node state \"\(word)\"")
@@ -41,7 +41,7 @@ extension NodeStatus.State {
   }
 }
 
-extension FrameworkView.State {
+extension FrameworkView.Presence {
   init(wire word: String) throws(WireError) {
     guard let state = Self(rawValue: word) else {
       throw WireError("state", "unknown framework state \"\(word)\"")
@@ -50,14 +50,14 @@ extension FrameworkView.State {
   }
 }
 
-extension FrameworkView.Code {
+extension FrameworkView.OfferCode {
   init(wire word: String) throws(WireError) {
     guard let code = Self(rawValue: word) else { throw WireError("code", "unknown code \"\(word)\"") }
     self = code
   }
 }
 
-extension RackView.State {
+extension RackView.Connectivity {
   init(wire word: String) throws(WireError) {
     guard let state = Self(rawValue: word) else {
       throw WireError("state", "unknown rack state \"\(word)\"")

@@ -4,7 +4,7 @@ import ReeveTestSupport
 import Testing
 
 @Suite struct `What tasks use` {
-  private func look(_ attempt: AttemptID, cpu ms: Int64, memory: Int64 = 0) -> UsageHistory.Look {
+  private func look(_ attempt: AttemptID, cpu ms: Int64, memory: Int64 = 0) -> UsageHistory.CounterSample {
     .init(attempt: attempt, total: .init(cpu: .milliseconds(ms)), memory: memory, processes: 2)
   }
 

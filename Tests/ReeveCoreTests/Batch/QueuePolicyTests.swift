@@ -6,13 +6,14 @@ import Testing
 @Suite("Queue policies") struct QueuePolicyTests {
   private static let criteria = PriorityCriteria(
     terms: [
-      PriorityCriteria.Term(.priority, weight: 2), PriorityCriteria.Term(.age, weight: 1),
-      PriorityCriteria.Term(.size, weight: -1, per: 4), PriorityCriteria.Term(.deadline, weight: 3),
-      PriorityCriteria.Term(
+      PriorityCriteria.WeightedFactor(.priority, weight: 2), PriorityCriteria.WeightedFactor(.age, weight: 1),
+      PriorityCriteria.WeightedFactor(.size, weight: -1, per: 4),
+      PriorityCriteria.WeightedFactor(.deadline, weight: 3),
+      PriorityCriteria.WeightedFactor(
         .label("team", .init(table: [.init(word: "imaging", value: 5)], otherwise: 1)),
         weight: 10
       ),
-      PriorityCriteria.Term(.label("urgency", .init())),
+      PriorityCriteria.WeightedFactor(.label("urgency", .init())),
     ]
   )
   static let settings =
@@ -149,7 +150,7 @@ import Testing
 
   @Test func `fair share also works as a term of the priority`() {
     let demands = [(UserNumber(1), Resources.cores(1)), (UserNumber(2), Resources.cores(1))]
-    let criteria = PriorityCriteria(terms: [PriorityCriteria.Term(.fairShare, weight: 100)])
+    let criteria = PriorityCriteria(terms: [PriorityCriteria.WeightedFactor(.fairShare, weight: 100)])
     let setting = PolicySetting(.priority, criteria: criteria)
     #expect(Self.filled(setting, demands) == [UserNumber(1): 5, UserNumber(2): 5])
   }

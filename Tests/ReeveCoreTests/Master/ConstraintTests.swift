@@ -20,7 +20,7 @@ import Testing
     _ name: String,
     zone: String,
     _ total: Resources,
-    state: NodeStatus.State = .up
+    state: NodeStatus.Liveness = .up
   ) {
     master.report { report in
       report.nodes = [

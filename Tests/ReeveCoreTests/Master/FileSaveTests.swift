@@ -59,7 +59,7 @@ import Testing
     }
   }
 
-  private mutating func say(_ state: NodeStatus.State) {
+  private mutating func say(_ state: NodeStatus.Liveness) {
     status.state = state
     master.report { [status] in $0.nodes = [status] }
   }
@@ -77,7 +77,8 @@ import Testing
     return nil
   }
 
-  private mutating func addNode(_ state: NodeStatus.State = .up, attributes: [TaskTemplate.Variable] = []) {
+  private mutating func addNode(_ state: NodeStatus.Liveness = .up, attributes: [TaskTemplate.Variable] = [])
+  {
     let node = NodeStatus(
       number: master.place("home"),
       name: "home",

@@ -19,7 +19,7 @@ import Testing
     master.offer(.zero, largest: .cores(4, memory: 64))
   }
 
-  private mutating func say(_ state: NodeStatus.State, _ stage: InterruptionStage?, losing: Bool = false) {
+  private mutating func say(_ state: NodeStatus.Liveness, _ stage: InterruptionStage?, losing: Bool = false) {
     var status = NodeStatus(number: 1, name: "n1", state: state, total: .cores(4, memory: 64))
     status.health = NodeHealth(problem: stage == nil ? "" : "reclaimed", interruption: stage)
     let lost = losing ? [master.lost(1)] : []

@@ -18,7 +18,7 @@ import Testing
     if started { master.report { [start = master.start(1)] in $0.started = [start] } }
   }
 
-  private mutating func say(_ state: NodeStatus.State, _ fill: (inout RackReport) -> Void = { _ in }) {
+  private mutating func say(_ state: NodeStatus.Liveness, _ fill: (inout RackReport) -> Void = { _ in }) {
     master.report {
       $0.nodes = [NodeStatus(number: NodeNumber(1), name: "n1", state: state)]
       fill(&$0)

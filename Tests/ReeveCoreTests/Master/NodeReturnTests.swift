@@ -24,7 +24,7 @@ import Testing
   }
 
   private mutating func say(
-    _ state: NodeStatus.State,
+    _ state: NodeStatus.Liveness,
     of node: Int = 1,
     _ fill: (inout RackReport) -> Void = { _ in }
   ) {
@@ -256,7 +256,7 @@ import Testing
 
   @Test(.timeLimit(.minutes(1))) mutating func `10,000 attempts wait for 1,000 nodes without delay`() {
     let nodes = 1...1_000 as ClosedRange<UInt32>
-    func all(_ nodes: ClosedRange<UInt32>, _ state: NodeStatus.State) -> [NodeStatus] {
+    func all(_ nodes: ClosedRange<UInt32>, _ state: NodeStatus.Liveness) -> [NodeStatus] {
       nodes.map { NodeStatus(number: NodeNumber($0), name: "n\($0)", state: state) }
     }
     master.connect()

@@ -81,8 +81,9 @@ import Testing
   @Test mutating func `explain shows the terms of a priority, also under the next leader`() {
     master.connect()
     let criteria = PriorityCriteria(terms: [
-      PriorityCriteria.Term(.priority, weight: 2), PriorityCriteria.Term(.size, weight: -1),
-      PriorityCriteria.Term(.deadline, weight: 1, per: 60),
+      PriorityCriteria.WeightedFactor(.priority, weight: 2),
+      PriorityCriteria.WeightedFactor(.size, weight: -1),
+      PriorityCriteria.WeightedFactor(.deadline, weight: 1, per: 60),
     ])
     set(PolicySetting(.priority, backfills: true, criteria: criteria))
     var spec = JobSpec.of(1)
@@ -102,7 +103,12 @@ import Testing
 
   @Test mutating func `with a deadline term, nearer deadlines go first`() {
     master.connect()
-    set(PolicySetting(.priority, criteria: PriorityCriteria(terms: [PriorityCriteria.Term(.deadline)])))
+    set(
+      PolicySetting(
+        .priority,
+        criteria: PriorityCriteria(terms: [PriorityCriteria.WeightedFactor(.deadline)])
+      )
+    )
     for (id, deadline) in [("none", nil), ("far", .seconds(7_200)), ("near", .seconds(3_600))]
       as [(String, TimeSpan?)]
     {

@@ -44,7 +44,7 @@ import Testing
     return nil
   }
 
-  private mutating func say(_ state: NodeStatus.State) {
+  private mutating func say(_ state: NodeStatus.Liveness) {
     master.report {
       $0.nodes = [NodeStatus(number: 1, name: "n1", state: state, total: .cores(4, memory: 16))]
     }

@@ -154,9 +154,11 @@ import Testing
       { $0[0].job.firstTask = TaskNumber(2) }, { $0[0].job.firstTemplate = TemplateNumber(7) },
       { $0[0].job.number = JobNumber(0) },
       {
-        $0[0].unstartedEnds = [RunLengthMap.Run(first: 0, count: .max, UnstartedEnd(.cancelled, at: .none))]
+        $0[0].unstartedEnds = [
+          RunLengthMap.ValueRun(first: 0, count: .max, UnstartedEnd(.cancelled, at: .none))
+        ]
       },
-      { $0[0].priorities = [RunLengthMap.Run(first: 3_000_000, count: 1, 0)] },
+      { $0[0].priorities = [RunLengthMap.ValueRun(first: 3_000_000, count: 1, 0)] },
       { $0[0].job.spec.addition = "more" },
       { jobs in
         for i in jobs.indices where !jobs[i].job.spec.isOpen { jobs[i].closed = WallTime(microseconds: 5) }

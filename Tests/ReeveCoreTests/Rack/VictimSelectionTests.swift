@@ -4,7 +4,7 @@ import ReeveTestSupport
 import Testing
 
 @Suite("Rack core: victim selection") struct VictimSelectionTests {
-  private typealias Candidate = VictimSelection.Candidate
+  private typealias Candidate = VictimSelection.Preemptible
 
   private func one(
     _ index: Int,

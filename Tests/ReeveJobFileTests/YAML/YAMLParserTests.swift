@@ -97,11 +97,11 @@ import Testing
 
   @Test(
     arguments: [
-      ("!!str 5", Document.Kind.string), ("'5'", .string), ("\"true\"", .string), ("!!int '5'", .number),
+      ("!!str 5", Document.ValueKind.string), ("'5'", .string), ("\"true\"", .string), ("!!int '5'", .number),
       ("!!float 5", .number), ("!!bool \"true\"", .bool), ("!!str", .string), ("! '5'", .string),
-    ] as [(String, Document.Kind)]
+    ] as [(String, Document.ValueKind)]
   )
-  func `quotes make text, and a core tag sets the kind`(text: String, kind: Document.Kind) throws {
+  func `quotes make text, and a core tag sets the kind`(text: String, kind: Document.ValueKind) throws {
     #expect(try YAMLParser.parse(Array("a: \(text)\n".utf8)).kind(2) == kind)
   }
 

@@ -6,7 +6,7 @@ package import ReeveModel
 /// Fetched files are a cache. If it is full, the least recently used file that no launch needs is deleted
 /// first. Files that tasks wrote here and files in shared directories stay.
 package struct DataCache: Sendable {
-  private var rows: [DataName: Row] = [:]
+  private var rows: [DataName: CacheRow] = [:]
   private let cacheBytes: Int64
   /// Files with changes to report to the rack scheduler.
   private var unreported = OrderedSet<DataName>()
@@ -14,7 +14,7 @@ package struct DataCache: Sendable {
   /// Counts of files and bytes, in total and for fetched copies, and of the traffic.
   package private(set) var figures = DataFigures()
 
-  private struct Row: Sendable {
+  private struct CacheRow: Sendable {
     var held: HeldData
     /// The number of waiting launches that need the file.
     var pins = 0
@@ -44,7 +44,7 @@ package struct DataCache: Sendable {
     let held = held.replacing(rows[name]?.held)
     let pins = remove(name)?.pins ?? 0
     uses += 1
-    rows[name] = Row(held: held, pins: pins, usedAt: uses)
+    rows[name] = CacheRow(held: held, pins: pins, usedAt: uses)
     count(held, 1)
     unreported.append(name)
     return true
@@ -54,7 +54,7 @@ package struct DataCache: Sendable {
     if remove(name) != nil { unreported.append(name) }
   }
 
-  private mutating func remove(_ name: DataName) -> Row? {
+  private mutating func remove(_ name: DataName) -> CacheRow? {
     guard let row = rows.removeValue(forKey: name) else { return nil }
     count(row.held, -1)
     return row

@@ -6,10 +6,10 @@ package import ReeveModel
 /// An input is fetched once for all launches that need it. If an address fails, the next one is tried. If all
 /// have failed or none is known, the rack scheduler is asked for addresses, at growing intervals.
 package struct InputStaging: Sendable {
-  private var waiting: [AttemptID: Waiting] = [:]
+  private var waiting: [AttemptID: WaitingSpawn] = [:]
   private var fetches = OrderedDictionary<DataName, Fetch>()
 
-  private struct Waiting: Sendable {
+  private struct WaitingSpawn: Sendable {
     var spawn: AgentEffect.Spawn
     var missing: Set<DataName>
   }
@@ -48,7 +48,7 @@ package struct InputStaging: Sendable {
   package var attempts: [AttemptID] { waiting.keys.sorted() }
 
   package mutating func add(_ spawn: AgentEffect.Spawn, missing: [DataName], at now: Instant) {
-    waiting[spawn.attempt] = Waiting(spawn: spawn, missing: Set(missing))
+    waiting[spawn.attempt] = WaitingSpawn(spawn: spawn, missing: Set(missing))
     for name in missing { want(name, for: spawn.attempt, at: now) }
   }
 

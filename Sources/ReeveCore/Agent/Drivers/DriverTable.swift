@@ -4,9 +4,9 @@ import ReeveModel
 ///
 /// A driver is lost after several consecutive failures of its check, and regained at the first pass.
 struct DriverTable: Sendable {
-  private var rows: [Row]
+  private var rows: [DriverHealth]
 
-  private struct Row: Sendable {
+  private struct DriverHealth: Sendable {
     let name: String
     /// The result of the last check that has passed. `nil`: none has.
     var abilities: DriverAbilities?
@@ -28,7 +28,7 @@ struct DriverTable: Sendable {
     case impossible(FailureReason, String)
   }
 
-  init(_ names: [String]) { rows = names.map { Row(name: $0) } }
+  init(_ names: [String]) { rows = names.map { DriverHealth(name: $0) } }
 
   var healthy: Set<String> { Set(rows.filter(\.isHealthy).map(\.name)) }
 
@@ -45,7 +45,7 @@ struct DriverTable: Sendable {
   mutating func note(_ abilities: DriverAbilities?, of name: String, failuresMax: Int) {
     guard let i = rows.firstIndex(where: { $0.name == name }) else { return }
     if let abilities {
-      rows[i] = Row(name: name, abilities: abilities, isHealthy: true)
+      rows[i] = DriverHealth(name: name, abilities: abilities, isHealthy: true)
     } else {
       rows[i].failures += 1
       if rows[i].failures >= failuresMax { rows[i].isHealthy = false }

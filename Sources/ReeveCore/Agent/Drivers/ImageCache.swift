@@ -2,13 +2,13 @@ import ReeveModel
 
 /// The images of a node, the users that may run them, and the choice of those to remove.
 struct ImageCache: Sendable {
-  private var rows: [ImageKey: Row] = [:]
+  private var rows: [ImageKey: ImageCacheRow] = [:]
   /// The images of attempts, including some that have ended.
   private var pins: [AttemptID: ImageUse] = [:]
   private var isUnstored = false
   private(set) var isUnreported = false
 
-  private struct Row: Sendable {
+  private struct ImageCacheRow: Sendable {
     var image: CachedImage
     /// The job for which the driver last confirmed the image. `nil`: the next task needs a fetch.
     var confirmedFor: JobID?
@@ -24,7 +24,7 @@ struct ImageCache: Sendable {
   private static let removalDelay = TimeSpan.seconds(600)
 
   init(_ images: [CachedImage] = []) {
-    for image in images { rows[image.key] = Row(image: image, publishedUse: image.lastUsed) }
+    for image in images { rows[image.key] = ImageCacheRow(image: image, publishedUse: image.lastUsed) }
   }
 
   func has(_ key: ImageKey) -> Bool { rows[key] != nil }
@@ -64,11 +64,11 @@ struct ImageCache: Sendable {
     } else if var old = rows[key]?.image, old.isFetched, DriverSettings.usesEngine(key.driver) {
       // The engine keeps the replaced version without a name.
       old.key.name = old.digest
-      if !old.digest.isEmpty { rows[old.key] = Row(image: old, publishedUse: old.lastUsed) }
+      if !old.digest.isEmpty { rows[old.key] = ImageCacheRow(image: old, publishedUse: old.lastUsed) }
     }
     var before = rows[key]
     before?.image.lastUsed = now
-    rows[key] = Row(image: image, confirmedFor: job, publishedUse: before?.publishedUse ?? now)
+    rows[key] = ImageCacheRow(image: image, confirmedFor: job, publishedUse: before?.publishedUse ?? now)
     if before?.image != image { noteChange() }
   }
 

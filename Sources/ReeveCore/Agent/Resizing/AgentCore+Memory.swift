@@ -24,7 +24,7 @@ extension AgentCore {
 }
 
 extension MemoryGrowth {
-  package enum Step: Equatable {
+  package enum GrowthStep: Equatable {
     case nothing
     /// Grow to this number of bytes.
     case grow(Int64)
@@ -33,7 +33,8 @@ extension MemoryGrowth {
   }
 
   /// Grows memory by half when it is nearly full, up to `most` and within the node's free memory.
-  package static func next(having memory: Int64, using bytes: Int64, upTo most: Int64, of free: Int64) -> Step
+  package static func next(having memory: Int64, using bytes: Int64, upTo most: Int64, of free: Int64)
+    -> GrowthStep
   {
     guard memory < most, bytes >= nearlyFull(memory) else { return .nothing }
     let more = min(memory / 2, most - memory, free)

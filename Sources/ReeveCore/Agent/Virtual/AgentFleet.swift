@@ -8,14 +8,14 @@ package struct AgentFleet: Core {
   private var changed: [Int] = []
   private var isChanged: [Bool]
   /// All deadlines that agents have set. Only the entry that matches `deadlineOf` counts.
-  private var deadlines = Heap<Deadline>()
+  private var deadlines = Heap<AgentDeadline>()
   private var deadlineOf: [Instant?]
   private var scratch: [AgentEffect] = []
   /// Simulated outages. `nil`: all nodes stay up.
   private var outages: Outages?
 
   /// An event for the agent with this index.
-  package struct Event: Sendable {
+  package struct FleetEvent: Sendable {
     package var index: Int
     package var event: AgentEvent
 
@@ -35,11 +35,11 @@ package struct AgentFleet: Core {
     case comeUp(Int)
   }
 
-  private struct Deadline: Comparable, Sendable {
+  private struct AgentDeadline: Comparable, Sendable {
     let due: Instant
     let index: Int
 
-    static func < (a: Deadline, b: Deadline) -> Bool { (a.due, a.index) < (b.due, b.index) }
+    static func < (a: AgentDeadline, b: AgentDeadline) -> Bool { (a.due, a.index) < (b.due, b.index) }
   }
 
   package init(_ agents: [AgentCore], outages: Outages? = nil) {
@@ -50,7 +50,7 @@ package struct AgentFleet: Core {
     for index in agents.indices { watch(index) }
   }
 
-  package mutating func handle(_ event: Event, at now: Now, into effects: inout [Effect]) {
+  package mutating func handle(_ event: FleetEvent, at now: Now, into effects: inout [Effect]) {
     guard !isDown(event.index) else { return }
     markChanged(event.index)
     agents[event.index].handle(event.event, at: now, into: &scratch)
@@ -112,7 +112,7 @@ package struct AgentFleet: Core {
     let due = agents[index].nextDeadline
     guard due != deadlineOf[index] else { return }
     deadlineOf[index] = due
-    if let due { deadlines.insert(Deadline(due: due, index: index)) }
+    if let due { deadlines.insert(AgentDeadline(due: due, index: index)) }
   }
 
   private mutating func pass(scratchOf index: Int, to effects: inout [Effect]) {

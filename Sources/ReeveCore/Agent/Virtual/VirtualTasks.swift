@@ -9,10 +9,10 @@ package struct VirtualTasks: Sendable {
   /// The fraction of attempts that exit with code 1.
   private let failureRate: Double
   private let seed: UInt64
-  private var running: [AttemptID: Row] = [:]
+  private var running: [AttemptID: VirtualTask] = [:]
   /// The ends of all running attempts. Killed attempts stay until they are due, or until most entries are
   /// outdated.
-  private var ends = Heap<End>()
+  private var ends = Heap<VirtualTaskEnd>()
 
   /// The result of an attempt, with the index of its node.
   package struct Ended: Hashable, Sendable {
@@ -20,18 +20,18 @@ package struct VirtualTasks: Sendable {
     package var end: TaskEnd
   }
 
-  private struct Row: Sendable {
+  private struct VirtualTask: Sendable {
     let node: Int
     let task: TaskNumber
     let started: WallTime
     let fails: Bool
   }
 
-  private struct End: Comparable, Sendable {
+  private struct VirtualTaskEnd: Comparable, Sendable {
     let due: Instant
     let attempt: AttemptID
 
-    static func < (a: End, b: End) -> Bool { (a.due, a.attempt) < (b.due, b.attempt) }
+    static func < (a: VirtualTaskEnd, b: VirtualTaskEnd) -> Bool { (a.due, a.attempt) < (b.due, b.attempt) }
   }
 
   package init(_ runTimes: RunTimes, failureRate: Double = 0, seed: UInt64 = 1) {
@@ -54,10 +54,10 @@ package struct VirtualTasks: Sendable {
   {
     var chance = SeededRandom(seed &+ attempt.rawValue)
     let time = runTimes.draw(&chance)
-    let row = Row(node: node, task: task, started: now.wall, fails: chance.fraction() < failureRate)
+    let row = VirtualTask(node: node, task: task, started: now.wall, fails: chance.fraction() < failureRate)
     guard time > .zero else { return Self.end(of: attempt, row, at: now.wall) }
     running[attempt] = row
-    ends.insert(End(due: now.boot + time, attempt: attempt))
+    ends.insert(VirtualTaskEnd(due: now.boot + time, attempt: attempt))
     return nil
   }
 
@@ -75,7 +75,7 @@ package struct VirtualTasks: Sendable {
     for attempt in attempts { remove(attempt) }
   }
 
-  @discardableResult private mutating func remove(_ attempt: AttemptID) -> Row? {
+  @discardableResult private mutating func remove(_ attempt: AttemptID) -> VirtualTask? {
     guard let row = running.removeValue(forKey: attempt) else { return nil }
     if ends.count > 2 * running.count + 64 {
       ends = Heap(ends.unordered.filter { running[$0.attempt] != nil })
@@ -97,7 +97,7 @@ package struct VirtualTasks: Sendable {
   /// The number of SIGTERM.
   private static let terminated: Int32 = 15
 
-  private static func end(of attempt: AttemptID, _ row: Row, at wall: WallTime) -> TaskEnd {
+  private static func end(of attempt: AttemptID, _ row: VirtualTask, at wall: WallTime) -> TaskEnd {
     TaskEnd(
       attempt: attempt,
       task: row.task,

@@ -12,7 +12,7 @@ extension Allocator {
   /// - Returns: `nil` if no rack may have a suitable node.
   func rackToReserve(
     for name: StarvationTable.Name,
-    _ demand: FrameworkSession.Demand?,
+    _ demand: FrameworkSession.OpenDemand?,
     in cluster: Cluster,
     at now: Instant
   ) -> RackNumber? {
@@ -84,7 +84,7 @@ extension Allocator {
 
   /// The time after which a pending reservation is tried on another rack. It doubles with each try, because
   /// some tasks run for days.
-  private func timeout(for row: ReservationTable.Row) -> TimeSpan {
+  private func timeout(for row: ReservationTable.MasterReservation) -> TimeSpan {
     let tries = min(starvation.tries(row.name, on: row.rack), 10)
     return TimeSpan(microseconds: settings.gatherMax.microseconds << tries)
   }

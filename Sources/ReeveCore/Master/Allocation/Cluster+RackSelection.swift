@@ -82,7 +82,7 @@ extension Cluster {
   ///   - now: current time.
   /// - Returns: the rack and the number of tasks to send there. `nil`: all backlogs are long enough.
   mutating func rackWithBacklog(
-    for run: ReadyQueue.Run,
+    for run: ReadyQueue.LaneRun,
     _ locality: InputLocality,
     hasChoice: Bool,
     access: BacklogAccess,

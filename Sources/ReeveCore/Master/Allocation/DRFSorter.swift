@@ -8,7 +8,7 @@ package import ReeveModel
 package struct DRFSorter: Sendable {
   private var total: Resources
   private var roles: [RoleAccount] = []
-  private var accounts: [Account] = []
+  private var accounts: [FrameworkShare] = []
 
   private struct RoleAccount: Sendable {
     let role: Role
@@ -20,7 +20,7 @@ package struct DRFSorter: Sendable {
     var openCount = 0
   }
 
-  private struct Account: Sendable {
+  private struct FrameworkShare: Sendable {
     let framework: FrameworkNumber
     let role: Int
     var use: Resources
@@ -35,7 +35,7 @@ package struct DRFSorter: Sendable {
   package mutating func add(_ framework: FrameworkNumber, of role: Role) {
     let place = roles.firstIndex { $0.role.name == role.name } ?? roles.count
     if place == roles.count { roles.append(RoleAccount(role: role)) }
-    accounts.append(Account(framework: framework, role: place, use: .zero, share: 0, isOpen: false))
+    accounts.append(FrameworkShare(framework: framework, role: place, use: .zero, share: 0, isOpen: false))
   }
 
   /// Begins a round without demand.

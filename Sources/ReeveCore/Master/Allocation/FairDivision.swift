@@ -6,7 +6,7 @@ package import ReeveModel
 /// (progressive filling). The result is fair, but may not fit, because nodes and whole tasks aren't
 /// considered.
 package struct FairDivision: Sendable {
-  package struct Claim: Sendable {
+  package struct WeightedDemand: Sendable {
     package var weight: Double
     /// The resources that would meet the whole demand.
     package var wanted: Resources
@@ -30,7 +30,7 @@ package struct FairDivision: Sendable {
   package static func shares(
     of total: Resources,
     available: Resources? = nil,
-    among claims: [Claim]
+    among claims: [WeightedDemand]
   ) -> [Double] {
     let totals = amounts(total)
     // The part of each resource that a claim uses at a dominant share of 1.

@@ -46,7 +46,7 @@ extension MasterCore {
   }
 
   /// The limits of a preemption for the first task of a run: attempts of the same role with lower priority.
-  mutating func preemption(for run: ReadyQueue.Run) -> ReservationRequest.Preemption {
+  mutating func preemption(for run: ReadyQueue.LaneRun) -> ReservationRequest.Preemption {
     ReservationRequest.Preemption(
       role: cluster.roleNumber(of: run.front.job),
       below: priority(of: run.front.first)
@@ -73,7 +73,7 @@ extension MasterCore {
   }
 
   /// Whether the next task of a shape has the priority for which its reservation preempted others.
-  mutating func mayBePlaced(_ row: ReservationTable.Row) -> Bool {
+  mutating func mayBePlaced(_ row: ReservationTable.MasterReservation) -> Bool {
     guard let preemption = row.preemption else { return true }
     return queue.firstReady(of: row.shape, in: cluster).map {
       priority(of: $0.front.first) >= preemption.below

@@ -14,7 +14,7 @@ extension MasterCore {
   /// become free. The same holds if the head of the queue needs them, or if preemption can free resources at
   /// once.
   mutating func chooseForQueue(
-    _ run: ReadyQueue.Run,
+    _ run: ReadyQueue.LaneRun,
     readsData: Bool,
     _ locality: InputLocality,
     _ round: AllocationRound,

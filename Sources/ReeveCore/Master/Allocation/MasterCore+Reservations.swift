@@ -13,7 +13,7 @@ extension MasterCore {
     at now: Instant
   ) {
     let resources = cluster.shapes.resources(of: name.shape)
-    var row = ReservationTable.Row(
+    var row = ReservationTable.MasterReservation(
       name: name,
       resources: resources,
       rack: rack,
@@ -48,7 +48,7 @@ extension MasterCore {
     frameworks[row.framework].offer(-1, of: row.key, row.shape, row.resources)
   }
 
-  mutating func dropReservations(where isVoid: (ReservationTable.Row) -> Bool) {
+  mutating func dropReservations(where isVoid: (ReservationTable.MasterReservation) -> Bool) {
     for id in allocator.reservations.all(where: { !$0.isOffered && isVoid($0) }) { drop(id) }
   }
 
@@ -95,7 +95,7 @@ extension MasterCore {
     at now: Instant,
     into effects: inout [MasterEffect]
   ) {
-    let row = OfferTable.Row(
+    let row = OfferTable.OutstandingOffer(
       framework: slice.framework,
       key: slice.key,
       shape: slice.shape,
@@ -127,7 +127,7 @@ extension MasterCore {
   }
 
   /// The next ready task for a reservation, if there still is one.
-  private mutating func takeReady(of row: ReservationTable.Row) -> [TaskNumber] {
+  private mutating func takeReady(of row: ReservationTable.MasterReservation) -> [TaskNumber] {
     let isReady = queue.readiness(as: row.shape, in: cluster).isReady
     if row.framework == .batch {
       queue.ready.beginRound()
@@ -182,7 +182,7 @@ extension MasterCore {
   /// The maximum number of pending reservations for a framework below its guarantee.
   private static let reclaimedMax = 16
 
-  private func demand(of name: StarvationTable.Name) -> FrameworkSession.Demand? {
+  private func demand(of name: StarvationTable.Name) -> FrameworkSession.OpenDemand? {
     frameworks[name.framework].demands.first { $0.wanted.key == name.key && $0.shape == name.shape }
   }
 

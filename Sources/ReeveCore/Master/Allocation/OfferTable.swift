@@ -3,7 +3,7 @@ import ReeveModel
 
 /// Offers that frameworks haven't answered yet. Only the master has a timer for offers.
 struct OfferTable: Sendable {
-  struct Row: Sendable {
+  struct OutstandingOffer: Sendable {
     var framework: FrameworkNumber
     /// The key of the framework's demand.
     var key: UInt32
@@ -20,14 +20,14 @@ struct OfferTable: Sendable {
     var name: StarvationTable.Name { StarvationTable.Name(framework: framework, key: key, shape: shape) }
   }
 
-  private(set) var rows: [OfferID: Row] = [:]
+  private(set) var rows: [OfferID: OutstandingOffer] = [:]
   /// All offers since the oldest open one, in the order of their creation. Some may be answered.
   private var made = Deque<OfferID>()
   private var nextNumber: UInt64 = 1
 
-  subscript(id: OfferID) -> Row? { rows[id] }
+  subscript(id: OfferID) -> OutstandingOffer? { rows[id] }
 
-  mutating func make(_ row: Row, in term: Term) -> OfferID {
+  mutating func make(_ row: OutstandingOffer, in term: Term) -> OfferID {
     let id = OfferID(term: term, number: nextNumber)
     nextNumber += 1
     rows[id] = row
@@ -36,7 +36,7 @@ struct OfferTable: Sendable {
   }
 
   /// Removes an offer that is answered or void.
-  mutating func remove(_ id: OfferID) -> Row? {
+  mutating func remove(_ id: OfferID) -> OutstandingOffer? {
     let row = rows.removeValue(forKey: id)
     while let first = made.first, rows[first] == nil { made.removeFirst() }
     return row
@@ -51,7 +51,7 @@ struct OfferTable: Sendable {
   }
 
   /// Open offers that meet a condition, the oldest first.
-  func all(where isWanted: (Row) -> Bool) -> [OfferID] {
+  func all(where isWanted: (OutstandingOffer) -> Bool) -> [OfferID] {
     made.filter { id in rows[id].map(isWanted) ?? false }
   }
 }

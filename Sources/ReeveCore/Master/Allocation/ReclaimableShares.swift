@@ -20,7 +20,7 @@ struct ReclaimableShares: Sendable {
       $0 + (state.frameworks.role(named: $1).guarantee ?? .zero).finite
     }
     let claims = names.map {
-      FairDivision.Claim(weight: state.frameworks.role(named: $0).weight, wanted: uses[$0] ?? .zero)
+      FairDivision.WeightedDemand(weight: state.frameworks.role(named: $0).weight, wanted: uses[$0] ?? .zero)
     }
     let shares = FairDivision.shares(of: total, available: (total - guaranteed).orZero, among: claims)
     for ((name, claim), share) in zip(zip(names, claims), shares) {

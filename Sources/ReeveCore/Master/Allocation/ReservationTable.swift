@@ -3,7 +3,7 @@ import ReeveModel
 
 /// Reservations that racks were asked for. They end with the session of their rack.
 struct ReservationTable: Sendable {
-  struct Row: Sendable {
+  struct MasterReservation: Sendable {
     /// The demand to offer it for, or the ready tasks to assign to it.
     let name: StarvationTable.Name
     var resources: Resources
@@ -27,33 +27,35 @@ struct ReservationTable: Sendable {
     var shape: ShapeNumber { name.shape }
   }
 
-  private(set) var rows: OrderedDictionary<ReservationID, Row> = [:]
+  private(set) var rows: OrderedDictionary<ReservationID, MasterReservation> = [:]
   private var next: UInt64 = 1
 
-  subscript(id: ReservationID) -> Row? { rows[id] }
+  subscript(id: ReservationID) -> MasterReservation? { rows[id] }
 
-  mutating func add(_ row: Row) -> ReservationID {
+  mutating func add(_ row: MasterReservation) -> ReservationID {
     defer { next += 1 }
     rows[ReservationID(next)] = row
     return ReservationID(next)
   }
 
-  mutating func remove(_ id: ReservationID) -> Row? { rows.removeValue(forKey: id) }
-  mutating func change(_ id: ReservationID, _ body: (inout Row) -> Void) {
+  mutating func remove(_ id: ReservationID) -> MasterReservation? { rows.removeValue(forKey: id) }
+  mutating func change(_ id: ReservationID, _ body: (inout MasterReservation) -> Void) {
     guard var row = rows[id] else { return }
     body(&row)
     rows[id] = row
   }
 
-  func all(where isWanted: (Row) -> Bool) -> [ReservationID] { rows.filter { isWanted($0.value) }.map(\.key) }
+  func all(where isWanted: (MasterReservation) -> Bool) -> [ReservationID] {
+    rows.filter { isWanted($0.value) }.map(\.key)
+  }
 
   /// Pending reservations: the rack waits until a node has freed enough resources.
-  var gathering: [(id: ReservationID, row: Row)] {
+  var gathering: [(id: ReservationID, row: MasterReservation)] {
     rows.compactMap { $0.value.isGathered && $0.value.node == nil ? (id: $0.key, row: $0.value) : nil }
   }
 
   /// The pending reservation of the queue for a shape.
-  func ofQueue(for shape: ShapeNumber) -> Row? {
+  func ofQueue(for shape: ShapeNumber) -> MasterReservation? {
     gathering.first { $0.row.framework == .batch && $0.row.shape == shape }?.row
   }
 }

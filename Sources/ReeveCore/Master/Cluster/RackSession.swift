@@ -107,7 +107,9 @@ struct RackSession: Sendable {
   }
 
   /// Whether a task of a shape could start if an offer were withdrawn.
-  func hasRoom(for shape: ShapeNumber, _ resources: Resources, without offer: OfferTable.Row) -> Bool {
+  func hasRoom(for shape: ShapeNumber, _ resources: Resources, without offer: OfferTable.OutstandingOffer)
+    -> Bool
+  {
     guard isSynchronized, offer.reservations.isEmpty, let own = self.offer, let fit = fit(of: shape),
       fit.fits > 0
     else {

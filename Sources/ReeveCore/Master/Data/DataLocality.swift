@@ -30,7 +30,7 @@ struct DataLocality: Sendable {
 
   /// Location of the input data of a run's first task. Racks are asked about data sets that are new.
   mutating func locality(
-    of run: ReadyQueue.Run,
+    of run: ReadyQueue.LaneRun,
     in cluster: inout Cluster,
     at now: Instant
   ) -> InputLocality {
@@ -86,7 +86,7 @@ struct DataLocality: Sendable {
 
 extension ClusterState {
   /// The index in `templates` of a run's first task.
-  func templateIndex(of run: ReadyQueue.Run) -> Int {
+  func templateIndex(of run: ReadyQueue.LaneRun) -> Int {
     let job = run.front.job
     return jobs[job].template(at: jobs[job].place(run.front.first)).index
   }

@@ -6,13 +6,13 @@ import ReeveModel
 /// The queue uses it to choose a rack. Only racks know which node has a file.
 struct InputLocations: Sendable {
   /// Data sets that racks were asked about, the newest last.
-  private var sets: OrderedDictionary<String, Row> = [:]
+  private var sets: OrderedDictionary<String, LocationRow> = [:]
   /// Data sets beyond this number replace the oldest. Asking about a set again costs a round trip.
   private static let setsMax = 1_000
   /// Time that a task waits for the racks' answers before it is placed without them.
   private static let timeout = TimeSpan.milliseconds(500)
 
-  private struct Row: Sendable {
+  private struct LocationRow: Sendable {
     var asked: Instant
     /// Size of the data set on each rack that has answered.
     var bytes: [RackNumber: Int64] = [:]
@@ -23,7 +23,7 @@ struct InputLocations: Sendable {
   mutating func want(_ set: String, at now: Instant) -> Bool {
     guard sets[set] == nil else { return false }
     if sets.count == Self.setsMax { sets.removeFirst() }
-    sets[set] = Row(asked: now)
+    sets[set] = LocationRow(asked: now)
     return true
   }
 

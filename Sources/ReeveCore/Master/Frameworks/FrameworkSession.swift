@@ -8,7 +8,7 @@ struct FrameworkSession: Sendable {
   var session: SessionNumber?
   /// When the last session ended. `nil`: one is open.
   var disconnectedSince: Instant?
-  private(set) var demands: [Demand] = []
+  private(set) var demands: [OpenDemand] = []
   /// The index of each demand in `demands`, by the framework's key.
   private var places: [UInt32: Int] = [:]
   /// The resources of its open offers and reservations.
@@ -26,7 +26,7 @@ struct FrameworkSession: Sendable {
   /// acknowledges some.
   static let updatesMax = 4_096
 
-  struct Demand: Sendable {
+  struct OpenDemand: Sendable {
     var wanted: ShapeDemand
     var shape: ShapeNumber
     /// When the demand was first declared.
@@ -48,7 +48,7 @@ struct FrameworkSession: Sendable {
   /// at once.
   mutating func demand(_ shapes: [(ShapeDemand, ShapeNumber)], at now: Instant) {
     let new = shapes.map { wanted, shape in
-      var demand = Demand(wanted: wanted, shape: shape, since: now)
+      var demand = OpenDemand(wanted: wanted, shape: shape, since: now)
       guard let place = place(of: wanted.key, shape) else { return demand }
       let old = demands[place]
       demand.since = old.since
@@ -65,7 +65,7 @@ struct FrameworkSession: Sendable {
     return place
   }
 
-  mutating func changeDemand(_ key: UInt32, _ shape: ShapeNumber, _ body: (inout Demand) -> Void) {
+  mutating func changeDemand(_ key: UInt32, _ shape: ShapeNumber, _ body: (inout OpenDemand) -> Void) {
     if let place = place(of: key, shape) { body(&demands[place]) }
   }
 

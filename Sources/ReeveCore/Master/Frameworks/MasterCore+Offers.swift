@@ -63,7 +63,7 @@ extension MasterCore {
     }
     for (slice, count) in inOrder {
       let resources = cluster.shapes.resources(of: slice.shape)
-      let row = OfferTable.Row(
+      let row = OfferTable.OutstandingOffer(
         framework: slice.framework,
         key: slice.key,
         shape: slice.shape,
@@ -79,7 +79,7 @@ extension MasterCore {
     }
   }
 
-  mutating func makeOffer(_ row: OfferTable.Row) -> FrameworkOffer {
+  mutating func makeOffer(_ row: OfferTable.OutstandingOffer) -> FrameworkOffer {
     FrameworkOffer(
       id: allocator.offers.make(row, in: cluster.state.term),
       key: row.key,
@@ -92,7 +92,7 @@ extension MasterCore {
   }
 
   /// Removes an offer that is answered or void, and frees its resources.
-  @discardableResult mutating func takeBack(_ id: OfferID) -> OfferTable.Row? {
+  @discardableResult mutating func takeBack(_ id: OfferID) -> OfferTable.OutstandingOffer? {
     guard let row = allocator.offers.remove(id) else { return nil }
     if row.reservations.isEmpty {
       cluster.racks[row.rack].unpromise(row.shape, row.resources, count: row.count)
@@ -235,7 +235,7 @@ extension MasterCore {
   private mutating func pin(
     _ job: JobNumber,
     from first: AttemptID,
-    to rows: [OfferTable.Row],
+    to rows: [OfferTable.OutstandingOffer],
     _ packing: SlicePacking
   ) {
     var places: [Resources: [Int]] = [:]
@@ -257,11 +257,13 @@ extension MasterCore {
     cluster.racks.claim(uses.sorted { $0.attempt < $1.attempt }, on: rows[0].rack)
   }
 
-  private func rows(_ ids: [OfferID], of framework: FrameworkNumber) throws(Refusal) -> [OfferTable.Row] {
+  private func rows(_ ids: [OfferID], of framework: FrameworkNumber) throws(Refusal) -> [OfferTable
+    .OutstandingOffer]
+  {
     guard !ids.isEmpty else {
       throw Refusal(.invalid, field: "offers", "no offer given", hint: "name at least one open offer")
     }
-    var rows: [OfferTable.Row] = []
+    var rows: [OfferTable.OutstandingOffer] = []
     var named: Set<OfferID> = []
     for (i, id) in ids.enumerated() {
       guard named.insert(id).inserted else {
@@ -286,7 +288,7 @@ extension MasterCore {
     return rows
   }
 
-  private func rack(of rows: [OfferTable.Row]) throws(Refusal) -> RackNumber {
+  private func rack(of rows: [OfferTable.OutstandingOffer]) throws(Refusal) -> RackNumber {
     let rack = rows[0].rack
     guard let other = rows.firstIndex(where: { $0.rack != rack }) else { return rack }
     throw Refusal(
@@ -299,7 +301,7 @@ extension MasterCore {
   }
 
   /// The constraints of the demand that the offers are for.
-  private func constraints(of rows: [OfferTable.Row]) throws(Refusal) -> [AttributeConstraint] {
+  private func constraints(of rows: [OfferTable.OutstandingOffer]) throws(Refusal) -> [AttributeConstraint] {
     let constraints = cluster.shapes[rows[0].shape].constraints
     guard
       let other = rows.firstIndex(where: { cluster.shapes[$0.shape].constraints != constraints })
@@ -371,7 +373,8 @@ extension MasterCore {
     }
   }
 
-  private func pack(_ spec: JobSpec, into rows: [OfferTable.Row]) throws(Refusal) -> SlicePacking {
+  private func pack(_ spec: JobSpec, into rows: [OfferTable.OutstandingOffer]) throws(Refusal) -> SlicePacking
+  {
     var counts = spec.taskTemplates.reduce(into: [UInt32: Int]()) { $0[$1, default: 0] += 1 }
     for array in spec.arrays { counts[spec.taskTemplates[Int(array.entry)], default: 0] += array.count - 1 }
     let tasks = counts.map { (size: spec.templates[Int($0.key)].resources, count: $0.value) }

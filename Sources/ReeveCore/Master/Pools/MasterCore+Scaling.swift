@@ -119,7 +119,7 @@ extension MasterCore {
   }
 
   /// The number and the total run time of a lane's tasks, estimated from its first ranges.
-  private func work(in run: ReadyQueue.Run) -> (count: Int, seconds: Double) {
+  private func work(in run: ReadyQueue.LaneRun) -> (count: Int, seconds: Double) {
     let (tasks, readiness) = (queue.ready.tasks(at: run.place), queue.readiness(as: run.shape, in: cluster))
     var (sampled, ready, seconds) = (0, 0, 0.0)
     for range in tasks.first(Self.sampledTasks) {

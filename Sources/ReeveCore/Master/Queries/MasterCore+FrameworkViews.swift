@@ -78,7 +78,7 @@ extension MasterCore {
     has share: Double,
     due fairShare: Double,
     at now: Instant
-  ) -> (FrameworkView.Code, String) {
+  ) -> (FrameworkView.OfferCode, String) {
     let account = frameworks[number]
     let shapes =
       number == .batch ? queue.ready.readyShapes : account.demands.filter { $0.open > 0 }.map(\.shape)
@@ -198,7 +198,7 @@ extension MasterCore {
       let all = zip(cluster.state.frameworks.live, wanted).reduce(Resources.zero) {
         cluster.state.frameworks[$1.0].info.role == name ? $0 + $1.1 : $0
       }
-      return FairDivision.Claim(
+      return FairDivision.WeightedDemand(
         weight: role.weight,
         wanted: all,
         shareMax: Self.shareMax(role.limit, of: total)
@@ -214,7 +214,7 @@ extension MasterCore {
       let parts = FairDivision.shares(
         of: total,
         available: claim.wanted.scaled(by: wanted > 0 ? share / wanted : 0),
-        among: members.map { FairDivision.Claim(weight: 1, wanted: $0.1) }
+        among: members.map { FairDivision.WeightedDemand(weight: 1, wanted: $0.1) }
       )
       for (member, part) in zip(members, parts) { frameworkShares[member.0] = part }
     }

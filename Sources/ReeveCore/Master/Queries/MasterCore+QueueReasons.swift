@@ -171,7 +171,7 @@ extension MasterCore {
   }
 
   /// Explains that the task is next and has a pending reservation.
-  private func isNext(_ view: TaskView, _ gathered: ReservationTable.Row) -> Explanation {
+  private func isNext(_ view: TaskView, _ gathered: ReservationTable.MasterReservation) -> Explanation {
     let rack = cluster.state.registry[gathered.rack].name
     return gathered.preemption != nil
       ? Explanation(

@@ -54,7 +54,7 @@ extension SchedulingQueue {
   }
 
   /// The next run of a shape. Its first task is ready.
-  mutating func firstReady(of shape: ShapeNumber, in cluster: Cluster) -> ReadyQueue.Run? {
+  mutating func firstReady(of shape: ShapeNumber, in cluster: Cluster) -> ReadyQueue.LaneRun? {
     ready.beginRound()
     while let run = ready.nextRun(among: [shape]) {
       guard dropStale(run, in: cluster) else { return run }
@@ -64,7 +64,7 @@ extension SchedulingQueue {
 
   /// Drops the first tasks of a run that are no longer ready, or have moved in the queue.
   /// - Returns: Whether there were any. The run is then outdated.
-  mutating func dropStale(_ run: ReadyQueue.Run, in cluster: Cluster) -> Bool {
+  mutating func dropStale(_ run: ReadyQueue.LaneRun, in cluster: Cluster) -> Bool {
     let readiness = readiness(as: run.shape, in: cluster)
     let first = run.front.first.rawValue
     let stale = (first..<first + UInt64(run.front.count)).prefix {

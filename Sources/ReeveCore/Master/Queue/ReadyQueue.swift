@@ -26,7 +26,7 @@ package struct ReadyQueue: Sendable {
   }
 
   /// First ready tasks of a lane, and the point where another lane comes first.
-  package struct Run: Comparable, Sendable {
+  package struct LaneRun: Comparable, Sendable {
     package var shape: ShapeNumber
     /// Resources of each task.
     package var resources: Resources
@@ -41,8 +41,8 @@ package struct ReadyQueue: Sendable {
     /// Position among all users.
     var standing: QueuePosition
 
-    package static func < (a: Run, b: Run) -> Bool { a.standing < b.standing }
-    package static func == (a: Run, b: Run) -> Bool { a.standing == b.standing }
+    package static func < (a: LaneRun, b: LaneRun) -> Bool { a.standing < b.standing }
+    package static func == (a: LaneRun, b: LaneRun) -> Bool { a.standing == b.standing }
   }
 
   package init() {}
@@ -74,7 +74,7 @@ package struct ReadyQueue: Sendable {
     limit: TimeSpan?
   ) {
     let queue = queue(of: distinguishesUsers ? user : UserNumber(0))
-    let kind = UserQueue.Kind(shape: shape, limit: backfills ? limit : nil)
+    let kind = UserQueue.LaneKey(shape: shape, limit: backfills ? limit : nil)
     queues[queue].add(run, of: kind, resources)
     while counts.count <= shape.index { counts.append(0) }
     counts[shape.index] += Int(run.count)
@@ -128,11 +128,11 @@ package struct ReadyQueue: Sendable {
   }
 
   /// Next ready tasks in policy order.
-  package var first: Run? { fronts.winner.flatMap(firstRun) }
+  package var first: LaneRun? { fronts.winner.flatMap(firstRun) }
 
   /// Next ready tasks with one of these shapes. Lanes with other shapes are passed over until the next
   /// `demand`.
-  package mutating func nextRun(among shapes: [ShapeNumber]) -> Run? {
+  package mutating func nextRun(among shapes: [ShapeNumber]) -> LaneRun? {
     guard !shapes.isEmpty else { return nil }
     while let run = first {
       if shapes.contains(run.shape) { return run }
@@ -141,7 +141,7 @@ package struct ReadyQueue: Sendable {
     return nil
   }
 
-  private func firstRun(of queue: Int) -> Run? {
+  private func firstRun(of queue: Int) -> LaneRun? {
     guard let lane = queues[queue].fronts.winner,
       var run = run(at: LanePlace(queue: queue, lane: lane))
     else { return nil }
@@ -162,14 +162,14 @@ package struct ReadyQueue: Sendable {
   }
 
   /// Excludes a lane whose tasks can't be placed now, until the next `beginRound`.
-  package mutating func passOver(_ run: Run) {
+  package mutating func passOver(_ run: LaneRun) {
     queues[run.place.queue].setAside(run.place.lane)
     aside.append(run.place)
     refresh(run.place.queue)
   }
 
   /// Removes the first tasks of a run, because they are no longer ready.
-  mutating func dropFirst(_ count: Int, of run: Run) {
+  mutating func dropFirst(_ count: Int, of run: LaneRun) {
     guard let taken = queues[run.place.queue].pop(run.place.lane, count, before: nil) else { return }
     counts[run.shape.index] -= Int(taken.count)
     refresh(run.place.queue)
@@ -185,7 +185,7 @@ package struct ReadyQueue: Sendable {
   }
 
   /// Number of tasks in a run before another user comes first.
-  private func turn(of run: Run, until next: QueuePosition) -> Int {
+  private func turn(of run: LaneRun, until next: QueuePosition) -> Int {
     let growth = shares.growth(run.resources, of: queues[run.place.queue].user)
     let step = fallback * growth
     guard step > 0 else { return .max }
@@ -193,11 +193,11 @@ package struct ReadyQueue: Sendable {
   }
 
   /// First ready tasks of a lane, even if other lanes come first.
-  package func run(at place: LanePlace) -> Run? {
+  package func run(at place: LanePlace) -> LaneRun? {
     let queue = queues[place.queue]
     let lane = queue.lanes[place.lane]
     return lane.ready.front.map {
-      Run(
+      LaneRun(
         shape: lane.kind.shape,
         resources: lane.resources,
         limit: lane.kind.limit,
@@ -212,7 +212,7 @@ package struct ReadyQueue: Sendable {
   func tasks(at place: LanePlace) -> ReadyTasks { queues[place.queue].lanes[place.lane].ready }
 
   /// First ready tasks of each lane.
-  package var runs: [Run] {
+  package var runs: [LaneRun] {
     queues.indices.flatMap { queue in
       queues[queue].lanes.indices.compactMap { run(at: LanePlace(queue: queue, lane: $0)) }
     }
@@ -231,7 +231,7 @@ package struct ReadyQueue: Sendable {
   ///
   /// Tasks that are no longer ready, or have moved in the queue, are dropped.
   package mutating func accept(
-    _ run: Run,
+    _ run: LaneRun,
     count: Int,
     isReady: (TaskNumber, ReadyTaskRange) -> Bool
   ) -> [TaskNumber] {

@@ -9,13 +9,13 @@ struct RankFactors: Sendable {
 
 /// Estimated run times that queued tasks were ranked by. Newer estimates may exist.
 struct RuntimeEstimates: Sendable {
-  private struct Kind: Sendable {
+  private struct KindEstimate: Sendable {
     /// Estimated run time. `nil`: unknown.
     var time: TimeSpan?
     var templates: Set<TemplateNumber> = []
   }
 
-  private var kinds: [TaskKind: Kind] = [:]
+  private var kinds: [TaskKind: KindEstimate] = [:]
   /// Number of templates of all kinds.
   private var templateCount = 0
   private static let leastRoom = 1_024
@@ -41,10 +41,10 @@ struct RuntimeEstimates: Sendable {
     _ time: TimeSpan?,
     waits: (TemplateNumber) -> Bool
   ) {
-    let isNew = kinds[kind, default: Kind(time: time)].templates.insert(template).inserted
+    let isNew = kinds[kind, default: KindEstimate(time: time)].templates.insert(template).inserted
     if isNew { templateCount += 1 }
     guard templateCount > room else { return }
-    kinds = kinds.mapValues { Kind(time: $0.time, templates: $0.templates.filter(waits)) }
+    kinds = kinds.mapValues { KindEstimate(time: $0.time, templates: $0.templates.filter(waits)) }
       .filter { !$0.value.templates.isEmpty }
     templateCount = kinds.values.reduce(0) { $0 + $1.templates.count }
     room = max(Self.leastRoom, 2 * templateCount)

@@ -6,14 +6,14 @@ import ReeveModel
 /// does.
 struct UserQueue: Sendable {
   /// Properties that all tasks of a lane share.
-  struct Kind: Hashable, Sendable {
+  struct LaneKey: Hashable, Sendable {
     var shape: ShapeNumber
     /// Time limit of each task. Always `nil` without backfilling, because only backfilling looks at it.
     var limit: TimeSpan?
   }
 
   struct Lane: Sendable {
-    var kind: Kind
+    var kind: LaneKey
     /// Resources of each task.
     var resources: Resources
     var ready = ReadyTasks()
@@ -21,7 +21,7 @@ struct UserQueue: Sendable {
 
   /// Lanes by index. Empty lanes are reused.
   private(set) var lanes: [Lane] = []
-  private var numbers: [Kind: Int] = [:]
+  private var numbers: [LaneKey: Int] = [:]
   private var vacant: [Int] = []
   private(set) var fronts = WinnerTree()
   let user: UserNumber
@@ -33,13 +33,13 @@ struct UserQueue: Sendable {
   /// First position of this queue among all users, without lanes that are set aside.
   var front: QueuePosition? { fronts.winner.flatMap { fronts[$0] }?.moved(by: offset) }
 
-  mutating func add(_ run: ReadyTaskRange, of kind: Kind, _ resources: Resources) {
+  mutating func add(_ run: ReadyTaskRange, of kind: LaneKey, _ resources: Resources) {
     let lane = number(of: kind, resources)
     lanes[lane].ready.push(run)
     refresh(lane)
   }
 
-  private mutating func number(of kind: Kind, _ resources: Resources) -> Int {
+  private mutating func number(of kind: LaneKey, _ resources: Resources) -> Int {
     if let known = numbers[kind] { return known }
     let lane = vacant.popLast() ?? lanes.count
     if lane == lanes.count { lanes.append(Lane(kind: kind, resources: resources)) }

@@ -58,21 +58,23 @@ extension MasterCore {
 
 /// Entries that wait for a whole job, directly or indirectly.
 private struct WaitingEntries {
-  private struct Entry: Hashable {
+  private struct WaitingEntry: Hashable {
     var job: JobNumber
     var entry: Int
   }
 
-  private var found: Set<Entry> = []
+  private var found: Set<WaitingEntry> = []
   private var heads: Set<JobNumber> = []
 
   init(forAllOf head: JobNumber, in state: ClusterState) {
-    var next = (state.externalDependents[head]?.whole ?? []).map { Entry(job: $0.job, entry: $0.entry) }
+    var next = (state.externalDependents[head]?.whole ?? []).map {
+      WaitingEntry(job: $0.job, entry: $0.entry)
+    }
     while let entry = next.popLast() {
       guard found.insert(entry).inserted else { continue }
       let job = state.jobs[entry.job]
       let row = job.dependents(ofEntry: entry.entry)
-      next += (row.each + row.whole).map { Entry(job: entry.job, entry: Int($0.entry)) }
+      next += (row.each + row.whole).map { WaitingEntry(job: entry.job, entry: Int($0.entry)) }
       let places = job.layout.indices(ofEntry: entry.entry)
       var edges: [ExternalEdge] = []
       if heads.insert(job.head).inserted { edges += state.externalDependents[job.head]?.whole ?? [] }
@@ -80,7 +82,7 @@ private struct WaitingEntries {
       state.externalDependents[entry.job]?.forEachArray(of: places, job.layout) {
         edges += $1.each + $1.whole
       }
-      next += edges.map { Entry(job: $0.job, entry: $0.entry) }
+      next += edges.map { WaitingEntry(job: $0.job, entry: $0.entry) }
     }
   }
 
@@ -88,7 +90,7 @@ private struct WaitingEntries {
     guard target.job < state.jobs.next else { return false }
     if target.isWhole { return heads.contains(target.job) }
     let entry = state.jobs[target.job].layout.entry(at: target.indices.lowerBound)
-    return found.contains(Entry(job: target.job, entry: entry))
+    return found.contains(WaitingEntry(job: target.job, entry: entry))
   }
 }
 

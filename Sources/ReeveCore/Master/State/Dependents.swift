@@ -12,7 +12,7 @@ struct Dependents: Equatable, Sendable {
   }
 
   /// Edges of the entries that wait for one entry.
-  struct Row {
+  struct EntryEdges {
     /// `each` edges: each task of an array waits for the task with the same index.
     var each: ArraySlice<Edge>
     /// Edges that wait for all tasks of the entry.
@@ -53,10 +53,10 @@ struct Dependents: Equatable, Sendable {
 
   var isEmpty: Bool { edges.isEmpty }
 
-  subscript(entry: Int) -> Row {
-    guard !edges.isEmpty else { return Row(each: [], whole: []) }
+  subscript(entry: Int) -> EntryEdges {
+    guard !edges.isEmpty else { return EntryEdges(each: [], whole: []) }
     let row = edges[(entry == 0 ? 0 : Int(ends[entry - 1]))..<Int(ends[entry])]
     let each = row.prefix { $0.kind.isEach }
-    return Row(each: each, whole: row[each.endIndex...])
+    return EntryEdges(each: each, whole: row[each.endIndex...])
   }
 }

@@ -4,7 +4,7 @@ package import ReeveModel
 ///
 /// Frameworks are numbered by their first subscription. Number 0 is the built-in queue.
 package struct FrameworkTable: Equatable, Sendable {
-  package struct Row: Equatable, Sendable {
+  package struct RegisteredFramework: Equatable, Sendable {
     package var info: FrameworkInfo
     /// Open job that contains the framework's tasks. 0: the built-in queue, which has none.
     package var job: JobNumber
@@ -15,7 +15,10 @@ package struct FrameworkTable: Equatable, Sendable {
   }
 
   package private(set) var rows = [
-    Row(info: FrameworkInfo(id: JobID(Role.batchName), role: Role.batchName), job: JobNumber(0))
+    RegisteredFramework(
+      info: FrameworkInfo(id: JobID(Role.batchName), role: Role.batchName),
+      job: JobNumber(0)
+    )
   ]
   /// Frameworks that aren't removed or still hold resources, by number.
   package private(set) var live = [FrameworkNumber.batch]
@@ -28,7 +31,7 @@ package struct FrameworkTable: Equatable, Sendable {
 
   package init() {}
 
-  package subscript(number: FrameworkNumber) -> Row { rows[number.index] }
+  package subscript(number: FrameworkNumber) -> RegisteredFramework { rows[number.index] }
 
   package subscript(id: JobID) -> FrameworkNumber? { numbers[id] }
 
@@ -49,7 +52,7 @@ package struct FrameworkTable: Equatable, Sendable {
   /// Adds a framework, or updates the settings of a known one.
   mutating func subscribe(_ framework: SubscribedFramework) {
     if framework.number == next {
-      rows.append(Row(info: framework.info, job: framework.job))
+      rows.append(RegisteredFramework(info: framework.info, job: framework.job))
       numbers[framework.info.id] = framework.number
       byJob[framework.job] = framework.number
       live.append(framework.number)

@@ -13,7 +13,7 @@ struct InheritedPriorities: Sendable {
   private var room = leastRoom
 
   /// Blocked tasks of one entry with the same priority.
-  fileprivate struct Waiting {
+  fileprivate struct BlockedTasks {
     var value: InheritedPriority
     var job: JobNumber
     var entry: Int
@@ -98,7 +98,7 @@ struct InheritedPriorities: Sendable {
     let before = jobs
     // The jobs keep an empty entry. Otherwise their outdated positions in the queue wouldn't be recognized.
     for job in upstream where jobs[job] != nil { jobs[job] = JobInheritance() }
-    var waiting: [Waiting] = []
+    var waiting: [BlockedTasks] = []
     for job in upstream {
       waiting += self.waiting(in: job, state)
       let outside = state.externalDependents[job]?.edges ?? []
@@ -130,7 +130,7 @@ struct InheritedPriorities: Sendable {
 // Waiting tasks and their dependencies.
 extension InheritedPriorities {
   /// Blocked tasks of a job that may be more urgent than their dependencies.
-  private func waiting(in number: JobNumber, _ state: ClusterState) -> [Waiting] {
+  private func waiting(in number: JobNumber, _ state: ClusterState) -> [BlockedTasks] {
     guard state.jobs[number].counts[.blocked] > 0 else { return [] }
     let job = state.jobs[number]
     guard job.hasOnePriority else {
@@ -143,12 +143,12 @@ extension InheritedPriorities {
     return zip(entries, [-1] + entries).flatMap { $0 == $1 ? [] : waiting(entry: $0, of: job) }
   }
 
-  private func waiting(_ edge: ExternalEdge, _ state: ClusterState) -> [Waiting] {
+  private func waiting(_ edge: ExternalEdge, _ state: ClusterState) -> [BlockedTasks] {
     waiting(entry: edge.entry, of: state.jobs[edge.job])
   }
 
-  private func waiting(entry: Int, of job: Job, in places: Range<Int>? = nil) -> [Waiting] {
-    var found: [Waiting] = []
+  private func waiting(entry: Int, of job: Job, in places: Range<Int>? = nil) -> [BlockedTasks] {
+    var found: [BlockedTasks] = []
     for places in job.blocked(in: places ?? job.layout.indices(ofEntry: entry)) {
       var rest = places
       while !rest.isEmpty {
@@ -158,7 +158,7 @@ extension InheritedPriorities {
         let value =
           value(at: first, of: job)
           ?? InheritedPriority(priority: job.priority(at: first), source: job.task(first))
-        found.append(Waiting(value: value, job: job.number, entry: entry, places: alike))
+        found.append(BlockedTasks(value: value, job: job.number, entry: entry, places: alike))
         rest = alike.upperBound..<rest.upperBound
       }
     }
@@ -166,7 +166,7 @@ extension InheritedPriorities {
   }
 
   /// Blocked tasks that wait for a task.
-  private func waiting(forTaskAt place: Int, of job: Job, _ state: ClusterState) -> [Waiting] {
+  private func waiting(forTaskAt place: Int, of job: Job, _ state: ClusterState) -> [BlockedTasks] {
     let entry = job.layout.entry(at: place)
     let element = place - job.layout.indices(ofEntry: entry).lowerBound
     let row = job.dependents(ofEntry: entry)
@@ -245,7 +245,7 @@ extension InheritedPriorities {
 extension InheritedPriorities {
   /// Passes priorities on to all dependencies. The highest come first, so that each task is raised only once.
   /// - Returns: Tasks whose priority rose.
-  private mutating func raise(from waiting: [Waiting], in state: ClusterState) -> [TaskRange] {
+  private mutating func raise(from waiting: [BlockedTasks], in state: ClusterState) -> [TaskRange] {
     dropEnded(state)
     var raised: [TaskRange] = []
     // The last job is reused for neighbours, because each lookup copies it.
@@ -302,7 +302,7 @@ extension Job {
   }
 
   /// Blocked tasks with external dependencies, for a job whose tasks all inherited a priority.
-  fileprivate func waitingOutside(_ value: InheritedPriority) -> [InheritedPriorities.Waiting] {
+  fileprivate func waitingOutside(_ value: InheritedPriority) -> [InheritedPriorities.BlockedTasks] {
     let entries = spec.externalDependencies.map { Int($0.entry) }
     return zip(entries, [-1] + entries).flatMap {
       $0 == $1 ? [] : waiting(in: layout.indices(ofEntry: $0), value)
@@ -310,16 +310,17 @@ extension Job {
   }
 
   /// Blocked tasks among those that inherited a priority.
-  fileprivate func waiting(in places: Range<Int>, _ value: InheritedPriority) -> [InheritedPriorities.Waiting]
+  fileprivate func waiting(in places: Range<Int>, _ value: InheritedPriority) -> [InheritedPriorities
+    .BlockedTasks]
   {
     guard spec.hasDependencies, counts[.blocked] > 0 else { return [] }
-    return blocked(in: places).flatMap { places -> [InheritedPriorities.Waiting] in
-      var found: [InheritedPriorities.Waiting] = []
+    return blocked(in: places).flatMap { places -> [InheritedPriorities.BlockedTasks] in
+      var found: [InheritedPriorities.BlockedTasks] = []
       var place = places.lowerBound
       while place < places.upperBound {
         let entry = layout.entry(at: place)
         let own = layout.indices(ofEntry: entry).clamped(to: place..<places.upperBound)
-        found.append(InheritedPriorities.Waiting(value: value, job: number, entry: entry, places: own))
+        found.append(InheritedPriorities.BlockedTasks(value: value, job: number, entry: entry, places: own))
         place = own.upperBound
       }
       return found

@@ -259,7 +259,7 @@ extension Job {
 // Dependency graph.
 extension Job {
   /// Entries that wait for an entry.
-  func dependents(ofEntry entry: Int) -> Dependents.Row { graph[entry] }
+  func dependents(ofEntry entry: Int) -> Dependents.EntryEdges { graph[entry] }
 
   var hasDependents: Bool { !graph.isEmpty }
 

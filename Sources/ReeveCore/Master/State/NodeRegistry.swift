@@ -59,7 +59,7 @@ package struct NodeRegistry: Equatable, Sendable {
     }
   }
 
-  package struct Node: Equatable, Sendable {
+  package struct NodeEntry: Equatable, Sendable {
     package var name: String
     package var rack: RackNumber
     /// Lowest generation that may command the node. Set when a node changes its rack.
@@ -80,7 +80,7 @@ package struct NodeRegistry: Equatable, Sendable {
   }
 
   package private(set) var racks: [Rack] = []
-  package private(set) var nodes: [Node] = []
+  package private(set) var nodes: [NodeEntry] = []
   /// Drained nodes. They are a table of their own because each turn reads them, and mostly it is empty.
   package private(set) var drains: [NodeNumber: Drain] = [:]
   private var rackNumbers: [String: RackNumber] = [:]
@@ -91,7 +91,7 @@ package struct NodeRegistry: Equatable, Sendable {
     @inline(__always) _modify { yield &racks[rack.index - 1] }
   }
 
-  package subscript(node: NodeNumber) -> Node { nodes[node.index - 1] }
+  package subscript(node: NodeNumber) -> NodeEntry { nodes[node.index - 1] }
 
   package func rack(named name: String) -> RackNumber? { rackNumbers[name] }
   package func node(named name: String) -> NodeNumber? { nodeNumbers[name] }
@@ -118,7 +118,7 @@ package struct NodeRegistry: Equatable, Sendable {
 
   package mutating func place(_ node: RegisteredNode, in rack: RackNumber) {
     if node.number == nextNode {
-      nodes.append(Node(name: node.name, rack: rack, since: node.since))
+      nodes.append(NodeEntry(name: node.name, rack: rack, since: node.since))
       nodeNumbers[node.name] = node.number
     } else {
       self[nodes[node.number.index - 1].rack].nodeCount -= 1

@@ -2,7 +2,7 @@ import ReeveModel
 
 /// Users who submitted jobs, with the resources that their tasks hold.
 struct UserTable: Equatable, Sendable {
-  struct User: Equatable, Sendable {
+  struct RegisteredUser: Equatable, Sendable {
     var name: String
     /// Requested resources of the user's attempts.
     var used = Resources.zero
@@ -10,15 +10,15 @@ struct UserTable: Equatable, Sendable {
     var environment: [TaskTemplate.Variable] = []
   }
 
-  private var users: [User] = []
+  private var users: [RegisteredUser] = []
   private var numbers: [String: UserNumber] = [:]
 
   var all: [UserNumber] { users.indices.map { UserNumber(UInt32($0) + 1) } }
 
   /// Users whose tasks hold resources.
-  var active: [User] { users.filter { $0.used != .zero } }
+  var active: [RegisteredUser] { users.filter { $0.used != .zero } }
 
-  subscript(number: UserNumber) -> User {
+  subscript(number: UserNumber) -> RegisteredUser {
     get { users[number.index - 1] }
     _modify { yield &users[number.index - 1] }
   }
@@ -26,7 +26,7 @@ struct UserTable: Equatable, Sendable {
   /// Number of a user. Users are numbered from 1 when their name first occurs.
   mutating func number(of name: String) -> UserNumber {
     if let known = numbers[name] { return known }
-    users.append(User(name: name))
+    users.append(RegisteredUser(name: name))
     let number = UserNumber(UInt32(users.count))
     numbers[name] = number
     return number

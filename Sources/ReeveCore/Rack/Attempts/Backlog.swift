@@ -9,7 +9,7 @@ package import ReeveModel
 /// own queue, because its launches wait for different nodes.
 package struct Backlog: Sendable {
   private var queues: [ShapeQueue] = []
-  private var queueOfKind: [Kind: Int] = [:]
+  private var queueOfKind: [QueueKey: Int] = [:]
   /// Number of queues whose launches have inputs.
   private var withInputs = 0
   /// Index of the last queue used, because launches of one shape arrive together.
@@ -22,7 +22,7 @@ package struct Backlog: Sendable {
   /// Whether a launch was added since the caller cleared this.
   package var hasGrown = false
 
-  private struct Kind: Hashable, Sendable {
+  private struct QueueKey: Hashable, Sendable {
     var shape: RackShape
     var inputs: InputsNumber
   }
@@ -57,8 +57,8 @@ package struct Backlog: Sendable {
     shape: RackShape,
     inputs: InputsNumber = .none
   ) {
-    queues[queue(of: Kind(shape: shape, inputs: inputs))].insert(
-      ShapeQueue.Item(sequence: sequence, index: index)
+    queues[queue(of: QueueKey(shape: shape, inputs: inputs))].insert(
+      ShapeQueue.QueuedAttempt(sequence: sequence, index: index)
     )
     count += 1
     hasGrown = true
@@ -67,7 +67,8 @@ package struct Backlog: Sendable {
 
   /// Removes a launch from any position in its queue.
   package mutating func remove(sequence: UInt64, shape: RackShape, inputs: InputsNumber = .none) {
-    guard let queue = queueOfKind[Kind(shape: shape, inputs: inputs)], queues[queue].remove(sequence) else {
+    guard let queue = queueOfKind[QueueKey(shape: shape, inputs: inputs)], queues[queue].remove(sequence)
+    else {
       return
     }
     count -= 1
@@ -93,7 +94,7 @@ package struct Backlog: Sendable {
   }
 
   private func queues(of shape: RackShape) -> [Int] {
-    guard withInputs > 0 else { return queueOfKind[Kind(shape: shape, inputs: .none)].map { [$0] } ?? [] }
+    guard withInputs > 0 else { return queueOfKind[QueueKey(shape: shape, inputs: .none)].map { [$0] } ?? [] }
     return queues.indices.filter { queues[$0].shape == shape }
   }
 
@@ -138,7 +139,7 @@ package struct Backlog: Sendable {
     Head(sequence: sequence, queue: queue, shape: queues[queue].shape, inputs: queues[queue].inputs)
   }
 
-  private mutating func queue(of kind: Kind) -> Int {
+  private mutating func queue(of kind: QueueKey) -> Int {
     if last < queues.count, queues[last].shape == kind.shape, queues[last].inputs == kind.inputs {
       return last
     }
@@ -159,7 +160,7 @@ package struct Backlog: Sendable {
     queues.removeAll { $0.count == 0 }
     queueOfKind.removeAll()
     for (i, queue) in queues.enumerated() {
-      queueOfKind[Kind(shape: queue.shape, inputs: queue.inputs)] = i
+      queueOfKind[QueueKey(shape: queue.shape, inputs: queue.inputs)] = i
     }
     withInputs = queues.count { $0.inputs != .none }
   }
@@ -171,7 +172,7 @@ package struct Backlog: Sendable {
     var found = queues.flatMap { $0.violations() }
     if queues.reduce(0, { $0 + $1.count }) != count { found.append("backlog counts \(count) wrongly") }
     for (i, queue) in queues.enumerated()
-    where queueOfKind[Kind(shape: queue.shape, inputs: queue.inputs)] != i {
+    where queueOfKind[QueueKey(shape: queue.shape, inputs: queue.inputs)] != i {
       found.append("backlog does not find shape \(queue.shape)")
     }
     return found
@@ -183,7 +184,7 @@ package struct Backlog: Sendable {
 /// Removing a launch from the middle leaves a mark. Cancelling a job therefore costs one search per launch
 /// and moves no others.
 struct ShapeQueue: Sendable {
-  struct Item: Sendable {
+  struct QueuedAttempt: Sendable {
     let sequence: UInt64
     /// Index in `RackAttempts`. Negative: removed.
     var index: Int
@@ -193,7 +194,7 @@ struct ShapeQueue: Sendable {
   let inputs: InputsNumber
   /// Until when these launches wait for a node with their data. Reset when an empty queue gets a launch.
   var delayedUntil: Instant?
-  private var items = Deque<Item>()
+  private var items = Deque<QueuedAttempt>()
   private var removed = 0
 
   init(shape: RackShape, inputs: InputsNumber) {
@@ -208,7 +209,7 @@ struct ShapeQueue: Sendable {
   var lastSequence: UInt64? { items.last?.sequence }
   var indices: [Int] { items.lazy.map(\.index).filter { $0 >= 0 } }
 
-  mutating func insert(_ item: Item) {
+  mutating func insert(_ item: QueuedAttempt) {
     if items.isEmpty { delayedUntil = nil }
     guard let last = items.last, item.sequence < last.sequence else { return items.append(item) }
     items.insert(item, at: index(of: item.sequence))

@@ -4,7 +4,7 @@ package import ReeveModel
 ///
 /// They are few, so all of them are checked when resources become free.
 package struct RackReservations: Sendable {
-  package struct Row: Sendable {
+  package struct RackReservation: Sendable {
     package let id: ReservationID
     package let shape: RackShape
     package let mayGather: Bool
@@ -19,7 +19,7 @@ package struct RackReservations: Sendable {
     package var mayTake: Bool { preemption != nil || !takes.isEmpty }
   }
 
-  package private(set) var rows: [Row] = []
+  package private(set) var rows: [RackReservation] = []
   /// Whether a reservation was added or changed since the caller cleared this.
   package var hasGrown = false
 
@@ -27,11 +27,11 @@ package struct RackReservations: Sendable {
 
   package var isEmpty: Bool { rows.isEmpty }
 
-  package subscript(id: ReservationID) -> Row? { rows.first { $0.id == id } }
+  package subscript(id: ReservationID) -> RackReservation? { rows.first { $0.id == id } }
 
   package mutating func add(_ request: ReservationRequest, _ shape: RackShape) {
     rows.append(
-      Row(
+      RackReservation(
         id: request.id,
         shape: shape,
         mayGather: request.mayGather,
@@ -67,7 +67,7 @@ package struct RackReservations: Sendable {
     }
   }
 
-  package mutating func remove(_ id: ReservationID) -> Row? {
+  package mutating func remove(_ id: ReservationID) -> RackReservation? {
     rows.firstIndex { $0.id == id }.map { rows.remove(at: $0) }
   }
 

@@ -11,13 +11,13 @@ package struct FailureTracker: Sendable {
   /// Identifies launches of one job and template. 0: failures can't be compared.
   package typealias Kind = UInt32
 
-  private struct Failure: Sendable {
+  private struct RecentFailure: Sendable {
     let task: TaskNumber
     let kind: Kind
     let at: Instant
   }
 
-  private struct Count: Sendable {
+  private struct OutcomeCounts: Sendable {
     var good = 0
     var bad = 0
 
@@ -26,26 +26,28 @@ package struct FailureTracker: Sendable {
     /// At that rate, five failures in a row happen by chance about once in a thousand.
     var failsOften: Bool { bad > 0 && 4 * bad >= good + bad }
 
-    static func - (a: Count, b: Count) -> Count { Count(good: a.good - b.good, bad: a.bad - b.bad) }
+    static func - (a: OutcomeCounts, b: OutcomeCounts) -> OutcomeCounts {
+      OutcomeCounts(good: a.good - b.good, bad: a.bad - b.bad)
+    }
   }
 
-  private struct Record: Sendable {
+  private struct NodeFailures: Sendable {
     /// The latest failures in a row, at most one per task.
-    var streak: [Failure] = []
+    var streak: [RecentFailure] = []
     /// Attempts that had ended on other nodes when the streak began.
-    var othersBefore = Count()
-    var own = Count()
+    var othersBefore = OutcomeCounts()
+    var own = OutcomeCounts()
     /// Results on this node of the kinds that have recently failed on any node.
-    var kinds: [Kind: Count] = [:]
+    var kinds: [Kind: OutcomeCounts] = [:]
   }
 
   private struct KindRecord: Sendable {
-    var all = Count()
+    var all = OutcomeCounts()
     var failedAt: Instant
   }
 
-  private var nodes: [Record] = []
-  private var all = Count()
+  private var nodes: [NodeFailures] = []
+  private var all = OutcomeCounts()
   /// Results of the kinds that have recently failed. Without failures it is empty, and successes need no
   /// lookup.
   private var kinds: [Kind: KindRecord] = [:]
@@ -71,7 +73,7 @@ package struct FailureTracker: Sendable {
     nodes[node].own.good += 1
     if !kinds.isEmpty, kinds[kind] != nil {
       kinds[kind]?.all.good += 1
-      nodes[node].kinds[kind, default: Count()].good += 1
+      nodes[node].kinds[kind, default: OutcomeCounts()].good += 1
     }
     if let first = nodes[node].streak.first, sent < first.at { return false }
     nodes[node].streak.removeAll(keepingCapacity: true)
@@ -85,11 +87,11 @@ package struct FailureTracker: Sendable {
     nodes[node].own.bad += 1
     kinds[kind, default: KindRecord(failedAt: now)].all.bad += 1
     kinds[kind]?.failedAt = now
-    nodes[node].kinds[kind, default: Count()].bad += 1
+    nodes[node].kinds[kind, default: OutcomeCounts()].bad += 1
     nodes[node].streak.removeAll { $0.at < now - Self.streakWithin || $0.task == task }
     if nodes[node].streak.isEmpty { nodes[node].othersBefore = all - nodes[node].own }
     if nodes[node].streak.count == Self.streakMax { nodes[node].streak.removeFirst() }
-    nodes[node].streak.append(Failure(task: task, kind: kind, at: now))
+    nodes[node].streak.append(RecentFailure(task: task, kind: kind, at: now))
   }
 
   /// Number of recent failures in a row on a node.
@@ -107,9 +109,9 @@ package struct FailureTracker: Sendable {
     return tells(last, against: node)
   }
 
-  private func tells(_ failure: Failure, against node: Int) -> Bool {
+  private func tells(_ failure: RecentFailure, against node: Int) -> Bool {
     guard failure.kind != 0, let known = kinds[failure.kind] else { return false }
-    return !(known.all - nodes[node].kinds[failure.kind, default: Count()]).failsOften
+    return !(known.all - nodes[node].kinds[failure.kind, default: OutcomeCounts()]).failsOften
   }
 
   /// Clears the streak of a node.
@@ -118,7 +120,7 @@ package struct FailureTracker: Sendable {
   }
 
   private mutating func grow(to node: Int) {
-    while nodes.count <= node { nodes.append(Record()) }
+    while nodes.count <= node { nodes.append(NodeFailures()) }
   }
 
   private mutating func forgetKinds(before time: Instant) {

@@ -5,7 +5,7 @@ package import ReeveModel
 /// Files and lists have numbers, so that placement compares no strings. If copies of a file differ, the one
 /// from the latest attempt counts. In shared directories, the version on most nodes counts.
 package struct DataCatalogue: Sendable {
-  private var entries: [Entry] = []
+  private var entries: [CatalogueEntry] = []
   private var vacantEntries: [Int] = []
   private var entryOf: [DataName: Int] = [:]
   /// Files on each node as indices in `entries`, by node index.
@@ -18,7 +18,7 @@ package struct DataCatalogue: Sendable {
   /// Data sets whose size has changed since the last `takeChangedSets`.
   private var changedSets: Set<String> = []
 
-  private struct Entry: Sendable {
+  private struct CatalogueEntry: Sendable {
     var name: DataName
     /// Sorted by node index.
     var copies: [Copy] = []
@@ -124,7 +124,11 @@ package struct DataCatalogue: Sendable {
   private mutating func entry(of name: DataName) -> Int {
     if let known = entryOf[name] { return known }
     let entry = vacantEntries.popLast() ?? entries.count
-    if entry < entries.count { entries[entry] = Entry(name: name) } else { entries.append(Entry(name: name)) }
+    if entry < entries.count {
+      entries[entry] = CatalogueEntry(name: name)
+    } else {
+      entries.append(CatalogueEntry(name: name))
+    }
     entryOf[name] = entry
     return entry
   }

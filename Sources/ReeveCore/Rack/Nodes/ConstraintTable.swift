@@ -24,7 +24,7 @@ package struct RackShape: Hashable, Sendable {
 /// The result is computed once per set of constraints and registration, so that placement compares no
 /// strings.
 package struct ConstraintTable: Sendable {
-  private var records: [Record] = []
+  private var records: [ConstraintRow] = []
   private var vacant: [Int] = []
   private var numbers: [Requirements: ConstraintNumber] = [:]
   /// By node index in `NodeTable`.
@@ -36,7 +36,7 @@ package struct ConstraintTable: Sendable {
     var placement = PlacementRequest.none
   }
 
-  private struct Record: Sendable {
+  private struct ConstraintRow: Sendable {
     var asked: Requirements
     /// By node index.
     var isMet: [Bool]
@@ -51,7 +51,7 @@ package struct ConstraintTable: Sendable {
     guard !constraints.isEmpty || placement != .none else { return .none }
     let asked = Requirements(constraints: constraints, placement: placement)
     if let known = numbers[asked] { return known }
-    let record = Record(asked: asked, isMet: nodes.map { constraints.areMet(by: $0) })
+    let record = ConstraintRow(asked: asked, isMet: nodes.map { constraints.areMet(by: $0) })
     let number = ConstraintNumber(rawValue: vacant.popLast() ?? records.count)
     if number.rawValue < records.count { records[number.rawValue] = record } else { records.append(record) }
     numbers[asked] = number

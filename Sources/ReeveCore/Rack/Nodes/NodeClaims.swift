@@ -18,10 +18,10 @@ package struct NodeClaims: Sendable {
 
   private var claims: [Claimant: PlacementRequest] = [:]
   /// By node index in `NodeTable`.
-  private var nodes: [Node] = []
+  private var nodes: [ClaimedNode] = []
   private var takenNodes = 0
 
-  private struct Node: Sendable {
+  private struct ClaimedNode: Sendable {
     var has: [CustomResourceAmount] = []
     var used: [String: Int64] = [:]
     /// Number of claims per anti-affinity name. More than 1: the node registered them.
@@ -38,7 +38,7 @@ package struct NodeClaims: Sendable {
   ///
   /// The index is a known one or the next free one.
   package mutating func note(_ node: Int, _ units: [CustomResourceAmount]) {
-    if node == nodes.count { nodes.append(Node()) }
+    if node == nodes.count { nodes.append(ClaimedNode()) }
     nodes[node].has = units
   }
 

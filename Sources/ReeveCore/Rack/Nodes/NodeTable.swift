@@ -6,7 +6,7 @@ package import ReeveModel
 /// in `rows`.
 package struct NodeTable: Sendable {
   package internal(set) var rooms = CapacityIndex()
-  var rows: [Row] = []
+  var rows: [RackNode] = []
   var indexOf: [NodeNumber: Int] = [:]
   /// Drained nodes, including those that haven't connected yet.
   var drained: Set<NodeNumber> = []
@@ -35,11 +35,11 @@ package struct NodeTable: Sendable {
   /// Whether reservations must be checked again. The caller clears this.
   var mayHold = false
 
-  package struct Row: Sendable {
+  package struct RackNode: Sendable {
     package let number: NodeNumber
     package var name: String
     package var address = ""
-    package var state = NodeStatus.State.unknown
+    package var state = NodeStatus.Liveness.unknown
     /// Incarnation of the agent in its last registration. 0: not registered yet.
     package var incarnation: UInt64 = 0
     /// Serial number of the last registration.
@@ -112,7 +112,7 @@ package struct NodeTable: Sendable {
 
   package init() {}
 
-  package subscript(node: Int) -> Row { rows[node] }
+  package subscript(node: Int) -> RackNode { rows[node] }
   package func index(of number: NodeNumber) -> Int? { indexOf[number] }
 
   /// Whether each expected node has registered or is lost.
@@ -336,7 +336,7 @@ package struct NodeTable: Sendable {
 
   private mutating func add(_ number: NodeNumber, name: String, at now: Instant) -> Int {
     indexOf[number] = rows.count
-    rows.append(Row(number: number, name: name, seen: now))
+    rows.append(RackNode(number: number, name: name, seen: now))
     rows[rows.count - 1].isDrained = drained.contains(number)
     rooms.append(NodeCapacity(number: number, total: .zero))
     let node = rows.count - 1
@@ -346,7 +346,7 @@ package struct NodeTable: Sendable {
     return node
   }
 
-  private mutating func become(_ state: NodeStatus.State, _ node: Int) {
+  private mutating func become(_ state: NodeStatus.Liveness, _ node: Int) {
     rows[node].state = state
     changed(node, .state)
     refreshOpen(node)

@@ -42,7 +42,7 @@ extension RackCore {
   /// Resources that must be free on a node to grant a reservation.
   ///
   /// Other reservations on the node are included if they can preempt. The others must wait longer.
-  private func need(of reservation: RackReservations.Row, on node: Int) -> Resources {
+  private func need(of reservation: RackReservations.RackReservation, on node: Int) -> Resources {
     let others = reservations.rows.reduce(Resources.zero) {
       $1.id != reservation.id && $1.node == node && !$1.isHeld && $1.mayTake ? $0 + $1.resources : $0
     }
@@ -50,7 +50,9 @@ extension RackCore {
   }
 
   /// Amounts that can still be preempted from roles. Attempts being preempted are already subtracted.
-  private func limits(of reservation: RackReservations.Row, among held: [[Int]]) -> VictimSelection.Limits {
+  private func limits(of reservation: RackReservations.RackReservation, among held: [[Int]])
+    -> VictimSelection.Limits
+  {
     guard !reservation.takes.isEmpty else { return [:] }
     var left = Dictionary(reservation.takes.map { ($0.role, $0.most) }) { a, _ in a }
     for index in held.joined() where attempts[index].kill == .preempted {
@@ -64,7 +66,7 @@ extension RackCore {
   /// The bound is the work of the attempt that lost least. Most nodes are never examined further.
   private func nodesByLeastWork(
     among held: [[Int]],
-    for reservation: RackReservations.Row,
+    for reservation: RackReservations.RackReservation,
     _ left: VictimSelection.Limits,
     at now: Now
   ) -> [(bound: Double, node: Int)] {
@@ -85,7 +87,7 @@ extension RackCore {
     among held: [Int],
     on node: Int,
     for need: Resources,
-    _ reservation: RackReservations.Row,
+    _ reservation: RackReservations.RackReservation,
     _ left: VictimSelection.Limits,
     at now: Now
   ) -> VictimSelection? {
@@ -106,15 +108,15 @@ extension RackCore {
   private func owners(
     of claim: PlacementRequest,
     among held: [Int],
-    _ candidates: [VictimSelection.Candidate],
+    _ candidates: [VictimSelection.Preemptible],
     on node: Int
-  ) -> [VictimSelection.Candidate]? {
+  ) -> [VictimSelection.Preemptible]? {
     func has(_ index: Int) -> PlacementRequest {
       nodes.claims.claim(of: .attempt(attempts[index].name.attempt, node: node))
     }
     let ending = held.filter { attempts[$0].kill != .none }.map(has)
     var lacking = nodes.claims.lack(of: claim, on: node, after: ending)
-    var owners: [VictimSelection.Candidate] = []
+    var owners: [VictimSelection.Preemptible] = []
     let sorted = candidates.sorted {
       ($0.priority, -Int64($0.sequence)) < ($1.priority, -Int64($1.sequence))
     }
@@ -127,7 +129,11 @@ extension RackCore {
     return lacking.claims ? nil : owners
   }
 
-  private func mayEnd(_ index: Int, for reservation: RackReservations.Row, _ left: VictimSelection.Limits)
+  private func mayEnd(
+    _ index: Int,
+    for reservation: RackReservations.RackReservation,
+    _ left: VictimSelection.Limits
+  )
     -> Bool
   {
     let row = attempts[index]
@@ -136,9 +142,9 @@ extension RackCore {
     return isBelow || left[row.role] != nil
   }
 
-  private func candidate(_ index: Int, at now: Now) -> VictimSelection.Candidate {
+  private func candidate(_ index: Int, at now: Now) -> VictimSelection.Preemptible {
     let row = attempts[index]
-    return VictimSelection.Candidate(
+    return VictimSelection.Preemptible(
       index: index,
       role: row.role,
       priority: row.priority,

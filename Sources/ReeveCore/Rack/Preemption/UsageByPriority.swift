@@ -5,9 +5,9 @@ import ReeveModel
 /// The sums are updated with each start and end, so that offers needn't recompute them.
 package struct UsageByPriority: Equatable, Sendable {
   /// Sorted by role, then priority. There is usually one row.
-  private var rows: [Row] = []
+  private var rows: [PriorityUsage] = []
 
-  private struct Row: Equatable, Sendable {
+  private struct PriorityUsage: Equatable, Sendable {
     var role: RoleNumber
     var priority: Int32
     var resources = Resources.zero
@@ -16,15 +16,17 @@ package struct UsageByPriority: Equatable, Sendable {
 
   package init() {}
 
-  mutating func add(_ row: RackAttempts.Row) {
+  mutating func add(_ row: RackAttempts.RackAttempt) {
     guard row.holds else { return }
     let i = index(of: row)
-    if i == rows.count || !isFor(row, i) { rows.insert(Row(role: row.role, priority: row.priority), at: i) }
+    if i == rows.count || !isFor(row, i) {
+      rows.insert(PriorityUsage(role: row.role, priority: row.priority), at: i)
+    }
     rows[i].resources += row.resources
     rows[i].count += 1
   }
 
-  mutating func remove(_ row: RackAttempts.Row) {
+  mutating func remove(_ row: RackAttempts.RackAttempt) {
     guard row.holds else { return }
     let i = index(of: row)
     rows[i].resources -= row.resources
@@ -32,11 +34,11 @@ package struct UsageByPriority: Equatable, Sendable {
     if rows[i].count == 0 { rows.remove(at: i) }
   }
 
-  private func index(of row: RackAttempts.Row) -> Int {
+  private func index(of row: RackAttempts.RackAttempt) -> Int {
     rows.partitioningIndex { ($0.role, $0.priority) >= (row.role, row.priority) }
   }
 
-  private func isFor(_ row: RackAttempts.Row, _ i: Int) -> Bool {
+  private func isFor(_ row: RackAttempts.RackAttempt, _ i: Int) -> Bool {
     rows[i].role == row.role && rows[i].priority == row.priority
   }
 

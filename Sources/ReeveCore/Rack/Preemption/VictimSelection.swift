@@ -7,7 +7,7 @@ package import ReeveModel
 /// one: the lowest priority first, then the latest launch. The result is never worse than that.
 package struct VictimSelection: Sendable {
   /// An attempt that can be preempted.
-  package struct Candidate: Sendable {
+  package struct Preemptible: Sendable {
     /// Identifies the attempt for the caller.
     package var index: Int
     package var role: RoleNumber
@@ -50,10 +50,10 @@ package struct VictimSelection: Sendable {
   ///   - limits: the largest amounts that can be taken from some roles.
   ///   - owners: attempts that must end in any case.
   package init?(
-    among candidates: [Candidate],
+    among candidates: [Preemptible],
     for missing: Resources,
     within limits: Limits = [:],
-    besides owners: [Candidate] = []
+    besides owners: [Preemptible] = []
   ) {
     var (left, missing) = (limits, missing)
     for owner in owners {
@@ -62,7 +62,7 @@ package struct VictimSelection: Sendable {
       guard owner.resources.fits(in: most) else { return nil }
       left[owner.role] = most - owner.resources
     }
-    let orders: [(Candidate, Candidate) -> Bool] = [
+    let orders: [(Preemptible, Preemptible) -> Bool] = [
       { ($0.priority, -Int64($0.sequence)) < ($1.priority, -Int64($1.sequence)) },
       { ($0.work, -Int64($0.sequence)) < ($1.work, -Int64($1.sequence)) },
       { a, b in
@@ -85,9 +85,9 @@ package struct VictimSelection: Sendable {
   }
 
   /// Takes candidates in order until enough is free, then removes those that aren't needed.
-  private init?(greedily sorted: [Candidate], _ missing: Resources, _ limits: Limits) {
+  private init?(greedily sorted: [Preemptible], _ missing: Resources, _ limits: Limits) {
     var (left, missing) = (limits, missing)
-    var taken: [Candidate] = []
+    var taken: [Preemptible] = []
     for candidate in sorted {
       guard missing.orZero != .zero else { break }
       // Attempts that free none of the missing resources would end for nothing.
@@ -117,7 +117,7 @@ package struct VictimSelection: Sendable {
   }
 }
 
-extension VictimSelection.Candidate {
+extension VictimSelection.Preemptible {
   /// Lost work per share of the missing resources that the attempt frees.
   fileprivate func price(for missing: Resources) -> Double {
     func share(_ own: Int64, of missing: Int64) -> Double {

@@ -49,7 +49,7 @@ enum ClusterMethods {
     defer { call.cluster.leave(listener) }
     while !Task.isCancelled {
       for event in await call.cluster.events(for: listener) {
-        guard case .cluster(var overview) = event.said else { continue }
+        guard case .cluster(var overview) = event.content else { continue }
         // Events have no time, so that equal states can be skipped.
         overview.at = .machine
         try await writer.write(.with { $0.overview = Reeve_Api_V1_Overview(overview) })

@@ -23,9 +23,9 @@ extension OperatorCommand {
     guard let order = QueueOrder.allCases.first(where: { Reeve_Api_V1_QueueOrder($0) == policy.order }) else {
       throw .missing("order", hint: "use a value such as QUEUE_ORDER_PRIORITY, or set only placement")
     }
-    var terms: [PriorityCriteria.Term] = []
+    var terms: [PriorityCriteria.WeightedFactor] = []
     for (i, term) in policy.terms.enumerated() {
-      do throws(Refusal) { terms.append(try PriorityCriteria.Term(term)) } catch {
+      do throws(Refusal) { terms.append(try PriorityCriteria.WeightedFactor(term)) } catch {
         throw error.below("terms[\(i)]")
       }
     }
@@ -92,7 +92,7 @@ extension Reeve_Api_V1_PriorityFactor {
 }
 
 extension Reeve_Api_V1_PriorityTerm {
-  fileprivate init(_ term: PriorityCriteria.Term) {
+  fileprivate init(_ term: PriorityCriteria.WeightedFactor) {
     self.init()
     (factor, weight, unit) = (Reeve_Api_V1_PriorityFactor(term.factor), term.weight, term.per)
     guard case .label(let name, let values) = term.factor else { return }
@@ -101,10 +101,10 @@ extension Reeve_Api_V1_PriorityTerm {
   }
 }
 
-extension PriorityCriteria.Term {
+extension PriorityCriteria.WeightedFactor {
   fileprivate init(_ term: Reeve_Api_V1_PriorityTerm) throws(Refusal) {
     let table = term.labelValues.sorted { $0.key < $1.key }.map {
-      PriorityCriteria.LabelValues.Entry(word: $0.key, value: $0.value)
+      PriorityCriteria.LabelValues.WordValue(word: $0.key, value: $0.value)
     }
     let values = PriorityCriteria.LabelValues(table: table, otherwise: term.labelDefault)
     let factors = PriorityCriteria.Factor.named + [.label(term.label, values)]

@@ -108,7 +108,7 @@ extension Reeve_Api_V1_Framework {
 }
 
 extension Reeve_Api_V1_FrameworkWaitReason {
-  fileprivate init(_ code: FrameworkView.Code) {
+  fileprivate init(_ code: FrameworkView.OfferCode) {
     switch code {
     case .away: self = .away
     case .noDemand: self = .noDemand

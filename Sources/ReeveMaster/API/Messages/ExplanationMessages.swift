@@ -36,7 +36,7 @@ extension Reeve_Api_V1_RackFit {
 }
 
 extension Reeve_Api_V1_ExplanationCode {
-  package init(_ code: Explanation.Code) {
+  package init(_ code: Explanation.ReasonCode) {
     switch code {
     case .ended: self = .ended
     case .awaitsNode: self = .awaitsNode

@@ -28,7 +28,7 @@ import Testing
     #expect(counts == [3, 2])
     let due = FairDivision.shares(
       of: Resources(cpuMillis: 9_000, memory: 18) * 1_000,
-      among: tasks.map { FairDivision.Claim(weight: 1, wanted: $0 * 1_000_000) }
+      among: tasks.map { FairDivision.WeightedDemand(weight: 1, wanted: $0 * 1_000_000) }
     )
     #expect(abs(due[0] - 2.0 / 3) < 1e-6)
     #expect(abs(due[1] - 2.0 / 3) < 1e-6)
@@ -37,7 +37,7 @@ import Testing
   /// Computes the same division by bisection over a common level, as a reference.
   ///
   /// A claim that needs a used-up resource is fixed at its level. The others continue.
-  private func bisected(_ claims: [FairDivision.Claim], of total: Resources) -> [Double] {
+  private func bisected(_ claims: [FairDivision.WeightedDemand], of total: Resources) -> [Double] {
     func amounts(_ r: Resources) -> [Double] { [Double(r.cpuMillis), Double(r.memory), Double(r.disk)] }
     let rates = claims.map { claim in
       let dominant = claim.wanted.dominantShare(of: total)
@@ -79,7 +79,7 @@ import Testing
         memory: Int64.random(in: 0...64, using: &dice) << 30,
         disk: Int64.random(in: 0...64, using: &dice) << 30
       )
-      return FairDivision.Claim(
+      return FairDivision.WeightedDemand(
         weight: Double.random(in: 0.1...5, using: &dice),
         wanted: shape * Int.random(in: 0...300, using: &dice),
         shareMax: Bool.random(using: &dice) ? .infinity : Double.random(in: 0...0.5, using: &dice)

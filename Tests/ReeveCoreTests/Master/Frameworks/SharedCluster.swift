@@ -47,10 +47,10 @@ struct SharedCluster {
   }
 
   /// The claim of each role.
-  var claims: [FairDivision.Claim] {
+  var claims: [FairDivision.WeightedDemand] {
     roles.indices.map { role in
       let wanted = members.filter { $0.role == role }.reduce(Resources.zero) { $0 + $1.shape * $1.count }
-      return FairDivision.Claim(weight: roles[role].weight, wanted: wanted)
+      return FairDivision.WeightedDemand(weight: roles[role].weight, wanted: wanted)
     }
   }
 

@@ -31,7 +31,7 @@ package struct BackfillReservation: Equatable, Sendable {
 
 /// Latest end of each running task, with the resources that it frees.
 package struct ReleaseTimeline: Sendable {
-  package struct End: Sendable {
+  package struct ExpectedRelease: Sendable {
     package var at: Instant
     package var resources: Resources
 
@@ -42,12 +42,12 @@ package struct ReleaseTimeline: Sendable {
   }
 
   /// Sorted by time.
-  private var ends: [End] = []
+  private var ends: [ExpectedRelease] = []
 
-  package init(_ ends: [End] = []) { self.ends = ends.sorted { $0.at < $1.at } }
+  package init(_ ends: [ExpectedRelease] = []) { self.ends = ends.sorted { $0.at < $1.at } }
 
   package mutating func add(_ resources: Resources, at end: Instant) {
-    ends.insert(End(at: end, resources: resources), at: ends.partitioningIndex { $0.at > end })
+    ends.insert(ExpectedRelease(at: end, resources: resources), at: ends.partitioningIndex { $0.at > end })
   }
 
   /// Removes a task that has ended at its planned time or earlier.

@@ -15,9 +15,13 @@ package struct PriorityPolicy: QueuePolicy {
     -criteria.terms.reduce(0) { $0 + $1.weight * $1.value(of: task, at: .none, share: 0) }
   }
 
-  package func terms(of task: Candidate, at now: WallTime, share: Double) -> [Explanation.Term] {
+  package func terms(of task: Candidate, at now: WallTime, share: Double) -> [Explanation.PriorityPart] {
     criteria.terms.map {
-      Explanation.Term(name: $0.name, value: $0.value(of: task, at: now, share: share), weight: $0.weight)
+      Explanation.PriorityPart(
+        name: $0.name,
+        value: $0.value(of: task, at: now, share: share),
+        weight: $0.weight
+      )
     }
   }
 
@@ -26,7 +30,7 @@ package struct PriorityPolicy: QueuePolicy {
   }
 }
 
-extension PriorityCriteria.Term {
+extension PriorityCriteria.WeightedFactor {
   /// Value of this factor for a task. `share` is the user's share relative to the user's weight.
   func value(of task: Candidate, at now: WallTime, share: Double) -> Double {
     amount(of: task, at: now, share: share) / per

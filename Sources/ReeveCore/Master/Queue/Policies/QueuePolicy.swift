@@ -13,7 +13,7 @@ package protocol QueuePolicy: Sendable {
   /// Parts of a task's rank, for explanations. Tasks with more points go first.
   ///
   /// `share` is the user's share relative to the user's weight.
-  func terms(of task: Candidate, at now: WallTime, share: Double) -> [Explanation.Term]
+  func terms(of task: Candidate, at now: WallTime, share: Double) -> [Explanation.PriorityPart]
   /// Rank penalty for a user with 100 % share. 0: the policy doesn't distinguish users.
   var fallback: Double { get }
   /// Whether new estimates of run times move queued tasks.
@@ -21,7 +21,7 @@ package protocol QueuePolicy: Sendable {
 }
 
 extension QueuePolicy {
-  package func terms(of task: Candidate, at now: WallTime, share: Double) -> [Explanation.Term] { [] }
+  package func terms(of task: Candidate, at now: WallTime, share: Double) -> [Explanation.PriorityPart] { [] }
   package var fallback: Double { 0 }
   package var looksAtEstimates: Bool { false }
 }
@@ -81,8 +81,8 @@ package struct ShortestFirst: QueuePolicy {
   package func rank(of task: Candidate) -> Double {
     task.estimate.map { Double($0.microseconds) } ?? .infinity
   }
-  package func terms(of task: Candidate, at now: WallTime, share: Double) -> [Explanation.Term] {
-    task.estimate.map { [Explanation.Term(name: "seconds", value: $0.seconds, weight: -1)] } ?? []
+  package func terms(of task: Candidate, at now: WallTime, share: Double) -> [Explanation.PriorityPart] {
+    task.estimate.map { [Explanation.PriorityPart(name: "seconds", value: $0.seconds, weight: -1)] } ?? []
   }
   package var looksAtEstimates: Bool { true }
 }
@@ -95,8 +95,8 @@ package struct FairestFirst: QueuePolicy {
   package static let order = QueueOrder.fair
   package init() {}
   package func rank(of task: Candidate) -> Double { 0 }
-  package func terms(of task: Candidate, at now: WallTime, share: Double) -> [Explanation.Term] {
-    [Explanation.Term(name: PriorityCriteria.Factor.fairShare.word, value: 1 - share, weight: 1)]
+  package func terms(of task: Candidate, at now: WallTime, share: Double) -> [Explanation.PriorityPart] {
+    [Explanation.PriorityPart(name: PriorityCriteria.Factor.fairShare.word, value: 1 - share, weight: 1)]
   }
   package var fallback: Double { 1 }
 }
