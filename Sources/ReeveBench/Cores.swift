@@ -8,7 +8,8 @@ struct CoresScenario: Scenario {
   let summary = "Decisions/s of the master and the rack scheduler, without I/O"
 
   @concurrent func run(_ setting: BenchSetting, report: @Sendable (Figure) -> Void) async throws {
-    let racks = (0..<setting.repeats).map { _ in
+    let racks = try (0..<setting.repeats).map { _ in
+      try Task.checkCancellation()
       var load = RackLoad(nodes: 40, shapes: 1)
       load.run(cycles: 200)
       return load
@@ -19,6 +20,7 @@ struct CoresScenario: Scenario {
     report(Figure("cores.rack_cycles_per_second", cycles.median, "1/s"))
     var rates: [Double] = []
     for _ in 0..<setting.repeats {
+      try Task.checkCancellation()
       var load = MasterLoad()
       try load.run(jobs: 10)
       rates.append(Double(load.ended) / load.deciding.time.seconds)

@@ -5,6 +5,7 @@ package protocol Scenario: Sendable {
   /// The description in the help.
   var summary: String { get }
   /// Measures, and reports each figure as soon as it is known.
+  /// - Throws: `CancellationError` soon after the task is cancelled. Long computations must check for that.
   @concurrent func run(_ setting: BenchSetting, report: @escaping @Sendable (Figure) -> Void) async throws
 }
 

@@ -36,22 +36,25 @@ extension Bench {
     )
     (setting.traces, setting.virtualNodes, setting.tasks) = (traces, virtual, tasks)
     setting.bucket = bucket
+    // The first reason to end decides the exit status.
+    let end = Promise<Int32>()
+    Task { @concurrent in
+      await waitForSignal(among: interruptingSignals())
+      end.give(ExitStatus.interrupted)
+    }
     let running = Task { @concurrent in
-      for scenario in wanted { try await scenario.run(setting) { tell($0) } }
+      defer { end.give(ExitStatus.done) }
+      for scenario in wanted {
+        try Task.checkCancellation()
+        try await scenario.run(setting) { tell($0, orGive: end) }
+      }
     }
+    let status = await end.value
     // A cancelled scenario removes its processes and files.
-    let interruption = Task { @concurrent in
-      await waitForTermination()
-      running.cancel()
-      return ExitStatus.interrupted
-    }
-    do {
-      try await running.value
-      return ExitStatus.done
-    } catch {
-      guard running.isCancelled else { throw error }
-      return await interruption.value
-    }
+    running.cancel()
+    let result = await running.result
+    if status == ExitStatus.done { try result.get() }
+    return status
   }
 
   private func wanted() throws -> [any Scenario] {
@@ -67,13 +70,16 @@ extension Bench {
     return wanted
   }
 
-  private func tell(_ figure: Figure) {
+  /// Prints a figure. If that fails, `end` gets the exit status.
+  private func tell(_ figure: Figure, orGive end: Promise<Int32>) {
     let fields = [
       Field("name", .text(figure.name)), Field("value", .thousandths(figure.thousandths)),
       Field("unit", .text(figure.unit)),
     ]
     let line = "\(figure.name) \(JSON.decimal(thousandths: figure.thousandths)) \(figure.unit)"
-    StandardOutput.write((json ? JSON.line(.object(fields)) : line) + "\n")
-    StandardOutput.flush()
+    do { try StandardOutput.writeNow((json ? JSON.line(.object(fields)) : line) + "\n") } catch {
+      error.report()
+      end.give(error.status)
+    }
   }
 }

@@ -42,7 +42,8 @@ extension Simulate: Verb {
   private func report(_ summary: SimulationSummary, took: Double) {
     let tally = summary.tally
     StandardOutput.line(
-      "\(count) seeds in \(rounded(took)) s (\(rounded(Double(count) / max(took, 0.001)))/s), "
+      "\(count) \(count == 1 ? "seed" : "seeds") in \(rounded(took)) s "
+        + "(\(rounded(Double(count) / max(took, 0.001)))/s), "
         + "\(rounded(summary.seconds / 3_600)) hours simulated, \(Int(summary.seconds / max(took, 0.001)))x real "
         + "time: \(summary.failures.count) with findings"
     )

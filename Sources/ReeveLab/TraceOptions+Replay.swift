@@ -26,7 +26,11 @@ extension TraceOptions {
     let rooms = try nodes.map { try self.rooms($0, cores: cores, racks: racks ?? 1) }
     trace.fit(cores: cores, nodes: rooms)
     guard !trace.jobs.isEmpty else {
-      throw Refusal(.invalid, "no job of \(log.quoted) fits on \(cores) CPUs", hint: "use a larger --cores")
+      throw Refusal(
+        .invalid,
+        "no job of \(log.quoted) fits on \(Amounts.count(cores, "CPU"))",
+        hint: "use a larger --cores"
+      )
     }
     let replay = TraceReplay(
       trace,

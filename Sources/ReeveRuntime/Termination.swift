@@ -2,9 +2,20 @@ import Dispatch
 import Glibc
 
 /// Waits for SIGTERM or SIGINT, after which a role ends cleanly.
-@concurrent package func waitForTermination() async {
+@concurrent package func waitForTermination() async { await waitForSignal(among: [SIGTERM, SIGINT]) }
+
+/// The signals that interrupt a user's command. SIGHUP is left out if it is ignored, as with `nohup`.
+package func interruptingSignals() -> [Int32] {
+  var hangup = sigaction()
+  sigaction(SIGHUP, nil, &hangup)
+  let isIgnored = unsafeBitCast(hangup.__sigaction_handler.sa_handler, to: Int.self) == 1
+  return [SIGINT, SIGTERM] + (isIgnored ? [] : [SIGHUP])
+}
+
+/// Waits until one of the signals arrives or the task is cancelled. The signals no longer end the process.
+@concurrent package func waitForSignal(among numbers: [Int32]) async {
   let reply = Promise<Int32>()
-  let sources = [SIGTERM, SIGINT].map { number in
+  let sources = numbers.map { number in
     // Dispatch installs its handler a little later. With SIG_IGN, a signal before that would be lost.
     let source = DispatchSource.makeSignalSource(signal: number, queue: .global())
     source.setEventHandler { reply.give(number) }

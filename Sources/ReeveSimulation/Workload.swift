@@ -22,7 +22,7 @@ struct Workload: Sendable {
 
   init(_ options: SimulationOptions, _ chance: inout Generator) {
     let rackCount = options.racks ?? chance.within(1...3)
-    let nodeCount = options.nodes ?? chance.within(rackCount...8)
+    let nodeCount = options.nodes ?? chance.within(rackCount...max(rackCount, 8))
     let jobCount = options.jobs ?? chance.within(4...24)
     let isLabelled = chance.chance(0.7)
     racks = (0..<rackCount).map { "r\($0)" }

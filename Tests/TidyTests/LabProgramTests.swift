@@ -11,9 +11,14 @@ import Testing
 
   @Test func `reeve-lab prints its errors and its version like reeve`() throws {
     let wrong = try Program.run(["bench", "--repeats", "0"])
-    #expect(wrong.status == 2 && wrong.errors == "reeve: --repeats 0 is out of range\nhint: use 1 or more\n")
+    #expect(wrong.status == 2 && wrong.errors == "reeve: --repeats 0 is out of range\nhint: use 1 to 1000\n")
     #expect(try Program.run(["bench", "--zzz"]).errors.contains("`reeve bench --help`"))
     #expect(try Program.run(["bench", "--version"]).output == Program.run(["--version"]).output)
+  }
+
+  @Test func `a simulation with many racks gets enough nodes`() throws {
+    let run = try Program.run(["simulate", "--racks", "9", "--jobs", "1"])
+    #expect(run.status == 0 && run.output.hasPrefix("1 seed in "), "\(run)")
   }
 
   @Test func `without reeve-lab, the error says how to get it`() throws {

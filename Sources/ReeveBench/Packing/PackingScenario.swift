@@ -10,12 +10,13 @@ struct PackingScenario: Scenario {
     if let folder = setting.traces {
       let pods = try TaskMix.pods(in: folder)
       for mix in [pods.ofOneRack(named: "pods"), pods.named("pods_in_racks"), try .jobs(in: folder)] {
-        compare(mix, repeats: setting.repeats, report)
+        try compare(mix, repeats: setting.repeats, report)
       }
     }
     for (nodes, cycles) in [(40, 100), (1_000, 5)] {
       for shapes in [1, 200] {
-        let rates = (0..<setting.repeats).map { _ in
+        let rates = try (0..<setting.repeats).map { _ in
+          try Task.checkCancellation()
           var load = RackLoad(nodes: nodes, shapes: shapes)
           load.run(cycles: cycles)
           return Double(load.tasks) / load.placing.time.seconds
@@ -30,12 +31,13 @@ struct PackingScenario: Scenario {
   private static let streamLength = 10_000
   private static let streamTimes = TimeSpan.seconds(60)...TimeSpan.seconds(86_400)
 
-  private func compare(_ mix: TaskMix, repeats: Int, _ report: @Sendable (Figure) -> Void) {
+  private func compare(_ mix: TaskMix, repeats: Int, _ report: @Sendable (Figure) -> Void) throws {
     let timed = mix.tasks.filter { Self.streamTimes.contains($0.time) }
     for rule in PackingRule.all(weights: mix.weights) {
       var fills: [PackingFill] = []
       var streams: [PackingStream] = []
       for seed in 1...UInt64(repeats) {
+        try Task.checkCancellation()
         var chance = SeededRandom(seed)
         for rack in mix.racks {
           let rooms = CapacityIndex(open: rack.shuffled(using: &chance))

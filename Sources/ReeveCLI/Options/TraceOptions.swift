@@ -49,10 +49,15 @@ package struct TraceOptions: ParsableArguments, Sendable {
 
   package init() {}
 
-  private var isGiven: Bool {
-    cores != nil || policy != QueueOrder.fcfs.word || criteria != nil || backfill || firstFit
-      || maxJobs != nil || starts != nil
-      || output.json
+  /// The first of these options that the user has given.
+  private var firstGiven: String? {
+    let options = [
+      ("--cores", cores != nil), ("--policy", policy != QueueOrder.fcfs.word),
+      ("--criteria", criteria != nil),
+      ("--backfill", backfill), ("--first-fit", firstFit), ("--memory", memory != nil),
+      ("--max-jobs", maxJobs != nil), ("--starts", starts != nil), ("--json", output.json),
+    ]
+    return options.first { $0.1 }?.0
   }
 
   private static func bytes(_ text: String) throws -> Int64 { try Quantity.bytes(text, field: "") }
@@ -65,15 +70,15 @@ package struct TraceOptions: ParsableArguments, Sendable {
   ///   - racks: the number of racks that share the nodes.
   /// - Throws: `UsageError` if they don't.
   func check(isOfWorlds: Bool, nodes: Int?, racks: Int?) throws {
-    if logs.isEmpty, isGiven {
+    if logs.isEmpty, let option = firstGiven {
       throw UsageError(
-        "these options need a job log",
+        "\(option) needs a job log",
         hint: "name one, such as `reeve simulate machine.swf.gz --policy fcfs`"
       )
     }
-    if !logs.isEmpty, isOfWorlds {
+    if let log = logs.first, isOfWorlds {
       throw UsageError(
-        "--seed, --seeds, --jobs, --pools and --trace can't be used with a job log",
+        "--seed, --seeds, --jobs, --pools and --trace can't be used with the job log \(log.quoted)",
         hint: "leave out these options or the log"
       )
     }

@@ -29,12 +29,17 @@ package enum StandardOutput {
     }
   }
 
+  /// Writes at once, for a command that must clean up after a failed write.
+  /// - Throws: `LostOutput` if the text can't be written.
+  package static func writeNow(_ text: String) throws(LostOutput) {
+    flush()
+    try TaskOutput.write(Array(text.utf8), isStderr: false)
+  }
+
   /// Writes at once. A closed pipe is ignored, because the command continues without a reader.
   /// - Throws: `LostOutput` if the text can't be written for another reason.
   static func announce(_ text: String) throws(LostOutput) {
-    flush()
-    guard !writeAll(Array(text.utf8), to: STDOUT_FILENO), errno != EPIPE else { return }
-    throw LostOutput(stream: "standard output", reason: errno)
+    do { try writeNow(text) } catch { if error.reason != EPIPE { throw error } }
   }
 
   /// Closes standard output at the end of the process. Some file systems report a full disk only here.
@@ -47,18 +52,18 @@ package enum StandardOutput {
 }
 
 /// Output that can't be written, such as to a full disk.
-struct LostOutput: Error, CustomStringConvertible {
+package struct LostOutput: Error, CustomStringConvertible {
   let stream: String
   /// The value of `errno`.
   let reason: Int32
 
-  var description: String { "can't write \(stream): \(String(cString: strerror(reason)))" }
+  package var description: String { "can't write \(stream): \(String(cString: strerror(reason)))" }
 
   /// The exit status of this process. A pipe without a reader ends programs by a signal.
-  var status: Int32 { reason == EPIPE ? 128 + SIGPIPE : ExitStatus.reeveFailed }
+  package var status: Int32 { reason == EPIPE ? 128 + SIGPIPE : ExitStatus.reeveFailed }
 
   /// Prints the message, unless a pipe has no reader. Programs then end silently.
-  func report() { if reason != EPIPE { StandardError.write("reeve: \(self)\n") } }
+  package func report() { if reason != EPIPE { StandardError.write("reeve: \(self)\n") } }
 }
 
 /// Output of a task that is passed on at once.

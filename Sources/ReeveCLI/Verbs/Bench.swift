@@ -41,7 +41,8 @@ package struct Bench: ParsableCommand, Sendable {
     help: ArgumentHelp("Number of virtual nodes, with 64 CPUs each and 25 per rack", valueName: "n")
   )
   package var virtual = 1_000
-  @Option(help: ArgumentHelp("Number of tasks in the large scenarios", valueName: "n")) package var tasks =
+  @Option(help: ArgumentHelp("Number of tasks in the large scenarios, a multiple of 10000", valueName: "n"))
+  package var tasks =
     1_000_000
   @Flag(help: "Print each result as a line of JSON") package var json = false
 
@@ -52,7 +53,16 @@ package struct Bench: ParsableCommand, Sendable {
     if bucket == nil, scenario.contains("s3") {
       throw UsageError("the scenario s3 needs a bucket", hint: "add --bucket s3://BUCKET/PREFIX")
     }
-    guard repeats >= 1 else { throw UsageError.outOfRange("--repeats", repeats, use: "1 or more") }
+    for (name, value) in [("--repeats", repeats), ("--racks", racks)] where !(1...1_000).contains(value) {
+      throw UsageError.outOfRange(name, value, use: "1 to 1000")
+    }
+    guard (racks...VirtualOptions.most).contains(nodes) else {
+      throw UsageError.outOfRange(
+        "--nodes",
+        nodes,
+        use: "\(racks) to \(VirtualOptions.most), at least as many as --racks"
+      )
+    }
     guard (1...VirtualOptions.most).contains(virtual) else {
       throw UsageError.outOfRange("--virtual", virtual, use: "1 to \(VirtualOptions.most)")
     }

@@ -118,10 +118,8 @@ struct RunSession: Sendable {
     }
   }
 
-  /// SIGHUP stays ignored if it is, as with `nohup`.
   private func watchSignals() {
-    let isHangupIgnored = unsafeBitCast(signal(SIGHUP, SIG_IGN), to: Int.self) == 1
-    let pipe = SignalPipe.open([SIGINT, SIGTERM] + (isHangupIgnored ? [] : [SIGHUP]))
+    let pipe = SignalPipe.open(interruptingSignals())
     Task {
       while true {
         for number in await onOwnThread({ SignalPipe.wait(pipe, until: nil) }) {

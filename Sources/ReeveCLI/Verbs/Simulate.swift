@@ -45,12 +45,19 @@ package struct Simulate: ParsableCommand, Sendable {
   package init() {}
 
   package func validate() throws {
-    for (name, value) in [("nodes", nodes), ("racks", racks), ("jobs", jobs)] {
-      guard let value, value < 1 else { continue }
-      throw UsageError.outOfRange("--\(name)", value, use: "1 or more")
+    let sizes = [
+      ("--nodes", nodes, VirtualOptions.most), ("--racks", racks, 1_000), ("--jobs", jobs, 100_000),
+    ]
+    for case (let name, let value?, let most) in sizes {
+      guard value >= 1 else { throw UsageError.outOfRange(name, value, use: "1 or more") }
+      // With a log, its cores limit the nodes and racks.
+      guard value <= most || !trace.logs.isEmpty else {
+        throw UsageError.outOfRange(name, value, use: "at most \(most)")
+      }
     }
-    guard count >= 1, first.addingReportingOverflow(count - 1).overflow == false else {
-      throw UsageError.outOfRange("--seeds", count, use: "1 or more, so that the last seed fits into 64 bits")
+    guard count >= 1 else { throw UsageError.outOfRange("--seeds", count, use: "1 or more") }
+    guard !first.addingReportingOverflow(count - 1).overflow else {
+      throw UsageError.outOfRange("--seeds", count, use: "fewer, so that the last seed fits into 64 bits")
     }
     let isOfWorlds = [seed, seeds].contains { $0 != nil } || jobs != nil || isTraced || hasPools
     try trace.check(isOfWorlds: isOfWorlds, nodes: nodes, racks: racks)
