@@ -2,7 +2,7 @@
 import Foundation
 import PackageDescription
 
-let house: [SwiftSetting] = [
+let strict: [SwiftSetting] = [
   .enableUpcomingFeature("ExistentialAny"),
   .enableUpcomingFeature("InternalImportsByDefault"),
   // In debug builds, the owner of some C types depends on the order in which modules are loaded.
@@ -11,8 +11,8 @@ let house: [SwiftSetting] = [
   .enableUpcomingFeature("InferIsolatedConformances"),
 ]
 
-// What they test is optimized; they themselves would take longer to be than to run.
-let tests: [SwiftSetting] = house + [.unsafeFlags(["-Onone"])]
+// Tests are not optimized, because optimizing them takes longer than running them.
+let tests: [SwiftSetting] = strict + [.unsafeFlags(["-Onone"])]
 
 // Debian's packages have an archive of each library. With these, programs also run where only glibc is installed.
 let hasArchives = ["x86_64", "aarch64"].contains { architecture in
@@ -24,8 +24,8 @@ let archives =
   hasArchives
   ? ["-L", "\(Context.packageDirectory)/Sources/StaticLibraries", "-Xclang-linker", "-static-libgcc"] : []
 
-// The standard library and Foundation go into the program: a process starts in 4 ms of cpu time instead of 7, and each
-// task of a workflow is one. Order matters: a library stands before what it needs.
+// The standard library and Foundation are linked statically. A process then starts in 4 ms of CPU time instead of 7.
+// The order matters: each library comes before its dependencies.
 let selfContained: [LinkerSetting] = [
   .unsafeFlags(
     archives + ["-static-stdlib"]
@@ -33,7 +33,7 @@ let selfContained: [LinkerSetting] = [
         "Foundation", "FoundationInternationalization", "FoundationEssentials", "_FoundationCShims",
         "_FoundationCollections", "CoreFoundation", "_FoundationICU", "dispatch", "BlocksRuntime", "stdc++",
       ].map { "-l\($0)" }
-      // Nothing looks its symbols up by name, and the runtime searches all that are exported, again and again, at each start.
+      // The Swift runtime searches all exported symbols at each start, and Reeve needs none of them.
       + ["-Xlinker", "--no-export-dynamic"]
   )
 ]
@@ -97,7 +97,7 @@ let package = Package(
     .package(url: "https://github.com/apple/swift-http-types", .upToNextMinor(from: "1.8.0")),
     .package(url: "https://github.com/apple/swift-async-algorithms", .upToNextMinor(from: "1.1.0")),
     .package(url: "https://github.com/swift-server/async-http-client", .upToNextMinor(from: "1.37.0")),
-    // Without its reader of configurations.
+    // The empty list of traits leaves out Hummingbird's configuration reader.
     .package(
       url: "https://github.com/hummingbird-project/hummingbird",
       .upToNextMinor(from: "2.28.0"),
@@ -105,37 +105,37 @@ let package = Package(
     ),
   ],
   targets: [
-    // The words and the decisions: neither I/O nor clock nor concurrency.
-    .target(name: "ReeveModel", swiftSettings: house),
-    .target(name: "ReeveCore", dependencies: ["ReeveModel"] + collections, swiftSettings: house),
-    // Without pkg-config, whose options would hide the archives.
+    // The data model and the cores. They use no I/O, clock or concurrency.
+    .target(name: "ReeveModel", swiftSettings: strict),
+    .target(name: "ReeveCore", dependencies: ["ReeveModel"] + collections, swiftSettings: strict),
+    // These targets don't use pkg-config, because its options would hide the static archives.
     .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
     .systemLibrary(name: "CYaml", providers: [.apt(["libyaml-dev"])]),
     .target(
       name: "ReeveJobFile",
       dependencies: ["ReeveModel", "CZlib", "CYaml"],
-      swiftSettings: house
+      swiftSettings: strict
     ),
 
-    // What the module Glibc leaves out.
+    // Functions that the module Glibc lacks.
     .systemLibrary(name: "CGlibc"),
 
     // The base of the runtimes.
-    .target(name: "ReeveProcess", dependencies: ["CGlibc"], swiftSettings: house),
+    .target(name: "ReeveProcess", dependencies: ["CGlibc"], swiftSettings: strict),
     .target(
       name: "ReeveWire",
       dependencies: ["ReeveModel"] + protobuf + [grpc[0]],
-      swiftSettings: house
+      swiftSettings: strict
     ),
-    .target(name: "ReeveAPI", dependencies: protobuf + [grpc[0]], swiftSettings: house),
+    .target(name: "ReeveAPI", dependencies: protobuf + [grpc[0]], swiftSettings: strict),
     .systemLibrary(name: "CZstd", providers: [.apt(["libzstd-dev"])]),
-    .target(name: "ReeveReplication", dependencies: ["ReeveModel", "CZstd"], swiftSettings: house),
+    .target(name: "ReeveReplication", dependencies: ["ReeveModel", "CZstd"], swiftSettings: strict),
     .target(
       name: "ReeveNode",
       dependencies: [
         "ReeveModel", "ReeveProcess", "CGlibc", .product(name: "Crypto", package: "swift-crypto"),
       ],
-      swiftSettings: house
+      swiftSettings: strict
     ),
     .target(
       name: "ReeveRuntime",
@@ -143,7 +143,7 @@ let package = Package(
         "ReeveModel", "ReeveCore", log, metrics, collections[1],
         .product(name: "NIOHTTP2", package: "swift-nio-http2"),
       ] + grpc + protobuf + nio + tls,
-      swiftSettings: house
+      swiftSettings: strict
     ),
 
     .systemLibrary(name: "CExpat", providers: [.apt(["libexpat1-dev"])]),
@@ -153,19 +153,19 @@ let package = Package(
         "CExpat", "ReeveProcess", .product(name: "AsyncHTTPClient", package: "async-http-client"),
         .product(name: "NIOHTTP1", package: "swift-nio"), tls[0], tls[3],
       ] + nio,
-      swiftSettings: house
+      swiftSettings: strict
     ),
 
     .target(
       name: "ReeveStorage",
       dependencies: ["ReeveModel", "ReeveCloud", "ReeveWire", protobuf[1], tls[0]],
-      swiftSettings: house
+      swiftSettings: strict
     ),
 
     .target(
       name: "ReeveEtcd",
       dependencies: ["ReeveModel", "ReeveReplication", "ReeveRuntime", "ReeveWire"] + grpc + protobuf,
-      swiftSettings: house
+      swiftSettings: strict
     ),
 
     // The files of the web page. C23 has #embed.
@@ -184,10 +184,10 @@ let package = Package(
         .product(name: "HummingbirdTLS", package: "hummingbird"), tls[3],
         .product(name: "Crypto", package: "swift-crypto"),
       ] + nio + web,
-      swiftSettings: house
+      swiftSettings: strict
     ),
 
-    // One shell a role.
+    // One runtime for each role.
     .target(
       name: "ReeveMaster",
       dependencies: [
@@ -197,13 +197,13 @@ let package = Package(
         collections[0], log, metrics,
       ] + grpc + protobuf
         + nio,
-      swiftSettings: house
+      swiftSettings: strict
     ),
     .target(
       name: "ReeveRack",
       dependencies: ["ReeveModel", "ReeveCore", "ReeveRuntime", "ReeveWire", log, metrics]
         + grpc,
-      swiftSettings: house
+      swiftSettings: strict
     ),
     .target(
       name: "ReeveAgent",
@@ -211,7 +211,7 @@ let package = Package(
         "ReeveModel", "ReeveCore", "ReeveRuntime", "ReeveWire", "ReeveNode", "ReeveCloud", "ReeveStorage",
         log, metrics,
       ] + grpc + nio,
-      swiftSettings: house
+      swiftSettings: strict
     ),
     .executableTarget(
       name: "ReeveSpawn",
@@ -219,36 +219,36 @@ let package = Package(
       // The start files of Swift would need its whole runtime.
       linkerSettings: [.unsafeFlags(["-static-executable", "-nostartfiles"])]
     ),
-    // It is static, so that it also runs inside each container.
+    // The driver is static, so that it also runs inside each container.
     .executableTarget(
       name: "ReeveDriver",
       cSettings: [.unsafeFlags(["-Wall", "-Wextra"])],
       linkerSettings: [.unsafeFlags(["-static-executable", "-nostartfiles"]), .linkedLibrary("jansson")]
     ),
 
-    // Runs first in each program that is linked with it.
+    // Startup code that runs before `main`.
     .target(name: "CStartup", cSettings: [.unsafeFlags(["-Wall", "-Wextra"])]),
 
-    // People and programs.
+    // Clients and the command line.
     .target(
       name: "ReeveClient",
       dependencies: ["ReeveModel", "ReeveRuntime", "ReeveWire", "ReeveAPI", protobuf[1]] + grpc,
-      swiftSettings: house
+      swiftSettings: strict
     ),
     .target(
       name: "ReeveFramework",
       dependencies: ["ReeveModel", "ReeveRuntime", "ReeveWire", "ReeveClient"] + grpc,
-      swiftSettings: house
+      swiftSettings: strict
     ),
     .executableTarget(
       name: "ReeveWords",
       dependencies: ["ReeveFramework", "CStartup"],
       path: "Examples/framework-swift",
       exclude: ["run"],
-      swiftSettings: house,
+      swiftSettings: strict,
       linkerSettings: selfContained
     ),
-    .target(name: "ReeveOutput", dependencies: ["ReeveModel"], swiftSettings: house),
+    .target(name: "ReeveOutput", dependencies: ["ReeveModel"], swiftSettings: strict),
     .target(
       name: "ReeveCLI",
       dependencies: [
@@ -256,30 +256,30 @@ let package = Package(
         "ReeveClient", "ReeveOutput", "ReeveReplication", "ReeveEtcd", "ReeveGateway", "ReeveProcess",
         "ReeveCloud", "CGlibc", arguments, log,
       ],
-      swiftSettings: house
+      swiftSettings: strict
     ),
     .executableTarget(
       name: "ReeveProgram",
       dependencies: ["ReeveCLI", "CStartup"],
-      swiftSettings: house,
+      swiftSettings: strict,
       linkerSettings: selfContained
     ),
 
-    // For those who measure and check Reeve. `reeve` starts this program.
+    // The simulator and the benchmarks. `reeve simulate` and `reeve bench` start `reeve-lab`.
     .target(
       name: "ReeveSimulation",
       dependencies: ["ReeveModel", "ReeveCore", "ReeveJobFile", collections[2]],
-      swiftSettings: house
+      swiftSettings: strict
     ),
-    // Real processes that fail. The tests use it, too.
-    .target(name: "ReeveFaults", dependencies: ["ReeveModel", "ReeveRuntime"], swiftSettings: house),
+    // Fault injection with real processes, for benchmarks and tests.
+    .target(name: "ReeveFaults", dependencies: ["ReeveModel", "ReeveRuntime"], swiftSettings: strict),
     .target(
       name: "ReeveBench",
       dependencies: [
         "ReeveModel", "ReeveCore", "ReeveRuntime", "ReeveFaults", "ReeveJobFile", "ReeveClient",
         "ReeveFramework", "ReeveMaster", "ReeveProcess", "ReeveReplication", "ReeveSimulation", "ReeveCloud",
       ] + collections + nio,
-      swiftSettings: house
+      swiftSettings: strict
     ),
     .executableTarget(
       name: "ReeveLab",
@@ -287,16 +287,16 @@ let package = Package(
         "ReeveModel", "ReeveJobFile", "ReeveRuntime", "ReeveOutput", "ReeveSimulation", "ReeveBench",
         "ReeveCLI", "CStartup", arguments,
       ],
-      swiftSettings: house,
+      swiftSettings: strict,
       linkerSettings: selfContained
     ),
 
-    // Tests. What takes real processes is a target of its own.
+    // Tests. Those that start processes have their own targets.
     .target(
       name: "ReeveTestSupport",
       dependencies: ["ReeveModel", "ReeveCore"],
       path: "Tests/ReeveTestSupport",
-      swiftSettings: house
+      swiftSettings: strict
     ),
     .testTarget(
       name: "ReeveModelTests",
@@ -367,7 +367,7 @@ let package = Package(
         "ReeveAPI",
         "ReeveModel", "ReeveProcess", "ReeveRuntime", "ReeveClient", "ReeveFaults", "ReeveFramework",
         "ReeveWire", "ReeveTestSupport", "ReeveMaster", "ReeveAgent",
-        // Not imported. The programs are then compiled beside the tests, and not afterwards on one CPU.
+        // These two are not imported. Listing them compiles the programs in parallel with the tests.
         "ReeveCLI", "ReeveBench",
       ] + grpc + protobuf,
       exclude: ["Support/slow_line.py", "HTTP/browser.py", "HTTP/failover.py", "HTTP/strangers.py"],

@@ -1,6 +1,6 @@
-# Sourced by the other scripts: what a build and its programs need beside Swift, from Debian by name.
+# The other scripts source this file. It installs the Debian packages that Reeve needs beside Swift.
 
-# need COMMAND-OR-FILE PACKAGE...: installs the packages where the first is missing.
+# need COMMAND-OR-FILE PACKAGE...: installs the packages if the command or file is missing.
 reeve_missing=()
 need() {
   command -v "$1" >/dev/null 2>&1 || [ -e "$1" ] || reeve_missing+=("${@:2}")
@@ -38,8 +38,8 @@ prepare_build() {
   install_missing
 }
 
-# build PRODUCT...: products of Reeve, or of a package that it builds with, in release. All scripts build this way, so that
-# none makes anew what another has made; and products only: a build of everything would make a whole protoc from source.
+# build PRODUCT...: builds products of Reeve or of a dependency in release mode. All scripts use the same options, so they
+# share their build results. Only products are built, because a full build would compile protoc from source.
 build() {
   local product
   for product; do
