@@ -1,7 +1,7 @@
-// Looks for the number below a limit whose Collatz sequence is the longest, and goes on where an earlier attempt of the same
-// task stopped.
+// Finds the number below a limit with the longest Collatz sequence.
+// It resumes where an earlier attempt of the same task stopped.
 //
-// It writes its state only when it is told to, by USR1: submit it with --checkpoint-warn USR1@2s, or it is never saved.
+// It writes its state only on SIGUSR1. Submit it with --checkpoint-warn USR1@2s. Otherwise it is never saved.
 //
 // Usage: collatz LIMIT
 #include <inttypes.h>
@@ -64,7 +64,7 @@ int main(int count, char **arguments) {
     }
     if (wanted) {
       wanted = 0;
-      // Where it stands when it is read again: behind this one.
+      // This number is done, so a resumed attempt starts with the next one.
       struct state after = state;
       after.next++;
       store(path, &after);

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Estimates pi by throwing darts, and goes on where an earlier attempt of the same task stopped.
+"""Estimates pi by throwing darts, and resumes where an earlier attempt of the same task stopped.
 
 Usage: pi.py BATCHES
 
-Its state is a small file in the directory that REEVE_CHECKPOINT names, which Reeve saves again and again. It is written
-under another name and renamed: whenever the directory is saved, or the program killed, the file is whole.
+The state is a small file in the directory that REEVE_CHECKPOINT names. Reeve saves this directory periodically.
+The file is written under another name and then renamed, so a checkpoint never contains a partial file.
 """
 
 import json
@@ -30,7 +30,7 @@ def store(path, state):
 
 
 def throw(batch):
-    """The same darts whenever a batch is thrown, so that the answer does not depend on where it was interrupted."""
+    """Throws one batch. Each batch has a fixed seed, so that interruptions don't change the result."""
     dice = random.Random(batch)
     return sum(dice.random() ** 2 + dice.random() ** 2 < 1 for _ in range(DARTS))
 

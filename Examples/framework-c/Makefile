@@ -1,4 +1,4 @@
-# The sweep and what its tasks run, against the library of this repository.
+# Builds the sweep and the program of its tasks with the libreeve of this repository.
 BUILD ?= ../../.build/framework-c
 LIBREEVE = ../../Sources/libreeve
 LIBREEVE_BUILD = $(abspath ../../.build/libreeve)

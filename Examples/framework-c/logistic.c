@@ -1,5 +1,5 @@
-// One point of the sweep: `logistic DIRECTORY POINT POINTS STEPS SECONDS` writes DIRECTORY/points/POINT, and then its number into
-// DIRECTORY/runs, where each point is to be found once.
+// Computes one point of the sweep. `logistic DIRECTORY POINT POINTS STEPS SECONDS` writes DIRECTORY/points/POINT.
+// It then appends POINT to DIRECTORY/runs, so that the sweep can check how often each point ran.
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -23,7 +23,7 @@ int main(int count, char **arguments) {
   print_orbit(text, sizeof text, follow(r_of_point(point, atoi(arguments[3])), atol(arguments[4])));
   usleep((unsigned)(atof(arguments[5]) * 1e6));
 
-  // A task that is killed in the middle leaves no half of a result.
+  // The result is renamed at the end, so that a killed task leaves no partial file.
   snprintf(path, sizeof path, "%s/points/%d", arguments[1], point);
   snprintf(partial, sizeof partial, "%s/points/%d.%d", arguments[1], point, (int)getpid());
   FILE *file = fopen(partial, "w");

@@ -1,4 +1,4 @@
-// The logistic map x → r x (1 − x) at one r: what a task computes, and what the check computes again.
+// The logistic map x → r x (1 − x) at one r. Both the tasks and the final check use this code.
 #pragma once
 
 #include <math.h>
@@ -33,7 +33,7 @@ static inline struct orbit follow(double r, long steps) {
   return (struct orbit){.r = r, .exponent = sum / (double)steps, .period = period};
 }
 
-/// All digits, so that equal texts are equal numbers.
+/// Prints all digits, so that comparing texts compares the numbers exactly.
 static inline void print_orbit(char *text, size_t size, struct orbit orbit) {
   snprintf(text, size, "%.17g %.17g %d\n", orbit.r, orbit.exponent, orbit.period);
 }

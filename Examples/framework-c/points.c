@@ -75,7 +75,7 @@ void points_open(struct points *points, const char *directory, int count) {
     line[length - 1] = 0;
     read_line(points, line);
   }
-  // A line without its end was never acted upon.
+  // Drop an incomplete last line. Its step never took effect.
   if (ftruncate(points->journal, whole) != 0) err(1, "%s", path);
   free(line);
   fclose(file);

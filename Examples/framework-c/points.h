@@ -1,11 +1,11 @@
-// Where each point of the sweep is, and the file that says so to the next process of the same sweep.
+// The state of each point, and the journal from which a restarted sweep restores it.
 //
 // DIRECTORY/journal has a line for each step:
-//   accept PART POINT…   written before the tasks are sent: the master may have them, or not
-//   taken PART           it has
-//   refused PART         it has not, and never will
-//   back POINT           an attempt at it came to nothing, such as one whose node is lost: it may rightly be run twice
-//   done POINT           its task has succeeded
+//   accept PART POINT…   written before the tasks are sent to the master
+//   taken PART           the master has accepted the tasks
+//   refused PART         the master has rejected the tasks
+//   back POINT           an attempt has ended without success, such as on a lost node, so the point may run twice
+//   done POINT           the point's task has succeeded
 #pragma once
 
 #include <stdbool.h>
@@ -14,17 +14,17 @@
 
 struct point {
   enum { UNPLACED, PLACED, DONE } state;
-  uint64_t attempt;  // that was told last
+  uint64_t attempt;  // the attempt in the latest update
   bool came_back;
 };
 
-/// An accept: which points under which name.
+/// The points of one call of `reeve_accept`.
 struct part {
   int *points;
   int count;
-  uint64_t serial;  // of the request
-  uint64_t offer;   // that it uses; 0: none that this process has seen
-  bool is_known;    // taken or refused
+  uint64_t serial;  // the request's serial number
+  uint64_t offer;   // the accepted offer; 0: unknown after a restart
+  bool is_known;    // the master has accepted or rejected the part
 };
 
 struct points {
@@ -35,13 +35,13 @@ struct points {
   int journal;
 };
 
-/// Reads the journal, or begins one. Ends the program where that cannot be.
+/// Reads or creates the journal. Exits on an error.
 void points_open(struct points *, const char *directory, int count);
-/// Writes down that the first so many points that are not placed are to be accepted, and says as which part.
+/// Records a new part with the first `count` unplaced points. Returns the part's number.
 int points_place(struct points *, int count);
-/// What became of it.
+/// Records whether the master has accepted the part.
 void points_settle(struct points *, int part, bool is_taken);
-/// Writes down that the point is run again.
+/// Records that the point runs again.
 void points_come_back(struct points *, int point);
-/// Writes down that these are done; durable when it returns.
+/// Records that the points are done. The record is durable when the function returns.
 void points_finish(struct points *, const int *done, int count);

@@ -1,8 +1,8 @@
-// A framework: a sweep of the logistic map over its parameter, a task a point.
+// A framework that sweeps the parameter of the logistic map, with one task for each point.
 //
-// It demands a slice for each point that has no task yet, and puts one into each slice that it is offered. Killed, it goes on
-// where it was when it is started again with the same --id and --directory: what it has accepted and what is done stands in a
-// journal of its own, and the master still has the tasks and the ends that it was not told of.
+// It demands a slice for each point that has no task yet, and starts one task in each offered slice.
+// After a crash, start it again with the same --id and --directory. Its journal lists the accepted and finished points.
+// The master keeps the tasks, and repeats the results that the framework hasn't acknowledged.
 #define _GNU_SOURCE
 #include <err.h>
 #include <errno.h>
@@ -20,7 +20,7 @@
 #include "logistic.h"
 #include "points.h"
 
-// In which a framework that was killed may come back to its tasks.
+// The master keeps the tasks of a disconnected framework for this long.
 #define FAILOVER_MICROS INT64_C(600000000)
 #define TASKS_AT_ONCE 1000
 
@@ -37,7 +37,7 @@ static void must(struct sweep *sweep, int status) {
   if (status != 0) errx(1, "%s", reeve_error(sweep->r));
 }
 
-// MARK: What is asked for
+// MARK: Requests
 
 static const struct reeve_resources shape = {.cpu_millis = 1000, .memory = 32 << 20};
 
@@ -46,7 +46,7 @@ static void demand(struct sweep *sweep) {
   must(sweep, reeve_demand(sweep->r, &demand, demand.count > 0 ? 1 : 0, NULL));
 }
 
-/// The same tasks each time that it is called for a part.
+/// Sends the tasks of a part. A repeated call sends the same tasks.
 static void accept_part(struct sweep *sweep, int number, const uint64_t *offer) {
   struct part *part = &sweep->points.parts[number];
   struct reeve_task *tasks = calloc((size_t)part->count, sizeof *tasks);
@@ -68,7 +68,7 @@ static void accept_part(struct sweep *sweep, int number, const uint64_t *offer) 
   free(tasks);
 }
 
-// MARK: What is told
+// MARK: Callbacks
 
 static void subscribed(reeve *r, const struct reeve_subscription *subscription, void *context) {
   (void)r;
@@ -143,7 +143,7 @@ static void disconnected(reeve *r, const char *reason, void *context) {
 static void failed(reeve *r, const char *reason, void *context) {
   (void)r;
   struct sweep *sweep = context;
-  // A master that dies between tearing down and saying so leaves no other answer.
+  // The master can die between the teardown and its reply. The session then fails, which counts as the reply.
   if (sweep->tear_down == 0) errx(1, "the session is over: %s", reason);
   sweep->is_over = true;
 }
@@ -166,14 +166,14 @@ static void check_point(const struct sweep *sweep, int point) {
   struct orbit orbit = follow(r_of_point(point, sweep->points.count), atol(sweep->steps));
   print_orbit(expected, sizeof expected, orbit);
   if (strcmp(found, expected) != 0) errx(1, "%s: found %s, computed here it is %s", path, found, expected);
-  // A row for every 24th part of the sweep.
+  // Print about 24 rows.
   int stride = sweep->points.count > 24 ? sweep->points.count / 24 : 1;
   if (point % stride != 0 && point != sweep->points.count - 1) return;
   printf("%8.4f  %9.5f  ", orbit.r, orbit.exponent);
   printf(orbit.period == 0 ? "chaos\n" : "%d\n", orbit.period);
 }
 
-/// Each point has been run once, but for those whose attempt came back. Returns how many were run again.
+/// Checks that each point ran once, unless one of its attempts was lost. Returns the number of repeated points.
 static int check_runs(const struct sweep *sweep) {
   char path[PATH_MAX + 8];
   snprintf(path, sizeof path, "%s/runs", sweep->directory);
@@ -286,7 +286,7 @@ int main(int count, char **arguments) {
   must(&sweep, reeve_open(&options, &sweep.r));
   demand(&sweep);
   for (int i = 0; i < sweep.points.part_count; i++) {
-    // Whether the master has these, the process before this one did not live to hear.
+    // The previous process died before the master replied. Send these parts again.
     if (!sweep.points.parts[i].is_known) accept_part(&sweep, i, NULL);
   }
   while (sweep.points.done < sweep.points.count) wait_for_news(&sweep);

@@ -1,4 +1,4 @@
-"""Counts primes on a cluster, and checks the sum by another way."""
+"""Counts primes on a cluster, and checks the sum with a second algorithm."""
 
 import argparse
 import logging
@@ -16,7 +16,7 @@ from reeve_scheduler import ReeveError, ReeveExecutor
 
 
 def primes_below(n: int) -> int:
-    """After Legendre: takes from all numbers those with a least prime factor of 2, of 3, of 5 … No sieve, and serial."""
+    """Counts the primes below `n` with Legendre's method, in this process."""
     n -= 1
     root = isqrt(n)
     values = [n // i for i in range(1, root + 1)]
@@ -33,7 +33,7 @@ def primes_below(n: int) -> int:
 
 
 def parse() -> argparse.Namespace:
-    """What was asked for; ends the program where that makes no sense."""
+    """Parses the command line. Exits if an option is invalid."""
     parser = argparse.ArgumentParser()
     parser.add_argument("--below", type=int, default=300_000_000)
     parser.add_argument("--segment", type=int, default=500_000)
@@ -48,7 +48,7 @@ def parse() -> argparse.Namespace:
 
 
 def count_on_cluster(options: argparse.Namespace, state: Path) -> list[tuple[int, int]]:
-    """For each segment its end and how many primes it has."""
+    """Returns the end and the number of primes for each segment."""
     firsts = range(0, options.below, options.segment)
     lasts = [min(first + options.segment, options.below) for first in firsts]
     runs = [str(state / "runs")] * len(lasts)
@@ -60,7 +60,7 @@ def count_on_cluster(options: argparse.Namespace, state: Path) -> list[tuple[int
 
 
 def main() -> int:
-    """The exit code: 0 where the checks hold."""
+    """Returns the exit code, which is 0 if all checks pass."""
     logging.basicConfig(format="%(message)s")
     options = parse()
     began = time.monotonic()

@@ -1,10 +1,10 @@
-"""The work: in a module of its own, which workers import by its name."""
+"""The function that the workers run. It has its own module, because workers import it by name."""
 
 from math import isqrt
 
 
 def count(first: int, last: int, runs: str) -> int:
-    """How many primes there are from `first` on and below `last`; notes in the file `runs` that it was asked."""
+    """Counts the primes in `range(first, last)`, and records the call in the file `runs`."""
     with open(runs, "a") as file:
         file.write(f"{first}\n")
     is_prime = bytearray([1]) * (last - first)

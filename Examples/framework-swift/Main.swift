@@ -1,7 +1,7 @@
 import Foundation
 import ReeveFramework
 
-/// Counts words on a cluster, checks the counts against its own and prints the most frequent.
+/// Counts words on a cluster, compares the result with a local count and prints the most frequent words.
 @main enum Main {
   static func main() async {
     do {
@@ -52,7 +52,7 @@ import ReeveFramework
   }
 }
 
-/// What `run` takes.
+/// The command line options.
 struct Arguments {
   var id = "words-\(UInt32.random(in: 0 ... .max))"
   var role = "default"

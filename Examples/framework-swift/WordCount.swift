@@ -1,15 +1,14 @@
 import Foundation
 import ReeveFramework
 
-/// Counts words over text as an elastic map-reduce: maps count the words of a piece each, reduces add up what begins with some
-/// letters. How many run at a time is what the cluster has to offer.
+/// Counts the words of a text with map-reduce, and runs as many tasks as the cluster offers room for.
 ///
-/// All that it must know after a crash lies in its directory: a piece whose counts are there is not counted again, for a task
-/// renames its output when it is whole.
+/// Each map task counts one piece of the text. Each reduce task adds up the counts for a range of initial letters.
+/// All state is in `directory`, so a restarted program skips the pieces that already have an output file.
 struct WordCount: Sendable {
   let directory: URL
   let options: FrameworkOptions
-  /// Per slice; small, so that what is free anywhere can be used.
+  /// The resources of each task. They are small, so that tasks fit on nearly full nodes.
   let shape = Resources(cpus: 1, memory: 32 << 20)
 
   private static let pieceBytes = 64 << 10
@@ -18,7 +17,7 @@ struct WordCount: Sendable {
   struct Outcome {
     var counts: [String: Int]
     var tasks: Int
-    /// The most that were known to run at one time.
+    /// The highest number of tasks that were started and had not ended.
     var mostRunning: Int
   }
 
@@ -47,7 +46,7 @@ struct WordCount: Sendable {
     }
   }
 
-  /// Cut at blanks; written once, so that a second run has the same.
+  /// Splits the text at whitespace. Existing files are kept, so that a restarted program has the same pieces.
   private func writePieces(of text: String) throws -> [String] {
     try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
     var names: [String] = []
@@ -80,7 +79,7 @@ struct WordCount: Sendable {
     )
   }
 
-  /// Writes aside and renames: a task that is killed in the midst leaves nothing that could be taken for its output.
+  /// Writes to a temporary file and renames it, so that a killed task leaves no partial output.
   private func shell(_ script: String, into output: String) -> [String] {
     let whole = "set -e; part=\"$0/\(output).$$\"; { \(script); } >\"$part\"; mv \"$part\" \"$0/\(output)\""
     return ["sh", "-c", whole, directory.path]
@@ -98,7 +97,7 @@ struct WordCount: Sendable {
   }
 }
 
-/// A task that is wanted until its output is there.
+/// A command that is retried until its output file exists.
 struct Work: Sendable {
   let id: String
   let command: [String]
@@ -106,15 +105,15 @@ struct Work: Sendable {
   var isDone: Bool { FileManager.default.fileExists(atPath: output.path) }
 }
 
-/// The ids of tasks that were or were to be started, in a file: what this framework must know after a crash.
+/// A file with the ids of all submitted tasks. The framework reads it after a crash.
 final class TaskLog {
   private let file: FileHandle
-  /// Of each piece of work, how often it was started.
+  /// The number of tasks for each `Work`, by its id.
   private var counts: [String: Int] = [:]
 
   init(_ url: URL) throws {
     if !FileManager.default.fileExists(atPath: url.path) { try Data().write(to: url) }
-    // A last line that a crash has cut short was never started.
+    // A crash can truncate the last line. Its task was never started.
     for line in try String(contentsOf: url, encoding: .utf8).split(separator: "\n") {
       if let dot = line.lastIndex(of: "."), let n = Int(line[line.index(after: dot)...]) {
         counts[String(line[..<dot]), default: 0] = max(n, counts[String(line[..<dot])] ?? 0)
@@ -134,7 +133,7 @@ final class TaskLog {
   }
 }
 
-/// Runs work as tasks, as many at a time as is offered.
+/// Runs work as tasks on the offers of the master.
 actor TaskRun {
   private let framework: Framework
   private let shape: Resources
@@ -142,9 +141,9 @@ actor TaskRun {
   private(set) var started = 0
   private(set) var mostRunning = 0
   private var waiting: [Work] = []
-  /// On their way, by the ids of their tasks.
+  /// The work of unfinished tasks, by task id.
   private var running: [String: Work] = [:]
-  /// Tries of each, which name their tasks.
+  /// The number of tries in this process, by the id of the work.
   private var tries: [String: Int] = [:]
   private var failure: WorkFailed?
 
@@ -158,10 +157,10 @@ actor TaskRun {
     self.log = log
   }
 
-  /// Returns when all of it is done.
+  /// Returns when all work is done.
   func finish(_ work: [Work]) async throws {
     for work in work where !work.isDone {
-      // What an earlier life started may still run: it is not started again before the master has said that it does not.
+      // A task from before a restart may still run. Ask the master for its state before starting another.
       if let id = log.lastTask(of: work.id) { running[id] = work } else { waiting.append(work) }
     }
     try await withThrowingTaskGroup(of: Void.self) { group in
@@ -197,14 +196,14 @@ actor TaskRun {
             batch.map { FrameworkTask(id: $0.id, command: $0.work.command, resources: shape) }
           )
         } catch let error as FrameworkError where error.code == "conflict" {
-          // The offer was void by then.
+          // The offer is no longer valid.
           giveBack(batch.map(\.id))
         }
       }
     }
   }
 
-  /// They are written down before they are started.
+  /// Takes waiting work and logs its new task ids. The log is written before the tasks start.
   private func takeWaiting(_ most: Int) throws -> [(id: String, work: Work)] {
     let batch = waiting.prefix(most)
     waiting.removeFirst(batch.count)

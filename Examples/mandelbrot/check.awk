@@ -1,4 +1,4 @@
-# Reads the picture, shows it in characters, and counts what is black: the points of the set.
+# Reads the picture, shows it in characters, and counts the black pixels. They are the points of the set.
 NR <= 3 { if (NR == 2) { columns = $1; rows = $2 } next }
 {
   for (x = 1; x <= NF; x++) if ($x == 0) inside++

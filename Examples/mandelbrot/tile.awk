@@ -1,5 +1,5 @@
 # One tile of the picture: a line of grey values for each row of pixels.
-# Wants: x0 y0 (the tile's first pixel), width height (of the tile), columns rows (of the picture).
+# Variables: x0 y0 (the tile's first pixel), width height (of the tile), columns rows (of the picture).
 BEGIN {
   limit = 255
   for (y = y0; y < y0 + height; y++) {

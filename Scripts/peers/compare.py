@@ -1,4 +1,4 @@
-"""Runs Reeve and its peers in turn, and again, and prints medians and ratios for `Scripts/bench-peers`."""
+"""Runs Reeve and its peers in alternating rounds, and prints medians and ratios for `Scripts/bench-peers`."""
 
 import json
 import os
@@ -9,7 +9,7 @@ import tempfile
 from statistics import median
 
 ROUNDS = 3
-PATIENCE = 300  # seconds, for what takes ten to sixty
+PATIENCE = 300  # seconds; a driver normally takes 10 to 60
 
 NAMES = {
     "floor": "no scheduler",
@@ -20,7 +20,7 @@ NAMES = {
     "slurm": "Slurm",
     "parallel": "GNU parallel",
 }
-# In their order: the unit, and the row of the table.
+# The unit and the table row of each figure, in the order of the table.
 FIGURES = {
     "true_per_second": ("tasks/s", "`/bin/true` as a process, thousands at once: tasks/s"),
     "limited_true_per_second": ("tasks/s", "the same, each in a control group"),
@@ -31,7 +31,7 @@ FIGURES = {
     "accept_million": ("s", "1,000,000 of them: s"),
 }
 
-# A network and processes of its own: nothing listens to others, and nothing outlives a driver.
+# Each driver gets its own network and PID namespaces, so that no port is exposed and no process outlives it.
 ALONE = ["unshare", "--net", "--uts", "--pid", "--mount-proc", "--kill-child"]
 if os.getuid() != 0:
     ALONE.append("--map-root-user")
@@ -39,7 +39,7 @@ ALONE += ["sh", "-c", 'hostname localhost && ip link set lo up && "$@"', "sh"]
 
 
 def sample(peer):
-    """Runs a driver once. What it tells: who has a figure, which, and the value."""
+    """Runs a driver once. Each result has the scheduler, the name of the figure and its value."""
     with (
         tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as directory,
         tempfile.TemporaryFile("w+") as log,
@@ -72,7 +72,7 @@ def sample(peer):
 
 
 def measure(peers):
-    """Medians by who has a figure and which it is, and versions. Peers that fail leave the list."""
+    """Returns the medians by scheduler and figure, and the versions. Peers that fail are removed from the list."""
     samples, versions = {}, {}
     for _ in range(ROUNDS):
         for peer in ["reeve", *peers]:
@@ -93,7 +93,7 @@ def measure(peers):
 
 
 def rounded(value):
-    """With no more digits than a run of it can repeat."""
+    """Formats a value with no more digits than the measurement can reproduce."""
     return round(value) if value >= 100 else float(f"{value:.3g}")
 
 
@@ -105,7 +105,7 @@ def compared(figures, peers):
                 yield f"peers.{who}.{what}", rounded(figures[who, what]), unit
     for who in ["floor", *peers]:
         for what, (unit, _) in FIGURES.items():
-            # Of the others none limits its tasks here.
+            # The other schedulers don't limit their tasks here.
             other = figures.get((who, what.removeprefix("limited_")))
             if other and ("reeve", what) in figures:
                 reeve = figures["reeve", what]

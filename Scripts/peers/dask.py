@@ -10,7 +10,7 @@ from distributed import Client, __version__, wait
 from peers.measure import measure, true
 
 LOCAL = ["--host", "127.0.0.1", "--scheduler-file", "scheduler", "--no-dashboard"]
-# Small tasks are better sent to the workers at once than when those have room.
+# Small tasks run faster if the scheduler sends them to the workers without queueing.
 os.environ["DASK_DISTRIBUTED__SCHEDULER__WORKER_SATURATION"] = "inf"
 
 

@@ -15,7 +15,7 @@ from peers.measure import measure
 
 HERE = os.getcwd()
 
-# Its workers leave Nagle's algorithm on: what they say about a task would wait 40 ms for an acknowledgement.
+# Its workers leave Nagle's algorithm on: task updates would wait 40 ms for an acknowledgement.
 for address in "127.0.0.0/8", "127.0.0.1":
     route = ["local", address, "dev", "lo", "table", "local", "src", "127.0.0.1", "quickack", "1"]
     subprocess.run(["ip", "route", "replace", *route], check=True)
@@ -39,7 +39,7 @@ def start(name, workers):
 
 
 def job(tasks, chained=False):
-    """As `Job.program` describes them, without what that costs in Python."""
+    """Describes tasks as `Job.program` does, but without its overhead in Python."""
     return JobDescription(
         name=None,
         max_fails=None,
@@ -74,7 +74,7 @@ def check(jobs):
 
 def run(tasks, chained=False):
     submitted = server.submit_job(job(tasks, chained))
-    # Left alone, `wait_for_jobs` asks once a second.
+    # By default, `wait_for_jobs` asks once a second.
     while True:
         try:
             failed = server.wait_for_jobs([submitted], check)

@@ -1,4 +1,4 @@
-"""How each peer is measured: its driver starts it and says how it is given work.
+"""The measurements that all peers share. A peer's driver starts the peer and submits work to it.
 
 Nothing here ends what was started: a driver runs among processes of its own, which end with it.
 """
@@ -8,7 +8,7 @@ import time
 
 
 def true(*_after):
-    """Runs `/bin/true` as a process, where tasks are functions; `subprocess` would cost them more."""
+    """Runs `/bin/true` for peers whose tasks are functions. It is faster than `subprocess`."""
     status = os.waitpid(os.posix_spawn("/bin/true", ["/bin/true"], os.environ), 0)[1]
     if status:
         raise RuntimeError(f"/bin/true ended with {status}")
@@ -20,7 +20,7 @@ def tell(peer, figure, value):
 
 
 def measure(peer, version, run, tasks, one=None, chain=None, hops=0, accept=None, accepted=()):
-    """Tells one of each figure.
+    """Measures and prints each figure once.
 
     run(n) submits n times `/bin/true` at once, waits until all are known to have ended, and raises where
     one failed. one() does that with a single one, where a peer has a better way for it, and chain(n) with n
@@ -34,7 +34,7 @@ def measure(peer, version, run, tasks, one=None, chain=None, hops=0, accept=None
         return time.perf_counter() - start
 
     tell(peer, "version", version)
-    run(100)  # Much is made on first use.
+    run(100)  # Warm up.
     times = sorted(seconds(one) if one else seconds(run, 1) for _ in range(50))
     tell(peer, "latency_p50", times[24] * 1e3)
     tell(peer, "latency_p99", times[49] * 1e3)

@@ -1,4 +1,4 @@
-"""Reeve, by the figures of `reeve bench`, which also has what this machine does without any scheduler."""
+"""Reeve, measured by `reeve bench`. That command also measures this machine without a scheduler."""
 
 import signal
 import subprocess
@@ -6,7 +6,7 @@ import sys
 
 from peers.measure import tell
 
-# By scenario, what is compared here: who has it, and what it is called here.
+# For each scenario, maps the compared figures to their column and their name here.
 FIGURES = {
     "latency": {
         "latency.floor_spawn_p50": ("floor", "latency_p50"),

@@ -9,7 +9,7 @@ import time
 from peers.measure import measure
 
 HERE = os.getcwd()
-# More cores than there are: those that come free are given out again about once a second.
+# The nodes claim extra cores, because Slurm reassigns free cores only about once a second.
 SETTINGS = f"""
 ClusterName=peers
 SlurmctldHost=localhost(127.0.0.1)
@@ -73,7 +73,7 @@ with open("slurm.conf", "w") as file:
 with open("munge.key", "wb") as file:
     file.write(secrets.token_bytes(1024))
 os.chmod("munge.key", 0o400)
-# It looks for no address on a machine that has only those of its loopback.
+# Slurm resolves no address if the machine has only loopback addresses.
 subprocess.run(["ip", "address", "add", "192.0.2.1/32", "dev", "lo"], check=True)
 os.environ["SLURM_CONF"] = f"{HERE}/slurm.conf"
 munge = [f"--{what}-file={HERE}/munge.{what}" for what in ("key", "pid", "log", "seed")]

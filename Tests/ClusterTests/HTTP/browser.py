@@ -90,7 +90,7 @@ def main(link, folder):
         browser.wait("the overview is there", "document.querySelector('canvas, svg') && location.pathname == '/'")
         print(f"overview after {time.monotonic() - start:.2f} s")
 
-        # What is wrong is told at its field, and what is right runs.
+        # An invalid value gets an error at its field. A valid job runs.
         driver.get(base + "/submit")
         browser.fill(command="echo 'seen <script>alert(1)</script>'; sleep 300", memory="lots")
         browser.run("document.querySelector('.submit').requestSubmit()")
