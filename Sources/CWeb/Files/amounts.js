@@ -1,4 +1,4 @@
-// Amounts for people, as the command line writes them.
+// Formats sizes, numbers and times as the command line does.
 
 const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB', 'EiB'];
 
@@ -52,7 +52,7 @@ export function clock(time) {
   return Math.abs(Date.now() - date) < 43_200_000 ? clocks.format(date) : days.format(date);
 }
 
-// The next round number above; sizes are round in their own unit.
+// Rounds up to a round number. With `base` 1024, a size is round in its own unit, such as GiB.
 export function ceiling(value, base = 10) {
   if (value <= 0) return 1;
   const unit = base === 10 ? 1 : base ** Math.floor(Math.log(value) / Math.log(base));

@@ -9,12 +9,12 @@ if (location.hash.startsWith('#key=')) {
   history.replaceState(null, '', location.pathname);
 }
 
-// The address for a link or an event stream, which can't send the key in a header.
+// Returns a URL with the key in its query, because links and event streams can't send headers.
 export function withKey(where) {
   return `${root}${where}${where.includes('?') ? '&' : '?'}pageKey=${localStorage.getItem(keyName) ?? ''}`;
 }
 
-// What the cluster answered instead: a sentence for people, and the field that it is about.
+// A failed request, with a message for the user and the field that caused the error.
 export class Refusal extends Error {
   constructor(status, problem) {
     const detail = problem.detail ?? `The cluster answered with status ${status}.`;
@@ -24,7 +24,7 @@ export class Refusal extends Error {
   }
 }
 
-// `path('jobs', id, {limit: 5})`, whatever characters the names have.
+// Builds a path and query, and escapes all names and values: `path('jobs', id, {limit: 5})`.
 export function path(...parts) {
   const query = typeof parts.at(-1) === 'object' ? parts.pop() : {};
   const words = Object.entries(query)

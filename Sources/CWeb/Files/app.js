@@ -1,4 +1,4 @@
-// Which page an address shows, and how to get from one to the next without loading everything again.
+// The router. It maps URLs to pages, and navigates between them without a reload.
 
 import { get, post } from './api.js';
 import { draw, h, named } from './dom.js';
@@ -16,11 +16,11 @@ const routes = [
 const main = document.getElementById('page');
 let page = null;
 
-// How often a module could not be fetched. Browsers remember that for its address, and for those of all that it imports: below
-// another path they fetch everything again.
+// The number of failed imports. Each retry uses a new path with this number.
+// Otherwise the browser would reuse the cached failure for the module and for all its imports.
 let failures = 0;
 
-// The module of a page, as soon as the cluster sends it.
+// Imports the module of a page. Retries until the cluster is reachable.
 async function load(name, mine) {
   const silence = setTimeout(() => away(true), 1500);
   for (let mistakes = 0; ; ) {
@@ -33,7 +33,7 @@ async function load(name, mine) {
     } catch (error) {
       failures += 1;
       const isAnswered = await fetch(`/web/${name}.js`).then(() => true, () => false);
-      // With a connection, the mistake is in the file.
+      // If the cluster answers, the error is in the file itself.
       mistakes = isAnswered ? mistakes + 1 : 0;
       if (mistakes > 2 || mine.signal.aborted) {
         clearTimeout(silence);
@@ -55,7 +55,7 @@ async function show(name, names = []) {
   const shown = load(name, mine)
     .then((module) => module.default(mine, ...names))
     .catch((error) => mine.fail(error));
-  // A page that is ready soon replaces the one before at once, without a blank between.
+  // The old page stays for up to 250 ms, so that a fast page replaces it without a blank screen.
   await Promise.race([shown, new Promise((resolve) => setTimeout(resolve, isFirst ? 0 : 250))]);
   if (page !== mine) return;
   main.replaceChildren(mine.element);

@@ -1,8 +1,8 @@
-// Elements by hand. What comes from the cluster becomes text, never markup.
+// Builds and updates DOM elements. Data from the cluster always becomes text, never markup.
 
 import { path } from './api.js';
 
-// `h('a.name', {href: '/'}, 'text', otherElement)`
+// Creates an element: `h('a.name', {href: '/'}, 'text', otherElement)`.
 export function h(what, ...parts) {
   const [tag, ...classes] = what.split('.');
   const element = document.createElement(tag);
@@ -22,7 +22,7 @@ function add(element, part) {
   }
 }
 
-// Makes the content of `holder` what `parts` are, and touches only what differs: focus and selection stay.
+// Sets the content of `holder` to `parts`. Only differences are applied, so that focus and selection stay.
 export function draw(holder, ...parts) {
   patchChildren(holder, h('div', ...parts));
 }
@@ -40,13 +40,13 @@ function patch(old, next) {
     if (old.data !== next.data) old.data = next.data;
     return;
   }
-  // Whether details are open is the reader's choice.
+  // `open` is kept, because the user decides whether a `details` element is open.
   const kept = ['style', 'open'];
   for (const { name } of [...old.attributes]) {
     if (!next.hasAttribute(name) && !kept.includes(name)) old.removeAttribute(name);
   }
   for (const { name, value } of next.attributes) {
-    // The policy of the page forbids style attributes, but not styles that are set from here.
+    // The Content Security Policy forbids style attributes, but allows styles that a script sets.
     if (name !== 'style' && old.getAttribute(name) !== value) old.setAttribute(name, value);
   }
   if (old.style.cssText !== next.style.cssText) old.style.cssText = next.style.cssText;
@@ -54,8 +54,8 @@ function patch(old, next) {
   patchChildren(old, next);
 }
 
-// A name that somebody chose: it cannot change the direction of the text around it,
-// and what is invisible in it is shown.
+// Renders a user-defined name. Invisible characters are shown as escapes.
+// The name is isolated, so that it can't change the direction of the surrounding text.
 export function named(text) {
   return h('bdi', visible(text ?? ''));
 }
@@ -65,12 +65,13 @@ export function lines(text) {
   return h('bdi', text.replace(/[^\n\t]+/g, visible));
 }
 
-// `link('node-1', 'nodes', 'node-1')`: a text, and the words of the path.
+// Creates a link from a text and path segments: `link('node-1', 'nodes', 'node-1')`.
 export function link(text, ...where) {
   return h('a', { href: path(...where) }, named(text));
 }
 
-// `heads`: names of columns, those of numbers with a `#` before; the first cell of each row names it.
+// `heads`: the column names. The prefix `#` marks a numeric column.
+// The first cell of each row is the row's header.
 export function table(heads, rows) {
   const kind = heads.map((name) => (name[0] === '#' ? '.number' : ''));
   const cell = (part, i) => (i ? h(`td${kind[i]}`, part) : h('th', { scope: 'row' }, part));
@@ -83,7 +84,7 @@ export function fact(name, ...value) {
   return [h('dt', name), h('dd', value)];
 }
 
-// Names with the values that they have, one a line.
+// Renders one `name=value` pair per line.
 export function pairs(all) {
   return Object.entries(all).map(([name, value]) => h('div', h('code', named(`${name}=${value}`))));
 }

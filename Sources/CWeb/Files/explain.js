@@ -1,4 +1,4 @@
-// Why a task is where it is: the sentence first, then what is behind it.
+// Renders the explanation of a pending task: one sentence, then the details.
 
 import { count, decimal, size } from './amounts.js';
 import { draw, h, link, named, table } from './dom.js';

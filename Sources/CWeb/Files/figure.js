@@ -1,4 +1,4 @@
-// One number, large, and below it what it is a part of.
+// A key figure: one large number, with its total below it.
 
 import { percent } from './amounts.js';
 import { h } from './dom.js';

@@ -1,4 +1,4 @@
-// The filters above a list. They live in the address of the page, so that it can be sent to somebody.
+// The filters above a list. Their values are stored in the URL, so that users can share a filtered view.
 
 import { h } from './dom.js';
 import { mark, states } from './states.js';
@@ -6,8 +6,8 @@ import { mark, states } from './states.js';
 export class Filter {
   #timer = 0;
 
-  // `fields`: `{name, label, hint}` for words, `{name, label, flag: true}` for a box to tick.
-  // A choice of states comes first.
+  // `fields`: `{name, label, hint}` for a text input, `{name, label, flag: true}` for a checkbox.
+  // The state filter always comes before these fields.
   constructor(page, fields, changed) {
     this.changed = changed;
     this.element = h(

@@ -1,4 +1,4 @@
-// What waits for what in a job, with the states as they are now. An array is one box.
+// The dependency graph of a job, with the current task states. An array is one box.
 
 import { count } from './amounts.js';
 import { h } from './dom.js';
@@ -13,7 +13,7 @@ const ungroupedMost = 40;
 const readable = 0.45;
 
 export class Graph extends Picture {
-  // The view: how large a pixel of the layout is, and where its corner lies.
+  // The viewport: the zoom factor, and the position of the layout's origin on the canvas.
   #scale = 0;
   #x = 0;
   #y = 0;
@@ -49,7 +49,7 @@ export class Graph extends Picture {
     if (entries.length > ungroupedMost) this.fold(true);
   }
 
-  // Shows boxes that are alike as one, or each by itself.
+  // Groups similar tasks into one box, or shows them separately.
   fold(isFolded) {
     this.entries = isFolded ? alike(this.all) : this.all;
     this.folded.setAttribute('aria-pressed', isFolded);
@@ -76,7 +76,7 @@ export class Graph extends Picture {
     canvas.onpointerup = canvas.onpointercancel = (event) => this.#fingers.delete(event.pointerId);
     canvas.onclick = (event) => this.#dragged < 5 && this.#open(this.#under(event));
     canvas.onwheel = (event) => {
-      // Without a click first, the wheel scrolls the page as it does everywhere.
+      // The wheel scrolls the page, unless the canvas has the focus or Ctrl is pressed.
       if (document.activeElement !== canvas && !event.ctrlKey) return;
       event.preventDefault();
       this.#zoom(Math.exp(-event.deltaY / 300), event.offsetX, event.offsetY);
@@ -170,7 +170,7 @@ export class Graph extends Picture {
     if (!this.#layout) {
       this.most ??= height;
       this.#layout = arrange(this.entries);
-      // A small graph takes no more room than it needs.
+      // The frame shrinks to fit a small graph.
       this.high = Math.min(this.most, Math.max(110, this.#layout.height + 60));
       this.frame.style.height = `${this.high}px`;
     }
@@ -202,8 +202,9 @@ export class Graph extends Picture {
     });
   }
 
-  // Thousands of lines are a haze that shows the flow. They take long:
-  // they are drawn once a view, and not while it moves.
+  // Draws the edges once per viewport and caches the image, because drawing is slow.
+  // Many edges are drawn faintly, so that they still show the overall flow.
+  // A graph with more than 1,000 edges hides them while the viewport moves.
   #paintLines(pen, width, height) {
     const view = [this.#scale, this.#x, this.#y, width, height, colour('quiet'), this.entries.length].join();
     if (view !== this.view) {
@@ -236,7 +237,7 @@ export class Graph extends Picture {
         const [toX, toY] = [x[i], y[i] + box.height / 2];
         const bend = box.layer / 2;
         path.moveTo(fromX, fromY);
-        // A line that skips layers runs in the gap above its start, and not through the boxes of that row.
+        // An edge that skips layers follows the gap above its source, so that it avoids that row's boxes.
         const gap = y[parent] - box.down / 2;
         const [lastX, lastY] = toX - fromX > box.width ? [toX - box.layer, gap] : [fromX, fromY];
         if (lastX !== fromX) {
@@ -279,7 +280,7 @@ function sizeOf({ tasks, more = [] }) {
   return tasks + more.length;
 }
 
-// What tells names apart stands at either end.
+// Shortens a name in the middle, because names usually differ at the start or the end.
 function short(name) {
   return name.length > 22 ? `${name.slice(0, 11)}…${name.slice(-10)}` : name;
 }

@@ -1,4 +1,4 @@
-// Tasks as squares, up to a million: where there are too many, a square stands for several.
+// Draws up to a million tasks as squares. If they don't fit, each square represents several tasks.
 
 import { count } from './amounts.js';
 import { draw, h } from './dom.js';
@@ -6,9 +6,9 @@ import { told } from './places.js';
 import { colour, Picture } from './picture.js';
 import { phases } from './states.js';
 
-// In pixels.
+// The maximum height of the map, in pixels.
 const highest = 240;
-// How many tasks are shown after choosing a square that stands for several.
+// The number of tasks shown after the user selects a square that represents several.
 const close = 1500;
 
 export class HeatMap extends Picture {
@@ -19,7 +19,7 @@ export class HeatMap extends Picture {
   #each = 1;
   #at = null;
 
-  // `entries` say what is where; `open(place)` shows a task.
+  // `entries` give the index range of each task or array. `open(place)` shows the task with that index.
   constructor(page, places, entries, open) {
     super(page, 'heat', 'The states of all tasks as squares. Arrow keys move, Enter opens.');
     Object.assign(this, { places, entries, open });

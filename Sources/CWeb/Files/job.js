@@ -1,4 +1,4 @@
-// One job: how far it is, what waits for what, and its tasks.
+// The page of one job: its progress, its dependency graph and its tasks.
 
 import { between, clock, count, span } from './amounts.js';
 import { path } from './api.js';
@@ -51,7 +51,7 @@ export default async function show(page, id) {
   };
   paint(first);
   page.watch([`job=${encodeURIComponent(id)}`], { job: paint });
-  // A job of a million tasks has a megabyte of states.
+  // Larger jobs are polled less often, because the states of a million tasks take a megabyte.
   await Promise.all([listing.begin(), page.every(Math.max(1, job.tasks / 200_000), renew)]);
 }
 
@@ -118,7 +118,7 @@ export function labels(all) {
   });
 }
 
-// How fast tasks have ended in the last half minute, and how long the rest takes at that speed.
+// Estimates the remaining time from the rate at which tasks ended in the last 30 s (at most 200 samples).
 class Pace {
   #seen = [];
 

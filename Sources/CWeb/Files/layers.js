@@ -1,4 +1,4 @@
-// Where the boxes of a graph lie: each in a layer behind all that it depends on, from left to right.
+// Lays out a graph in layers, from left to right. Each box is in a later layer than all its dependencies.
 
 export const box = { width: 150, height: 26, down: 8, layer: 74 };
 
@@ -22,7 +22,7 @@ function childrenOf(entries) {
   return children;
 }
 
-// Boxes of a layer whose names differ in numbers only, as one. Arrays stay what they are.
+// Merges the boxes of a layer whose names differ only in numbers. Arrays are never merged.
 export function alike(entries) {
   const groups = new Map();
   const place = new Uint32Array(entries.length);
@@ -61,7 +61,7 @@ function layersOf(entries, children) {
   return layers;
 }
 
-// Puts each near the middle of its neighbours, to and fro, so that fewer lines cross.
+// Sorts each layer to reduce edge crossings (barycenter heuristic, with forward and backward sweeps).
 function order(layers, entries, children) {
   const at = new Float64Array(entries.length);
   const note = (layer) => layer.forEach((i, place) => (at[i] = (place + 0.5) / layer.length));
@@ -94,7 +94,7 @@ function place(layers, count) {
   return [x, y];
 }
 
-// Moves each to the middle of its neighbours, as far as those beside it let it.
+// Moves each box towards the mean position of its neighbours, without overlapping other boxes of its layer.
 function straighten(layers, entries, children, y) {
   const step = box.height + box.down;
   const middleOf = ({ sum, count }) => sum / count;
@@ -103,7 +103,7 @@ function straighten(layers, entries, children, y) {
     layer.forEach((i, place) => {
       const wanted = average(neighbours(i), y) ?? y[i];
       groups.push({ sum: wanted - place * step, count: 1 });
-      // Those that would overlap move as one, to the middle of what they want.
+      // Boxes that would overlap move as a group, to the mean of their targets (pool adjacent violators).
       while (groups.length > 1 && middleOf(groups.at(-2)) > middleOf(groups.at(-1))) {
         const last = groups.pop();
         groups.at(-1).sum += last.sum;

@@ -1,16 +1,16 @@
-// A table of any length: only the rows in sight are in the document.
+// A virtualized table of any length. Only the visible rows are in the document.
 
 import { draw, h } from './dom.js';
 
-// Browsers place nothing beyond some 17 million pixels:
-// a longer list is scrolled as if it were as high as this.
+// The maximum scroll height in pixels. A longer list is scaled to this height,
+// because browsers can't position elements beyond about 17 million pixels.
 const highest = 8_000_000;
-// Rows that are ready above and below those in sight.
+// The number of extra rows rendered above and below the visible ones.
 const beyond = 6;
 
 export class List {
   #shown = new Map();
-  // Where the view is in the list, in pixels of rows; the scroll bar may be coarser.
+  // The offset of the viewport in the full list, in pixels. The scroll bar may be coarser.
   #top = 0;
   #scrolled = 0;
   #leaps = false;
@@ -18,8 +18,8 @@ export class List {
   #frame = 0;
 
   // `columns`: `[name, width, (row) => parts]`.
-  // Those of numbers have a `#` before the name, those that phones leave out a `+`,
-  // and those that tablets leave out too `++`.
+  // A prefix of the name marks the column: `#` is numeric, `+` is hidden on phones,
+  // and `++` is hidden on phones and tablets.
   constructor(page, { label, columns, rows, empty, height = 34 }) {
     this.columns = columns.map(([name, width, cell]) => ({
       name: name.replace(/^\W+/, ''),
@@ -92,7 +92,7 @@ export class List {
     if (!moved) return;
     this.#scrolled = this.scroller.scrollTop;
     const [end, barEnd] = this.#ends;
-    // Small steps move row by row; what drags the bar leaps, and goes on leaping until it rests.
+    // Small steps scroll row by row. Dragging the scroll bar jumps proportionally, until it rests for 200 ms.
     if (end === barEnd) this.#top = this.#scrolled;
     else {
       this.#leaps ||= Math.abs(moved) > 2 * this.scroller.clientHeight;
@@ -152,7 +152,7 @@ export class List {
     rows.want(first, last);
     for (const [index, element] of this.#shown) {
       if (index >= first && index <= last) continue;
-      // The keyboard's place is not lost with the row.
+      // Move the focus to the list, so that it isn't lost when the row is removed.
       if (element.contains(document.activeElement)) this.scroller.focus({ preventScroll: true });
       element.remove();
       this.#shown.delete(index);
@@ -161,7 +161,7 @@ export class List {
       const element = this.#shown.get(index) ?? this.#add(index);
       element.style.transform = `translateY(${index * height - this.#top + this.#scrolled}px)`;
       const row = rows.at(index);
-      // Rows that are fetched anew stay as they are until then.
+      // A row keeps its old content until the new data arrives.
       if (row !== undefined && element.data !== row) {
         element.data = row;
         draw(element, this.columns.map((column) => this.#cell(column, 'cell', column.cell(row))));

@@ -1,4 +1,4 @@
-// A list under its filters, kept as it is now.
+// A list with filters above it, which can be refreshed.
 
 import { path } from './api.js';
 import { h } from './dom.js';
@@ -6,8 +6,8 @@ import { Filter } from './filter.js';
 import { List } from './list.js';
 import { CursorRows, PlacedRows } from './rows.js';
 
-// `where`: the words of its path. `command` makes a line for a terminal of what is asked for.
-// Where `length` is known, one can jump to any place of the whole list.
+// `where`: the segments of the API path. `command` returns the equivalent command line for the filters.
+// If `length` is given and no filter is set, the user can jump to any row.
 export class Listing {
   #list;
 
@@ -31,7 +31,7 @@ export class Listing {
 
   refresh() {
     const { rows } = this.#list;
-    // A job that is open grows.
+    // An open job can get more tasks.
     if (rows instanceof PlacedRows) rows.count = this.length();
     return rows.refresh();
   }

@@ -1,5 +1,5 @@
-// The one stream of events, for all that the page shows.
-// A tab that nobody sees has none: browsers allow few connections.
+// The single event stream that updates the page.
+// A hidden tab closes its stream, because browsers allow only a few connections.
 
 import { clock } from './amounts.js';
 import { get, withKey } from './api.js';
@@ -47,7 +47,7 @@ function open() {
   stream.onerror = () => {
     away(true);
     if (stream.readyState !== EventSource.CLOSED) return;
-    // The browser tries again by itself only where the connection broke, not where it was refused.
+    // The browser reconnects by itself after a broken connection, but not after a rejected request.
     close();
     patience = setTimeout(again, wait * 1000);
     wait = Math.min(wait * 2, 10);
@@ -55,7 +55,8 @@ function open() {
 }
 
 async function again() {
-  // A stream does not tell why it was refused. A request does, and leads to the login where that is missing.
+  // An event stream doesn't report why it was rejected.
+  // A normal request does, and opens the login page if the user isn't logged in.
   await get('/overview').catch(() => {});
   if (!source) open();
 }
@@ -69,7 +70,7 @@ function close() {
 let since = null;
 let notice = 0;
 
-// Says that what is shown is old, unless that is over in a moment.
+// Shows or hides the notice that the data is stale. It appears only if the outage lasts 1.5 s.
 export function away(isAway) {
   const element = document.getElementById('away');
   if (!isAway) {
@@ -78,7 +79,7 @@ export function away(isAway) {
     element.hidden = true;
     return;
   }
-  // Each try that fails says it again.
+  // Each failed retry calls this function again. Only the first call starts the timer.
   if (since) return;
   since = new Date();
   notice = setTimeout(() => {

@@ -1,4 +1,4 @@
-// What somebody sees who is not logged in.
+// The login page.
 
 import { post } from './api.js';
 import { h } from './dom.js';
@@ -7,7 +7,7 @@ export default function show(page) {
   page.title('Log in');
   document.getElementById('same').replaceChildren();
   const problem = h('p.problem', { role: 'alert', id: 'problem' });
-  // The token is all that the cluster asks for. Browsers that remember it want a name to keep it under.
+  // The cluster needs only the token. This field exists because password managers need a user name.
   const username = h('input', {
     type: 'text',
     name: 'username',

@@ -1,4 +1,4 @@
-// One node: what it has, how it is, and what runs there.
+// The page of one node: its resources, its state and its running tasks.
 
 import { count, decimal, percent, size } from './amounts.js';
 import { path } from './api.js';

@@ -1,4 +1,4 @@
-// All nodes: a map by rack, coloured by load, and the same as a table.
+// The page of all nodes: a map grouped by rack and coloured by load, and a table.
 
 import { count, decimal, percent, size } from './amounts.js';
 import { path } from './api.js';
@@ -15,7 +15,7 @@ const loads = {
   used: ['CPUs in use', (node) => share(node.cpusUsed ?? 0, node.cpus)],
 };
 
-// What the map writes on nodes that are not simply up.
+// The map's symbols for the node states other than `up`.
 const signs = { draining: 'D', drained: 'D', interrupted: 'I', unhealthy: '!', failing: '!', lost: '×' };
 
 const columns = [
@@ -38,7 +38,7 @@ export function nodeState({ state }) {
 
 const names = new Intl.Collator('en', { numeric: true });
 
-// Nodes that need a look come first.
+// Nodes that aren't `up` come first, because they may need attention.
 function order(a, b) {
   return (a.state === 'up') - (b.state === 'up') || names.compare(a.name, b.name);
 }
@@ -81,7 +81,7 @@ function drawRacks(holder, nodes, [text, load]) {
     return h(
       `a.node.${node.state}`,
       { href: path('nodes', node.name), title: says, 'aria-label': says },
-      // One stop for the tabulator; from there the arrow keys lead on.
+      // The map is one tab stop. The arrow keys move between its nodes.
       { tabindex: isFirst ? 0 : -1, style: { '--load': load(node).toFixed(2) } },
       signs[node.state] ?? '',
     );

@@ -1,4 +1,4 @@
-// Buttons that change something, each behind a question.
+// Buttons that change a job, task or node. Each asks for confirmation.
 
 import { count } from './amounts.js';
 import { path, post } from './api.js';
@@ -43,7 +43,7 @@ const orders = {
 };
 
 // `verbs`: keys of `orders`, or `false` for none.
-// `target`: the words of its path, such as `['jobs', 'demo']`.
+// `target`: the segments of the API path, such as `['jobs', 'demo']`.
 export function orderButtons(verbs, target, done = () => {}) {
   return h('span.buttons', verbs.filter(Boolean).map((verb) => orderButton(verb, target, done)));
 }
@@ -51,7 +51,7 @@ export function orderButtons(verbs, target, done = () => {}) {
 function orderButton(verb, target, done) {
   const { label, consequence, did } = orders[verb];
   const words = target.filter((_, i) => i % 2).join('/');
-  // The ID of a job is often only a number.
+  // Add the word "job", because a job's ID is often only a number.
   const name = target[0] === 'jobs' && target.length === 2 ? `job ${words}` : words;
   const noun = target[0] === 'nodes' ? 'node' : target.length === 2 ? 'job' : 'task';
   const button = `${label} ${verb === 'retry' && noun === 'job' ? 'failed tasks' : noun}`;

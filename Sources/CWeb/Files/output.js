@@ -1,17 +1,17 @@
-// What a task writes, as it comes. The end is followed unless somebody has scrolled up.
+// The live output of a task. The view follows the end unless the user has scrolled up.
 
 import { size } from './amounts.js';
 import { path, withKey } from './api.js';
 import { h } from './dom.js';
 import { lineOf } from './terminal.js';
 
-// Characters that stay in the document, for each of the two streams.
+// The number of characters kept in the document, for each of the two streams.
 const most = 400_000;
 const block = 16_000;
 
 class Stream {
   #attempt = null;
-  // Bytes of the file that have been taken.
+  // The offset in the file up to which output has been received, in bytes.
   #end = 0;
   #held = 0;
   // The last line, which has not ended.
@@ -43,7 +43,7 @@ class Stream {
       this.#end = offset;
       if (offset) this.#say(`— ${size(offset)} of earlier output: open the whole file —`);
     }
-    // After a break the stream tells some of it again, or has gone on without us.
+    // After a reconnection, the stream may repeat or skip bytes.
     const bytes = new TextEncoder().encode(text);
     const known = this.#end - offset;
     if (known >= bytes.length) return;
@@ -96,7 +96,7 @@ class Stream {
   }
 }
 
-// Both streams of a task. `open` begins again where they had ended, for another attempt.
+// Shows stdout and stderr of a task. `open` reopens the event stream after its end, for a new attempt.
 export function outputOf(page, task, ended) {
   const streams = {
     stdout: new Stream('stdout', task, 'Standard output'),

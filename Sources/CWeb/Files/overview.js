@@ -1,4 +1,4 @@
-// The cluster at a glance. Each number leads to the list behind it.
+// The overview page of the cluster. Each number links to the corresponding list.
 
 import { between, count, decimal, size } from './amounts.js';
 import { draw, h, link, named } from './dom.js';
@@ -20,7 +20,7 @@ export default async function show(page) {
     h('section.plots', { 'aria-label': 'The last hour' }, plots.map(([plot]) => plot.element)),
     h('div.columns', h('div', tasks, failures), jobs),
   );
-  // Tasks that end in a second.
+  // The number of tasks that end per second.
   let rate = null;
   const paint = (cluster) => {
     drawNow(now, cluster, rate);
@@ -33,7 +33,7 @@ export default async function show(page) {
       past[name] = past[name].map((tasks) => tasks && tasks / past.step);
     }
     rate = past.ended.at(-1) ?? null;
-    // A cluster that starts has no nodes for a moment: lines that rise from there would mean nothing.
+    // Skip the samples before the first node joined. Otherwise the plots would show a meaningless rise.
     const start = past.cpus.findIndex((cpus) => cpus > 0);
     const since = (name) => (start < 0 ? [] : past[name].slice(start));
     for (const [plot, ...names] of plots) plot.set(names.map(since), past.end, past.step);
@@ -44,7 +44,7 @@ export default async function show(page) {
   page.watch([], { cluster: paint });
 }
 
-// Each with the names of what it shows of the history.
+// Returns each plot with the names of the history series that it shows.
 function plotsOf(page) {
   const running = [{ name: 'running', colour: 'running', fill: true }];
   const ended = [

@@ -1,4 +1,4 @@
-// What a page has while it is shown. When it is left, all of that ends.
+// A page's requests, timers and event stream. They all end when the user leaves the page.
 
 import { get, root } from './api.js';
 import { draw, h } from './dom.js';
@@ -9,7 +9,7 @@ export class Page {
   #end = new AbortController();
   signal = this.#end.signal;
   element = h('div.page');
-  // Called instead of showing the page anew where only the query of its address has changed.
+  // If only the URL's query changes, this function is called instead of rebuilding the page.
   requery = null;
 
   constructor(address) {
@@ -29,7 +29,7 @@ export class Page {
     document.title = [...words, 'Reeve'].join(' · ');
   }
 
-  // Every page hears about the cluster, for the line at the top.
+  // Every page subscribes to cluster events, because the header shows the cluster's load.
   watch(topics, handlers = {}) {
     if (this.signal.aborted) return;
     const query = ['cluster=true', ...topics].join('&');
@@ -42,7 +42,7 @@ export class Page {
     });
   }
 
-  // Does it now, and then again and again while somebody looks.
+  // Calls `work` now, and then repeatedly while the tab is visible.
   async every(seconds, work) {
     await work();
     this.#repeat(seconds, work);
@@ -50,7 +50,7 @@ export class Page {
 
   async #repeat(seconds, work) {
     while (await this.#pause(seconds)) {
-      // What fails is tried again; the stream's notice tells that the cluster is away.
+      // Errors are ignored, because the next call retries and the event stream reports outages.
       await work().catch(() => {});
     }
   }
@@ -72,7 +72,7 @@ export class Page {
     });
   }
 
-  // Shows how to get the same in a terminal, with `reeve` and with curl.
+  // Shows the equivalent `reeve` and curl commands in the footer.
   same(reeve, where, options = '') {
     const url = location.origin + root + where;
     const curl = `reeve token print --header | curl -H @- ${options}${quoted(url)}`;
@@ -86,7 +86,7 @@ export class Page {
       h('h1', error.status === 404 ? 'Not found' : 'Request failed'),
       h('p', error.message),
     );
-    // Not an answer of the cluster, but a mistake in these files.
+    // An error without a status is a bug in these scripts, not a response of the cluster.
     if (error.status === undefined) return reportError(error);
     if (error.status && error.status < 500) return;
     this.requery = null;
@@ -106,7 +106,7 @@ export function say(text) {
   say.timer = setTimeout(() => (element.textContent = ''), 6000);
 }
 
-// As a shell takes it for one word.
+// Quotes a word for the shell, if necessary.
 export function quoted(word) {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${String(word).replaceAll("'", "'\\''")}'`;
 }

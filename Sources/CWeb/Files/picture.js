@@ -1,5 +1,4 @@
-// A canvas that draws itself again when its size, its data or the colours of the page change,
-// and says what is under the pointer.
+// A canvas with a tooltip. It is redrawn when its size, its data or the colour scheme changes.
 
 import { draw, h } from './dom.js';
 
@@ -15,7 +14,7 @@ export function colour(name) {
   return colours.get(name);
 }
 
-// Those that extend it have `paint(pen, width, height)`, in pixels of the page.
+// Subclasses implement `paint(pen, width, height)`, in CSS pixels.
 export class Picture {
   #frame = 0;
 
@@ -27,7 +26,7 @@ export class Picture {
     watcher.observe(this.frame);
     page.signal.addEventListener('abort', () => {
       watcher.disconnect();
-      // Browsers keep the pixels of a canvas for long after it has gone.
+      // Free the pixels now, because browsers keep them long after the canvas is removed.
       this.canvas.width = this.canvas.height = 0;
     });
     dark.addEventListener('change', () => this.redraw(), { signal: page.signal });
@@ -41,7 +40,7 @@ export class Picture {
       if (!width || !height) return;
       const scale = devicePixelRatio;
       const [wide, high] = [Math.round(width * scale), Math.round(height * scale)];
-      // Setting the size takes time even where it stays the same.
+      // Setting the size is slow, even if the size doesn't change.
       if (this.canvas.width !== wide || this.canvas.height !== high) {
         Object.assign(this.canvas, { width: wide, height: high });
       }

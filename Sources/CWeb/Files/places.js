@@ -1,10 +1,10 @@
-// The state of each task of a job, one letter a task.
+// The states of a job's tasks, as one letter per task.
 
 import { count } from './amounts.js';
 import { path } from './api.js';
 import { phases } from './states.js';
 
-// What a box or square of several tasks shows: the first of these states that any of them is in.
+// The precedence of states. A box or square of several tasks shows the first state that any of them has.
 const first = 'fraqbsck';
 const ranks = new Uint8Array(128).fill(first.length);
 [...first].forEach((letter, rank) => (ranks[letter.charCodeAt(0)] = rank));
@@ -32,7 +32,7 @@ export class Places {
     return this.#tallies.get(entry);
   }
 
-  // As `leading` of their tally, for a million of them at once.
+  // Returns the same as `leading(this.count(from, to))`, but is fast enough for a million tasks.
   leading(from, to) {
     let rank = first.length;
     for (let i = from; i < to && rank; i += 1) rank = Math.min(rank, ranks[this.letters.charCodeAt(i) & 127]);

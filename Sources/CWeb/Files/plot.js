@@ -1,4 +1,4 @@
-// Lines over time.
+// A line chart of time series.
 
 import { ceiling, clock, size } from './amounts.js';
 import { h } from './dom.js';
@@ -8,7 +8,7 @@ const left = 54;
 const bottom = 18;
 const top = 6;
 
-// With fewer samples than this a plot says so instead of drawing them.
+// The minimum number of samples. With fewer, a plot shows a notice instead of lines.
 export const fewest = 3;
 
 export function usage(limit) {
@@ -23,7 +23,7 @@ export class Plot extends Picture {
   #series = [[]];
   #at = null;
 
-  // `lines`: `{name, colour, fill, dashed}`; `unit` writes a value.
+  // `lines`: `{name, colour, fill, dashed}`. `unit` formats a value.
   constructor(page, label, lines, unit) {
     super(page, 'plot', label);
     Object.assign(this, { label, lines, unit });
@@ -51,7 +51,7 @@ export class Plot extends Picture {
     return this.#series[0].length - 1;
   }
 
-  // One list of values for each line, of equal length; `end` is the time of the last.
+  // `series`: one list of values per line, all of equal length. `end`: the time of the last value.
   set(series, end, step) {
     this.#series = series;
     this.end = Date.parse(end);
@@ -109,7 +109,7 @@ export class Plot extends Picture {
     pen.strokeStyle = pen.fillStyle = colour(line.colour);
     pen.setLineDash(line.dashed ? [4, 3] : []);
     for (let from = 0; from < values.length; from += 1) {
-      // Where nothing is known there is a gap.
+      // Unknown values leave a gap.
       if (values[from] === null) continue;
       let to = from;
       pen.beginPath();

@@ -1,4 +1,4 @@
-// The line at the top: how busy the cluster is, on every page.
+// The cluster's load, shown in the header of every page.
 
 import { count, percent } from './amounts.js';
 import { draw, h } from './dom.js';

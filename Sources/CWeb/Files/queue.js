@@ -1,4 +1,4 @@
-// What waits for its turn, in the order in which it is considered, and the policy that makes the order.
+// The page of the queue: the waiting tasks in scheduling order, and the policy that orders them.
 
 import { clock, count, size } from './amounts.js';
 import { path, post } from './api.js';
@@ -104,7 +104,7 @@ function tick(name, text, checked) {
 function consequence({ terms, shares }) {
   const applies = 'The new policy also applies to tasks that are already waiting.';
   const lost = 'The criteria and shares set with `reeve policy set` will be lost.';
-  // Criteria can only be given on the command line, and do not outlive a new policy.
+  // Criteria can be set only on the command line. A new policy discards them.
   const loses = terms.length > 1 || terms.some((term) => term.label) || Object.keys(shares).length;
   return loses ? `${applies} ${lost}` : applies;
 }

@@ -1,4 +1,4 @@
-// Rows of a long list, fetched as they are looked at. Only those looked at last are kept.
+// Fetches the rows of a long list on demand. Only the most recently fetched pages are cached.
 
 const kept = 12;
 
@@ -6,7 +6,7 @@ class Pages {
   count = 0;
   problem = null;
   changed = () => {};
-  // What each page holds, the one least recently fetched first.
+  // The rows of each page. The least recently fetched page comes first.
   pages = new Map();
   #stale = new Set();
   #wanted = [0, 0];
@@ -28,7 +28,7 @@ class Pages {
     return this.#fetch();
   }
 
-  // Fetches what is looked at again, and all else when it is looked at.
+  // Marks all pages as stale. Visible pages are fetched now, and the others when they become visible.
   refresh() {
     for (const number of this.pages.keys()) this.#stale.add(number);
     return this.#fetch();
@@ -54,7 +54,7 @@ class Pages {
         this.pages.set(number, answer.items);
         if (this.pages.size > kept) this.pages.delete(this.pages.keys().next().value);
         this.took(number, answer);
-        // While what is shown is renewed, a list that is shorter for a moment would jump.
+        // A refresh redraws only after the last visible page. Otherwise the list could shrink and jump.
         if (!wasStale || this.#next() === null) this.changed();
       }
     } catch (error) {
@@ -67,7 +67,7 @@ class Pages {
   }
 }
 
-// A list of known length that can be entered anywhere.
+// A list of known length with random access.
 export class PlacedRows extends Pages {
   constructor(page, address, count) {
     super(page, address);
@@ -89,7 +89,7 @@ export class PlacedRows extends Pages {
   took() {}
 }
 
-// A list that only tells where its next page begins. One row more than is known stands for what is to come.
+// A list with cursor pagination. If more pages follow, one extra row is their placeholder.
 export class CursorRows extends Pages {
   #starts = [0];
   #cursors = [null];
@@ -110,7 +110,7 @@ export class CursorRows extends Pages {
   took(number, { items, next }) {
     const end = this.#starts[number] + items.length;
     if (next && next === this.#cursors[number + 1] && end === this.#starts[number + 1]) return;
-    // The list has moved, or ends here: what was known of the pages behind is void.
+    // The list has changed or ends here, so the later pages and their cursors are invalid.
     this.#starts.length = this.#cursors.length = number + 1;
     for (const other of [...this.pages.keys()]) if (other > number) this.pages.delete(other);
     this.count = end;
@@ -121,7 +121,7 @@ export class CursorRows extends Pages {
   }
 }
 
-// Rows that are all here.
+// A list whose rows are all in memory.
 export class GivenRows {
   problem = null;
   changed = () => {};

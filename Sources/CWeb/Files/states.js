@@ -5,7 +5,7 @@ import { h } from './dom.js';
 
 export const states = ['pending', 'running', 'completed', 'failed', 'cancelled'];
 
-// The finer states, by the letters that the API has for them.
+// The detailed task states, keyed by their letters in the API.
 export const phases = {
   b: 'blocked',
   q: 'queued',
@@ -50,7 +50,7 @@ export function withSkipped(job) {
   return { ...job, skipped, failed: job.failed - dependencyFailed, cancelled };
 }
 
-// `out-of-memory` as people write it.
+// Formats a reason for display: `out-of-memory` becomes "out of memory".
 export function reasonText(reason) {
   return reason.replaceAll('-', ' ');
 }

@@ -162,7 +162,7 @@ function field({ name, label, hint, help, large, rows = 3 }) {
   );
 }
 
-// The words of a list that somebody typed, with commas or without.
+// Splits a typed list at commas and whitespace.
 function wordsOf(text) {
   return text.split(/[\s,]+/).filter(Boolean);
 }
@@ -184,7 +184,7 @@ function jobOf(form) {
     network: value('network'),
     pull: value('pull'),
   };
-  // Numbers are numbers; what is none is left for the cluster to complain about.
+  // Numeric text is sent as a number. Other text is sent unchanged, so that the cluster validates it.
   if (task.cpus && !Number.isNaN(Number(task.cpus))) task.cpus = Number(task.cpus);
   return { name: value('name'), tasks: [task] };
 }
@@ -209,7 +209,7 @@ function clear(form, general) {
   }
 }
 
-// Says what is wrong at the field that it is about, as far as there is one.
+// Shows an error at the field that caused it. If no field matches, the error is shown for the whole form.
 function complain(form, general, error, isFile) {
   const isAbout = ({ key }) =>
     error.field === key || error.field?.startsWith(`${key}[`) || error.field?.startsWith(`${key}.`);
@@ -220,7 +220,7 @@ function complain(form, general, error, isFile) {
   }
   const input = form.elements[name];
   input.setAttribute('aria-invalid', 'true');
-  // Of a form, the line and column in what was sent mean nothing.
+  // For form fields, drop the line and column, because they refer to JSON that the user never sees.
   const text = isFile
     ? `${error.field ?? ''} ${error.message}`
     : error.message.replace(/^line \d+, column \d+: /, '');

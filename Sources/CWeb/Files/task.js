@@ -1,4 +1,4 @@
-// One task: where it is and why, what it uses, and what it writes.
+// The page of one task: its state with an explanation, its resource usage and its output.
 
 import { between, clock, count, decimal, size, span } from './amounts.js';
 import { path } from './api.js';

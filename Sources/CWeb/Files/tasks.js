@@ -1,4 +1,4 @@
-// Tasks of all jobs: what is behind the numbers of the overview.
+// The page of the tasks of all jobs. The numbers of the overview link to it.
 
 import { between, size } from './amounts.js';
 import { link } from './dom.js';
@@ -10,7 +10,7 @@ export function taskLink(task, text = task.name) {
   return link(text, 'jobs', task.job, 'tasks', task.name);
 }
 
-// The state, or the finer word for it where that says more.
+// Shows the task's state, or its phase if that is more informative.
 export function taskBadge(task) {
   if (task.phase === 'skipped' || task.reason === 'dependency-failed') return badge('skipped');
   const says = ['blocked', 'assigned', 'held', 'back-off', 'fetching image', 'waiting for its node'];

@@ -1,12 +1,12 @@
-// What programs write for a terminal, as text for a page.
+// Converts terminal output to plain text.
 
 import { visible } from './dom.js';
 
-// Colours, movements of the cursor and titles of windows.
-// A line never holds half of one: it is read when it is whole.
+// Escape sequences for colours, cursor movements and window titles.
+// An unfinished line is converted again when more arrives, so a sequence may span two chunks.
 const sequences = /\u001b(?:\[[0-?]*[ -/]*[@-~]|\][^\u0007\u001b]*(?:\u0007|\u001b\\)?|[ -/]*[0-~])/g;
 
-// One line, as it stands in the end: what a carriage return has written over is gone.
+// Returns the final text of a line. Text that a carriage return has overwritten is dropped.
 export function lineOf(text) {
   const last = text.replace(/\r+$/, '').split('\r').at(-1);
   return last.replace(sequences, '').split('\t').map(visible).join('\t');

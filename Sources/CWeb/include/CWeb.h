@@ -9,5 +9,5 @@ struct reeve_web_file {
   size_t size;
 };
 
-/// NULL behind the last file.
+/// Returns the file with this index, or NULL after the last one.
 const struct reeve_web_file *reeve_web_file(size_t index);

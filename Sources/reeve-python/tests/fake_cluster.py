@@ -1,4 +1,4 @@
-"""A master that grants what is demanded and runs tasks as processes: what executors need of a cluster, and no more."""
+"""A minimal fake master for executors. It offers the demanded slices, and runs tasks as local processes."""
 
 import asyncio
 import os
@@ -20,7 +20,7 @@ from reeve_scheduler.wire import unpack
 
 
 class FakeCluster:
-    """`slots` tasks at a time. For one framework at a time; it remembers tasks while it is away."""
+    """Runs up to `slots` tasks for one framework at a time. It keeps the tasks while the framework is disconnected."""
 
     def __init__(self, slots: int) -> None:
         self.loop = asyncio.new_event_loop()
@@ -42,11 +42,11 @@ class FakeCluster:
         self._ids = iter(range(1, 1 << 30))
 
     def kill(self, task: str, with_signal: int = signal.SIGKILL) -> None:
-        """Ends a task's process as a machine's mishap would."""
+        """Sends a signal to a task's process, to simulate a fault on its node."""
         os.kill(self.processes[task].pid, with_signal)
 
     def cut_off(self, task: str) -> None:
-        """Places a task again, as when its node is not heard of, while its process stands still with its connection."""
+        """Simulates a lost node. The task starts again, while its old process is suspended with its connection open."""
         asyncio.run_coroutine_threadsafe(self._place_again(task), self.loop).result()
 
     async def _place_again(self, task: str) -> None:
@@ -102,7 +102,7 @@ class FakeCluster:
         await asyncio.gather(*(process.wait() for process in processes))
 
     async def _say(self, **message: Any) -> None:
-        # It may have left; and a stream takes one write at a time.
+        # The framework may have disconnected. The lock is needed because a stream allows one write at a time.
         with suppress(grpc.aio.UsageError):
             async with self._writing:
                 await self._context.write(pb.FrameworkDown(**message))
@@ -162,7 +162,7 @@ class FakeCluster:
 
 @contextmanager
 def fake_cluster(slots: int) -> Iterator[tuple[FakeCluster, Cluster]]:
-    """One on a port of its own, in a thread of its own."""
+    """Runs a `FakeCluster` on a free port, in a separate thread."""
     fake = FakeCluster(slots)
     started: asyncio.Future[int] = asyncio.Future(loop=fake.loop)
     stopping = asyncio.Event()

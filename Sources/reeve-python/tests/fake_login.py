@@ -12,7 +12,7 @@ from certificates import authority
 
 
 def login_text(name: str, addresses: str = "login:1") -> str:
-    """Its token ends with `name`."""
+    """Returns the text of a login whose token ends with `name`."""
     return (
         f"# A login\naddresses={addresses}\nfingerprint=00\ntoken=reeve1.0123456789.{name}\n{authority().certificate}"
     )
@@ -27,9 +27,10 @@ def write_private(path: Path, text: str) -> str:
 
 @contextmanager
 def login_socket(path: Path, addresses: str = "login:1", answer: str | None = None) -> Iterator[str]:
-    """Without `answer`, its tokens end with its name and the number of the request. Its file stays.
+    """Serves a login socket at `path`. The socket's file isn't removed afterwards.
 
-    If `answer` is empty, only the first request gets nothing.
+    Without `answer`, each token ends with the socket's name and the number of the request.
+    If `answer` is empty, the first request gets an empty response, and later ones get a login.
     """
 
     def serve() -> None:

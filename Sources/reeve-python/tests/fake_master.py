@@ -1,4 +1,4 @@
-"""A master that says what a test tells it to say."""
+"""A fake master whose messages are scripted by the test."""
 
 import asyncio
 from collections.abc import AsyncIterator, Iterable
@@ -31,7 +31,7 @@ class MasterStream:
         self._ended: asyncio.Future[tuple[grpc.StatusCode, str]] = asyncio.get_running_loop().create_future()
 
     async def expect(self, kind: str) -> pb.FrameworkUp:
-        """The next message but heartbeats, which is to be of a kind."""
+        """Returns the next message that isn't a heartbeat, and asserts that it is of this kind."""
         async with asyncio.timeout(WAIT):
             while (message := await self._heard.get()).WhichOneof("message") == "heartbeat":
                 pass
@@ -39,7 +39,7 @@ class MasterStream:
         return message
 
     async def acknowledged(self, count: int) -> list[int]:
-        """The next acknowledgements, however many messages they come in."""
+        """Returns at least `count` acknowledged IDs. They may arrive in several messages."""
         ids: list[int] = []
         while len(ids) < count:
             ids += (await self.expect("acknowledge")).acknowledge.ids
@@ -59,7 +59,7 @@ class MasterStream:
         await self._context.write(pb.FrameworkDown(**message))
 
     async def subscribe(self, *, resumed: bool = False, heartbeat: float = 1) -> pb.Subscribe:
-        """Takes the subscription."""
+        """Waits for the framework's subscription, and confirms it."""
         subscribe = (await self.expect("subscribe")).subscribe
         await self.say(
             subscribed=pb.Subscribed(
@@ -74,7 +74,7 @@ class MasterStream:
         return subscribe
 
     async def reply(self, to: pb.FrameworkUp, tasks: int = 0, problem: tuple[str, str, str] | None = None) -> None:
-        """Answers; a problem is its code, field and message."""
+        """Replies to a request. `problem` consists of a code, a field and a message."""
         reply = pb.FrameworkReply(serial=to.serial, tasks=tasks)
         if problem:
             reply.problem.CopyFrom(scheduler_pb2.Problem(code=problem[0], field=problem[1], message=problem[2]))
@@ -88,7 +88,7 @@ class MasterStream:
         await self.say(offers=pb.Offers(offers=offers))
 
     async def update(self, *rows: tuple[int, str, State]) -> None:
-        """Tells of tasks: id of the update, task, state."""
+        """Sends task updates. Each row has the update's ID, the task and its state."""
         await self.say(updates=updates((*row, 1) for row in rows))
 
     def end(self, status: grpc.StatusCode = grpc.StatusCode.UNAVAILABLE, words: str = "over") -> None:
@@ -109,7 +109,7 @@ class MasterStream:
 
 
 def updates(rows: Iterable[tuple[int, str, State, int]]) -> pb.TaskUpdates:
-    """In columns: id of the update, task, state, attempt."""
+    """Encodes updates as columns. Each row has the update's ID, the task, its state and its attempt."""
     ids, tasks, states, attempts = zip(*rows, strict=True)
     return pb.TaskUpdates(
         ids=ids,
@@ -123,7 +123,7 @@ def updates(rows: Iterable[tuple[int, str, State, int]]) -> pb.TaskUpdates:
 
 
 class FakeMaster:
-    """Takes streams in and hands them to the test."""
+    """Accepts streams and passes them to the test."""
 
     def __init__(self) -> None:
         self._streams: asyncio.Queue[MasterStream] = asyncio.Queue()
@@ -144,7 +144,7 @@ class FakeMaster:
 
 @asynccontextmanager
 async def fake_master(credentials: grpc.ServerCredentials | None = None) -> AsyncIterator[FakeMaster]:
-    """A master on a port of its own."""
+    """Runs a `FakeMaster` on a free port."""
     master = FakeMaster()
     server = grpc.aio.server()
     add_session_service(server, master.handle)

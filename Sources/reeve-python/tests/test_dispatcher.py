@@ -1,4 +1,4 @@
-"""Which worker gets which call, with workers that only note what they are sent."""
+"""Tests the assignment of calls to workers. The fake workers only record the frames that they get."""
 
 from concurrent.futures import Future
 from typing import Any
@@ -39,7 +39,7 @@ class World:
         self.dispatcher.results(self.dispatcher.workers[task], results, now)
 
     def keys(self, task: str) -> list[bytes]:
-        """Of the calls that a worker was sent since it was last asked."""
+        """Returns the keys of the calls sent to a worker, and clears its recorded frames."""
         keys = [call.key for frame in self.sent[task] if isinstance(frame, frames.Calls) for call in frame.calls]
         self.sent[task].clear()
         return keys

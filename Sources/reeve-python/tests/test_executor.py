@@ -1,4 +1,4 @@
-"""Executors with real workers, on a cluster that is none."""
+"""Tests executors with real workers on a fake cluster."""
 
 import os
 import signal

@@ -51,7 +51,7 @@ async def connected(heartbeat: float = 5) -> AsyncIterator[tuple[FakeMaster, Fra
 
 @contextlib.asynccontextmanager
 async def meanwhile(work: Awaitable[Any]) -> AsyncIterator["asyncio.Future[Any]"]:
-    """Something that goes on beside what the master says, and ends with it."""
+    """Runs `work` concurrently with the block, and awaits it at the end of the block."""
     task = asyncio.ensure_future(work)
     try:
         yield task
@@ -268,13 +268,13 @@ async def test_what_was_accepted_for_is_taken_off_before_the_reply_and_given_bac
             later = await stream.expect("accept")
             await stream.reply(again, problem=("gone", "offers", "the offers are void"))
             await refused(accepting)
-            # Of what is said here another accept is missing too.
+            # This demand still lacks the slice of the second accept, which is unanswered.
             assert counts(await stream.expect("demand")) == [4]
             await stream.reply(later, problem=("gone", "offers", "the offers are void"))
         assert counts(await stream.expect("demand")) == [5]
         async with meanwhile(refused(framework.accept(offers, tasks))):
             await stream.reply(await stream.expect("accept"), problem=("gone", "offers", "the offers are void"))
-        # The master was told nothing else since.
+        # The demand isn't sent again, because it wasn't repeated after this accept.
         await stream.hears_nothing(0.1)
         stream = await break_off(master, stream)
         assert counts(await stream.expect("demand")) == [5]
@@ -312,7 +312,7 @@ async def test_a_refused_demand_leaves_the_one_before_it() -> None:
         offers = await demand_and_offer(framework, stream, count=5)
         async with meanwhile(refused(framework.demand([Demand(Resources(), 9)]))):
             demand = await stream.expect("demand")
-            # Whichever of the two the master has, this is taken off it.
+            # The accepted slices are subtracted from both demands, because the master may keep either one.
             async with meanwhile(framework.accept(offers, [Task("a", ["x"]), Task("b", ["x"])])):
                 accept = await stream.expect("accept")
                 await stream.reply(demand, problem=("exceeds-largest-node", "demand", "too many"))
@@ -479,7 +479,7 @@ async def refused(request: Awaitable[Any]) -> None:
 
 
 async def break_off(master: FakeMaster, stream: MasterStream) -> MasterStream:
-    """Another stream follows this one."""
+    """Ends the stream, and returns the next one after the framework has subscribed on it."""
     stream.end()
     stream = await master.stream()
     await stream.subscribe()

@@ -1,4 +1,4 @@
-"""Which slices an accept uses, as the master has it: its own tests have the same cases (`SlicePackingTests.swift`)."""
+"""Tests which slices an accept uses. The master's tests in `SlicePackingTests.swift` have the same cases."""
 
 from collections import Counter
 
@@ -7,7 +7,7 @@ import pytest
 from reeve_scheduler import Offer, Resources
 from reeve_scheduler.slices import slices_taken
 
-# Of so many cores and GiB, and so many of each.
+# The CPUs, the memory in GiB, and the number of slices or tasks of that size.
 Kind = tuple[int, int, int]
 
 

@@ -1,4 +1,4 @@
-"""What a task says to its node: with a node that writes down what it hears."""
+"""Tests the requests of a task to its node, with a fake node that records them."""
 
 import socket
 import struct
@@ -15,12 +15,12 @@ from reeve_scheduler._internal import task_pb2
 
 
 class Node:
-    """Answers each request as it is told to."""
+    """A fake node that answers each request with `reply`."""
 
     def __init__(self, path: str) -> None:
         self.heard: list[task_pb2.TaskRequest] = []
         self.reply = task_pb2.TaskReply()
-        # Seconds after which it leaves the next request without an answer.
+        # If set, the node closes the next connection after this many seconds, without an answer.
         self.hangs_up_after: float | None = None
         self.listener = socket.socket(socket.AF_UNIX)
         self.listener.bind(path)

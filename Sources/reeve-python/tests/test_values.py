@@ -1,4 +1,4 @@
-"""Amounts, demands, and where a cluster is found."""
+"""Tests amounts, demands and cluster discovery."""
 
 from pathlib import Path
 

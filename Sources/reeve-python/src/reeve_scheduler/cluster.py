@@ -72,7 +72,7 @@ class Cluster:
         if not os.access(data / "token", os.R_OK, effective_ids=True):
             if os.path.exists(data / "login.sock"):
                 return _from_socket(data / "login.sock", environment)
-            # A missing cluster explains more than its missing token.
+            # Check the address first, because "no cluster found" is a more useful error than a missing token.
             _addresses(environment)
         return _from_file(data / "token", environment)
 
@@ -92,7 +92,7 @@ def _from_file(path: Path, environment: Mapping[str, str]) -> Cluster:
             "token",
             "set REEVE_TOKEN_FILE to a login from `reeve token create`, or to `token` in the cluster's data directory",
         ) from None
-    # First, so that no error advises to change the mode of /dev/null.
+    # The content is checked before the mode, so that no error advises to change the mode of /dev/null.
     if not is_login(text) and not is_token(text):
         raise ReeveError("denied", f'the token file "{path}" holds no token', "token")
     if mode & 0o077:

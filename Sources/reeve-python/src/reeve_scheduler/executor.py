@@ -58,9 +58,9 @@ class ReeveExecutor(Executor):
 
     Args:
         max_workers: The limit on workers. Each is a task with `cpus`, `memory` and `disk`.
-        name, role, id: Those of the framework in `reeve frameworks`. You can't reuse an ID after `shutdown`.
+        name, role, id: The framework's values in `reeve frameworks`. You can't reuse an ID after `shutdown`.
         state: A directory for results. If your program restarts with it, calls with the same function and
-            arguments aren't run again. After `shutdown` or `failover`, failed calls are.
+            arguments aren't run again. Failed calls run again after `shutdown`, or once `failover` has passed.
         failover: With `state`, the time for which workers wait for your program to restart.
         idle_timeout: The seconds after which an idle worker exits.
         losses_max: If a worker dies, its call is retried. After this many deaths it fails with `WorkerLost`.
@@ -193,7 +193,7 @@ class ReeveExecutor(Executor):
             self._thread.join()
             atexit.unregister(self.shutdown)
 
-    # In the loop's thread.
+    # Methods for the event loop's thread.
 
     def _run_loop(self) -> None:
         self._loop.run_forever()
@@ -208,7 +208,7 @@ class ReeveExecutor(Executor):
             submitted, self._submitted = self._submitted, []
         self._pool.enqueue(submitted)
 
-    # In any thread.
+    # Methods for any thread.
 
     def _revoke(self, key: bytes) -> None:
         # Once the loop is closed there is nothing left to revoke.

@@ -360,7 +360,7 @@ class Framework:
     def _give_back(self, taken: Counter[int], accept: int) -> None:
         """Restores the demand after a rejected accept."""
         is_more = self._take_off(Counter({key: -count for key, count in taken.items()}), accept)
-        # Otherwise the master has never subtracted the slices.
+        # Resend only if the demands were repeated after this accept. Otherwise the master never saw the subtraction.
         if is_more and accept < self._said_again and self.term:
             self._say_demands()
 

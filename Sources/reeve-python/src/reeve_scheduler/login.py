@@ -14,14 +14,14 @@ _TEXT_BYTES_MAX = 1 << 16
 # An agent waits for a master before it answers.
 _LOGIN_SECONDS_MAX = 15
 _PAUSE_SECONDS = 0.1
-# Masters make tokens of 64 bytes. A much shorter one is a mistake, and a header takes only these characters.
+# Masters make tokens of 64 bytes, so a much shorter one is a mistake. A header allows only these characters.
 _TOKEN = re.compile(r"[!-~]{16,}")
 _CERTIFICATE = re.compile(r"-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", re.DOTALL)
 
 
 @dataclass(frozen=True, slots=True)
 class Login:
-    """The masters' addresses with commas, a token, and the certificate of the cluster's authority."""
+    """The masters' comma-separated addresses, a token, and the certificate of the cluster's authority."""
 
     addresses: str
     token: str = field(repr=False)

@@ -7,12 +7,12 @@ from dataclasses import dataclass
 
 from .model import Offer, Resources
 
-# Cpu, memory, disk.
+# Thousandths of a CPU, bytes of memory and bytes of disk.
 _Size = tuple[int, int, int]
 
 
 def slices_taken(offers: Sequence[Offer], tasks: Iterable[Resources]) -> Counter[int]:
-    """How many slices of each demand's key the tasks take, one or several into each."""
+    """Counts the slices that the tasks use, by demand key. A slice holds one task or several."""
     offered: Counter[_Size] = Counter()
     for offer in offers:
         offered[_size(offer.shape)] += offer.count

@@ -26,11 +26,12 @@ _OPTIONS = [
     ("grpc.use_local_subchannel_pool", 1),
     ("grpc.enable_http_proxy", 0),
 ]
-# These apply for at most 15 s, until the master names its interval, which may be as short.
+# These values apply until the master sends its heartbeat interval, for at most 15 s.
+# The first interval is short, because the master's may be just as short.
 _FIRST_HEARTBEAT = 0.2
 _FIRST_SILENT_BEATS_MAX = 75
 _SILENT_BEATS_MAX = 3
-# Short, because the old token may still work.
+# The time limit for renewing a token. It is short, because the old token may still work.
 _RENEWAL_SECONDS_MAX = 3
 
 

@@ -111,7 +111,7 @@ def _ask(request: task_pb2.TaskRequest) -> task_pb2.TaskReply | None:
             break
         except (OSError, struct.error) as error:
             if may_have_arrived:
-                # The agent was there meanwhile. A warning may take days.
+                # Time spent connected to the agent doesn't count, because the wait for a warning may take days.
                 end += time.monotonic() - asked
             # A relative change must not be applied twice.
             if time.monotonic() >= end or (is_relative and may_have_arrived):

@@ -3,7 +3,7 @@
 import os
 import socket
 
-# Bytes that the system takes as a socket's address, without the NUL.
+# The maximum length of a socket's address in bytes, without the NUL.
 _ADDRESS_MAX = 107
 
 

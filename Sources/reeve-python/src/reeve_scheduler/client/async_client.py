@@ -80,7 +80,7 @@ def _iterable(
 
 
 class AsyncClient:
-    """`Client` for asyncio, with the same arguments and methods. Use `async for` where `Client` yields, and else `await`.
+    """`Client` for asyncio, with the same arguments and methods. Use `async for` where `Client` yields, otherwise `await`.
 
         async with AsyncClient() as client:
             job = await client.submit(["./render", "%{index}"], array=100)

@@ -32,7 +32,7 @@ _OPTIONS = [
 # gRPC reports a broken connection with any of these.
 _BROKEN = (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.CANCELLED, grpc.StatusCode.UNKNOWN, grpc.StatusCode.INTERNAL)
 _PAUSE_SECONDS_FIRST, _PAUSE_SECONDS_MAX = 0.05, 1.0
-# A normal fail-over is shorter, and deserves no warning.
+# An outage is logged as a warning only after this time, because a normal fail-over is shorter.
 _QUIET_SECONDS = 5
 
 
@@ -171,7 +171,7 @@ class Connection:
 
     def _move_on(self, failed: grpc.Channel) -> None:
         with self._lock:
-            # Another thread may have moved on already.
+            # Another thread may already have switched to the next master.
             if self._channel is failed:
                 self._channel = None
                 self._index = (self._index + 1) % len(self._cluster.addresses)

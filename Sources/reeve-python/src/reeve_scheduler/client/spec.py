@@ -24,7 +24,7 @@ Command = str | Sequence[FilePath | float]
 Target = Job | TaskStatus | str | int
 """A job or task, or a text as on the command line: "JOB", "JOB/TASK" or "JOB/ARRAY.1-10"."""
 
-# The same as for `reeve submit`.
+# The variables that tasks inherit. `reeve submit` uses the same list.
 _INHERITED = ("CONDA_PREFIX", "LANG", "LANGUAGE", "LD_LIBRARY_PATH", "PATH", "PYTHONPATH", "VIRTUAL_ENV")
 
 
@@ -42,7 +42,7 @@ Dependencies = Target | After | Iterable[Target | After]
 
 @dataclass(frozen=True, slots=True)
 class Retry:
-    """Retries a failed task up to `limit` times. The delay doubles each time. Without exit codes and reasons, for any failure."""
+    """Retries a task up to `limit` times, doubling the delay. Without `exit_codes` and `reasons`, any failure counts."""
 
     limit: int
     delay: Time = "1s"
@@ -97,7 +97,7 @@ class Settings(TypedDict, total=False):
         placement: The rule that chooses the node (default: the cluster's).
         exclusive: Whether the node runs no other task at the same time.
         apart, apart_by: Tasks with the same `apart` never share a node, or with `apart_by="rack"` a rack.
-        image: The container image to run in, such as "python:3.13", or its path. With "", the job's doesn't apply.
+        image: The container image to run in, such as "python:3.13", or its path. "" ignores the job's image.
         driver: The driver that runs the container, such as "docker" (default: any that takes the image).
         mounts: Paths of the node for the container, each as "SOURCE[:TARGET][:ro]". They add to those of the job.
         network: The network of the container (default: "host").
@@ -224,7 +224,7 @@ def split(target: Target) -> tuple[str, str]:
 
 
 def inherited_environment() -> dict[str, str]:
-    """Returns the variables that tasks take over from this process."""
+    """Returns the variables that tasks inherit from this process."""
     return {name: value for name, value in os.environ.items() if name in _INHERITED or name.startswith("LC_")}
 
 

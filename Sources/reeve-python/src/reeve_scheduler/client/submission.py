@@ -30,7 +30,7 @@ def single_task(
     words = command.split() if isinstance(command, str) else command
     program = os.path.basename(str(words[0])) if words else ""
     name = program if re.fullmatch(r"[A-Za-z][A-Za-z0-9_.-]{0,63}", program) else "task"
-    # The job has no other tasks, so a bare text means a job.
+    # The job has no other tasks, so a dependency without a slash names a job.
     others = [replace(each, target="/".join(spec.split(each.target))) for each in spec.dependencies(after)]
     return name, TaskSpec(name, command, array=array, values=values, max_parallel=max_parallel, after=others)
 

@@ -35,7 +35,7 @@ class Call:
     arguments: bytes
     future: "Future[Any]"
     losses: int = 0
-    """How many workers have died with it."""
+    """The number of workers that died while they had this call."""
     worker: str = ""
     """The task of the worker that has the call. Empty: the call is queued."""
     cost: float = 0

@@ -39,23 +39,23 @@ class Worker:
     load: float = 0
     """Seconds that `calls` are expected to take."""
     heard: float = 0
-    """When it last ended a call, or was given one while idle."""
+    """The time when the worker last joined, reported results, or got a call while idle."""
     asked_back: float | None = None
     """When the worker was asked to return its queued calls."""
     to_stop: set[bytes] = field(default_factory=set)
-    """Keys of cancelled calls, of which one may run."""
+    """The keys of the worker's cancelled calls. One of them may be running."""
     leaving: bool = False
 
     @property
     def is_idle(self) -> bool:
-        """Whether it waits for calls."""
+        """Whether the worker waits for calls."""
         return not self.calls and not self.leaving
 
 
 class Dispatcher:
     """Tracks the unfinished calls and the workers.
 
-    If a worker dies, its calls are retried first and alone, so that they can't take others down. After `losses_max`
+    If a worker dies, its calls are retried first and alone, so that they can't make others fail. After `losses_max`
     losses, a call fails. `stop` kills a worker whose call was cancelled.
     """
 
@@ -90,7 +90,7 @@ class Dispatcher:
             worker.to_stop.add(key)
             self._ask_back(worker, now)
 
-    # Workers come and go.
+    # Joining and lost workers.
 
     def join(self, worker: Worker, hello: frames.Hello, now: float) -> None:
         """Adds a worker. After a reconnection, `hello` lists the calls that it still has."""

@@ -42,7 +42,7 @@ class Call(NamedTuple):
 
 
 class Result(NamedTuple):
-    """How a call ended."""
+    """The result of a call."""
 
     key: bytes
     succeeded: bool
@@ -71,7 +71,7 @@ class GiveBack(NamedTuple):
 
 
 class Kept(NamedTuple):
-    """These results are on disk: the worker can forget them."""
+    """Confirms that these results are on disk, so that the worker can drop them."""
 
     keys: list[bytes]
 
@@ -96,7 +96,7 @@ Frame = Hello | Welcome | Calls | GiveBack | Kept | Leave | Results | GivenBack
 
 
 def encode(frame: Frame) -> bytes:
-    """A frame with its length before it."""
+    """Pickles a frame, and prefixes it with its length."""
     data = pickle.dumps(frame, pickle.HIGHEST_PROTOCOL)
     return _LENGTH.pack(len(data)) + data
 

@@ -50,11 +50,11 @@ class Settings:
 
 
 class Pool:
-    """Lives in one event loop, from `start` to `stop`."""
+    """A pool of workers. It runs in one event loop, from `start` to `stop`."""
 
     def __init__(self, settings: Settings, framework: Framework, record: Record | None) -> None:
         self.broken: BrokenExecutor | None = None
-        """Why no call can be run any more."""
+        """The reason why the pool can't run calls any more. `None`: the pool works."""
         self._settings = settings
         self._framework = framework
         self._record = record
@@ -75,7 +75,7 @@ class Pool:
         self._missing_until = 0.0
         # The oldest valid attempt of each task. An older one may still run on a disconnected node.
         self._attempts: dict[str, int] = {}
-        # Slices that the master has been asked for and has not given yet.
+        # The number of slices that the pool has demanded and not yet accepted.
         self._asked = 0
         self._failed_starts = 0
         self._stirred = asyncio.Event()
@@ -97,7 +97,7 @@ class Pool:
             self._spawn(work)
 
     async def stop(self, cancel: bool) -> None:
-        """Waits until all calls have ended, or cancels those that have not begun; then ends the framework."""
+        """Waits for all calls, then removes the framework. `cancel` first cancels the calls that no worker has."""
         if cancel:
             for call in [call for call in self._dispatcher.calls.values() if not call.worker]:
                 call.future.cancel()
@@ -150,7 +150,7 @@ class Pool:
         self._dispatcher.revoke(key, time.monotonic())
 
     def has_begun(self, key: bytes) -> bool:
-        """Whether a worker has the call. Any thread may ask."""
+        """Whether a worker has the call. This method is thread-safe."""
         call = self._dispatcher.calls.get(key)
         return call is not None and call.worker != ""
 
@@ -208,7 +208,7 @@ class Pool:
         except SessionEnded:
             raise
         except ReeveError as error:
-            # It has lapsed meanwhile.
+            # The offer has become invalid meanwhile.
             log.debug("decline rejected error=%r", error.message)
 
     def _task(self, name: str) -> Task:
@@ -223,7 +223,7 @@ class Pool:
                 "PYTHONUNBUFFERED": "1",  # so that output reaches the task's log at once
                 **self._settings.environment,
                 "REEVE_POOL_ADDRESS": self._reception.address,
-                # Only the owner of the task and operators see it. It opens this pool, and is no token of the cluster.
+                # Only the task's owner and operators see the secret. It gives access to this pool, not the cluster.
                 "REEVE_POOL_SECRET": self._reception.secret.hex(),
                 "REEVE_POOL_PATIENCE": str(self._settings.patience),
             },
@@ -292,7 +292,7 @@ class Pool:
     # Workers of an earlier process.
 
     async def _reunite(self, record: Record) -> None:
-        """Holds all calls until each recorded worker has reported its own."""
+        """Pauses dispatching until each recorded worker has reported its calls."""
         self._missing = record.workers()
         self._tasks.update(self._missing)
         self._missing_until = time.monotonic() + _REJOIN_SECONDS_MAX
@@ -324,7 +324,7 @@ class Pool:
         self._resume_when_complete()
 
     def _note_parted(self, task: str) -> None:
-        # A patient worker reconnects, or an update reports its end.
+        # With `patience`, the worker keeps its calls, because it either reconnects or an update reports its end.
         if not self._settings.patience:
             self._dispatcher.lose(task, time.monotonic())
 

@@ -94,7 +94,7 @@ class Record:
             self._database.executemany("delete from workers where task = ?", [[task] for task in tasks])
 
     def result(self, key: bytes) -> frames.Result | None:
-        """How a call ended, if it has."""
+        """Returns the recorded result of a call. `None`: it has none."""
         row = self._database.execute("select succeeded, outcome from results where key = ?", [key]).fetchone()
         return frames.Result(key, bool(row[0]), row[1], 0) if row else None
 
@@ -114,5 +114,5 @@ class Record:
             self._database.execute("delete from results where not succeeded")
 
     def close(self) -> None:
-        """Lets another executor have the directory."""
+        """Closes the database, so that another executor can use the directory."""
         self._database.close()

@@ -27,14 +27,14 @@ _GATHERING_SECONDS = 0.005
 
 
 class Worker:
-    """Runs calls until it is sent away or the executor is gone."""
+    """Runs calls until the executor tells it to exit or stays unreachable."""
 
     def __init__(self, address: str, secret: bytes, patience: float) -> None:
         host, _, port = address.rpartition(":")
         self._address = (host.strip("[]"), int(port))
         self._secret = secret
         self._patience = patience
-        # Each with the pickle of its function.
+        # The queued calls, each with its pickled function. `None`: exit.
         self._calls: queue.SimpleQueue[tuple[frames.Call, bytes] | None] = queue.SimpleQueue()
         self._has_gathered = threading.Event()
         self._pickled: dict[bytes, bytes] = {}
@@ -189,7 +189,7 @@ class Worker:
 
 
 def _attempt(text: str) -> int:
-    """`TERM.NUMBER` as one number."""
+    """Converts the attempt ID `TERM.NUMBER` to one integer."""
     term, _, number = text.partition(".")
     return int(term) << 40 | int(number)
 
