@@ -10,7 +10,7 @@
 
 #ifdef __GLIBC__
 
-// Hidden functions serve only this program. Otherwise the old functions of libm would find themselves here.
+// Hidden functions are visible only in this program. Otherwise libm's old functions would call these wrappers again.
 #define OWN __attribute__((visibility("hidden")))
 
 #ifdef __x86_64__
@@ -28,7 +28,7 @@ __asm__(".symver first_hypotf, hypotf@" FIRST_VERSION);
 OWN double hypot(double x, double y) { return first_hypot(x, y); }
 OWN float hypotf(float x, float y) { return first_hypotf(x, y); }
 
-/// Expat calls this function of glibc 2.36 if it was built with that.
+/// Expat calls this function of glibc 2.36 if it was built against that version.
 OWN void arc4random_buf(void *buffer, size_t size) {
   for (size_t filled = 0; filled < size;) {
     ssize_t count = getrandom((char *)buffer + filled, size - filled, 0);
@@ -37,14 +37,14 @@ OWN void arc4random_buf(void *buffer, size_t size) {
   }
 }
 
-/// The C++ library calls this function of glibc 2.36 if it was built with that.
+/// The C++ library calls this function of glibc 2.36 if it was built against that version.
 OWN uint32_t arc4random(void) {
   uint32_t number;
   arc4random_buf(&number, sizeof number);
   return number;
 }
 
-// GCC's unwinder calls this function of glibc 2.35 if it was built with that.
+// GCC's unwinder calls `_dl_find_object` of glibc 2.35 if it was built against that version.
 #ifdef DLFO_STRUCT_HAS_EH_DBASE
 
 struct search {

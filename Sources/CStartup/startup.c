@@ -10,12 +10,12 @@ extern void _swift_stdlib_overrideUnsafeArgvArgc(char **arguments, int count) __
 static void open_standard_streams(void) {
   for (int file = 0; file < 3; file++) {
     if (fcntl(file, F_GETFD) >= 0 || errno != EBADF) continue;
-    // The lowest free number is this one. Without /dev/null any file keeps it taken.
+    // `open` returns the lowest free descriptor, which is `file`. Without /dev/null, any file can occupy it.
     if (open("/dev/null", O_RDWR) < 0) (void)open("/", O_RDONLY);
   }
 }
 
-/// glibc passes the arguments of `main` to constructors. The number makes this one the first.
+/// glibc passes the arguments of `main` to constructors. Priority 101 makes this constructor run first.
 __attribute__((constructor(101))) static void begin(int count, char **arguments) {
   open_standard_streams();
   if (_swift_stdlib_overrideUnsafeArgvArgc != NULL) _swift_stdlib_overrideUnsafeArgvArgc(arguments, count);

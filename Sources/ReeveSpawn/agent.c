@@ -17,7 +17,7 @@
 #define READ_AT_ONCE (256u << 10)
 #define SOCKET_BUFFER (1 << 20)
 #define UNSENT_MAX (64u << 20)
-// Starts in one turn: between turns, ends are told and the agent hears of what has started.
+// Limits the starts per turn, so that results and starts are reported to the agent in between.
 #define SPAWNS_A_TURN 16
 #define STARTS_HELD_MS 3
 
@@ -65,7 +65,7 @@ static void add_group(struct account *account, uint64_t value) {
   if (value > 0 && account->group_count < GROUPS_MAX) account->groups[account->group_count++] = (uint32_t)(value - 1);
 }
 
-/// Those of which nothing is known here are another version's, and left out.
+/// Reads the list of limits. Unknown keys are skipped, because they come from another version.
 static void take_limits(struct reader *r, struct command *command) {
   for (uint32_t count = take_u32(r); count > 0 && !r->bad; count--) {
     uint8_t key = take_u8(r);
@@ -89,7 +89,7 @@ static void take_limits(struct reader *r, struct command *command) {
   }
 }
 
-/// An older agent sends none.
+/// Reads the optional output files. An older agent sends none.
 static void take_output_files(struct reader *r, struct command *command) {
   if (r->bad || r->at == r->end) return;
   command->output_file = take_name(r, PATH_BYTES_MAX);
@@ -159,7 +159,7 @@ static bool hello(struct reader *r) {
     return false;
   }
   greeted = true;
-  // What happened earlier in this turn is in the welcome.
+  // Drop the frames from earlier in this turn, because WELCOME covers them.
   agent_out.length = 0;
   report_all(&agent_out);
   return true;
@@ -180,7 +180,7 @@ static void answer(void) {
 
 void agent_tell_shutdown(void) { if (has_asked) answer(); }
 
-/// Carries one request out; false: it makes no sense.
+/// Handles one request. False: the request is invalid.
 static bool handle(uint8_t kind, struct reader *r) {
   if (kind != FRAME_HELLO && !greeted) return false;
   switch (kind) {
@@ -198,11 +198,11 @@ static bool handle(uint8_t kind, struct reader *r) {
       answer();
       return true;
   }
-  // Of a newer agent, which can do without the answer.
+  // Ignore unknown requests, because they come from a newer agent that works without the answer.
   return kind < FRAME_WELCOME;
 }
 
-/// The length of the next frame (of kind and body) if all of it is there; 0 if not, or if it cannot be.
+/// The length of the next frame (kind and body). 0: the frame is incomplete, or its length is invalid (`*bad`).
 static uint32_t next_frame(bool *bad) {
   struct reader head = {in.bytes + parsed, in.bytes + in.length, false};
   *bad = false;
@@ -266,17 +266,17 @@ static void send_now(int poll) {
   }
   if (count > 0) buffer_consume(&agent_out, (size_t)count);
   if (agent_out.length > UNSENT_MAX) {
-    // It is told everything again when it comes back.
+    // No result is lost, because the agent gets the full state again when it reconnects.
     disconnect("the agent isn't reading");
     return;
   }
   watch(poll, agent_out.length > 0);
 }
 
-/// Until when starts with nothing else beside them are held back.
+/// The deadline for sending a buffer that holds only STARTED frames.
 static uint64_t starts_due_ms = UINT64_MAX;
 
-/// Of a short task the end comes right behind its start: one message, and one wake of the agent, for both.
+/// Whether to delay STARTED frames. A short task's result follows at once, so both can share one write and one wakeup.
 static bool hold_starts(void) {
   if (agent_out.length != starts_unsaid()) return false;
   if (starts_due_ms == UINT64_MAX) starts_due_ms = boot_ms() + STARTS_HELD_MS;

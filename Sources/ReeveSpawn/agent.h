@@ -1,27 +1,27 @@
-// The one agent that is connected, if any.
+// The connection to the agent. There is at most one.
 #pragma once
 
 #include <stdbool.h>
 
 #include "buffer.h"
 
-/// What is to be said to the agent. Kept empty while there is none that has said HELLO.
+/// Frames waiting to be sent to the agent. They are discarded while no agent has sent HELLO.
 extern struct buffer agent_out;
 
-/// Takes a new connection, which replaces the one before.
+/// Accepts a new connection, which replaces the previous one.
 void agent_accept(int poll, int listener);
 
-/// Reads (if `readable`) and carries out what was asked, up to a turn's worth.
+/// Reads (if `readable`) and handles requests, up to the limit for one turn.
 void agent_receive(bool readable);
 
 /// Whether requests are left over for the next turn.
 bool agent_has_more(void);
 
-/// Sends what is to be said, in one write; starts alone a little later. Returns when it wants to be called again at the
-/// latest, on the boot clock in ms; UINT64_MAX: whenever.
+/// Sends `agent_out` in one write. If it holds only STARTED frames, they are delayed briefly.
+/// Returns the deadline for the next call, in ms on the boot clock. UINT64_MAX: no deadline.
 uint64_t agent_send(int poll);
 
 bool agent_connected(void);
 
-/// The supervisor begins to shut down: the agent is to send nothing more, and to stay for the ends.
+/// Tells the agent that the shutdown has begun. The agent should stop sending, and stay connected for the results.
 void agent_tell_shutdown(void);

@@ -22,11 +22,12 @@ static int ready[2] = {-1, -1};
 
 void settle_in(const char *directory) {
   close_range(3, ~0u, 0);
-  // A missing standard stream would give its number to a file of ours, which a task would then inherit.
+  // Open missing standard streams. Otherwise one of our files would get that descriptor, and tasks would inherit it.
   for (int file = 0; file < 3; file++) {
     if (fcntl(file, F_GETFD) < 0 && open("/dev/null", O_RDWR) != file) die("cannot open /dev/null");
   }
-  // By the bare call, as posix_spawn leaves the C library's own two signals ignored and signal(2) won't touch those.
+  // Use the raw system call, because signal(2) refuses the C library's two internal signals.
+  // posix_spawn leaves those two ignored.
   static const unsigned char default_action[64];
   for (int number = 1; number < NSIG; number++) {
     bare_call(SYS_rt_sigaction, number, (long)default_action, 0, sizeof(unsigned long), 0);
@@ -47,7 +48,7 @@ void write_pid(void) {
 }
 
 int listen_for_agents(void) {
-  // Relative, as DIR may be longer than a socket's address can be.
+  // The path is relative, because DIR may be too long for a socket address.
   struct sockaddr_un address = {.sun_family = AF_UNIX, .sun_path = "spawn.sock"};
   unlink(address.sun_path);
   int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);

@@ -1,22 +1,22 @@
-// Becoming a process of one's own.
+// The steps that turn the supervisor into a daemon.
 #pragma once
 
-/// Leaves whatever the agent left open or set: descriptors, signals, directory.
+/// Resets the state inherited from the agent: closes descriptors, restores signal actions and enters `directory`.
 void settle_in(const char *directory);
 
-/// Takes DIR/spawn.pid, so that one supervisor serves a directory; exits if another has it.
+/// Locks DIR/spawn.pid, so that only one supervisor serves a directory. Exits if another one has the lock.
 void lock_directory(void);
 
-/// A socket that listens as DIR/spawn.sock, for this user only.
+/// Returns a socket that listens at DIR/spawn.sock. Only this user can connect.
 int listen_for_agents(void);
 
-/// Forks; returns in the child, which is the leader of a session and logs to DIR/spawn.log. The parent waits until
-/// `report_ready` and exits.
+/// Forks and returns in the child, which leads a new session and logs to DIR/spawn.log.
+/// The parent waits for `report_ready` and then exits.
 void become_daemon(void);
 void report_ready(void);
 
-/// Only the child can report from now on, so that the parent notices its death.
+/// Closes the guard's end of the readiness pipe, so that the waiting parent notices if the supervisor dies.
 void leave_ready_to_child(void);
 
-/// The lock's file says who holds it.
+/// Writes this process's pid to the lock file.
 void write_pid(void);

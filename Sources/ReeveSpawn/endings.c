@@ -25,20 +25,23 @@
 #define DRAIN_LOOK_MIN_MS 1
 #define DRAIN_LOOK_MAX_MS 100
 #define ADOPTED_LOOK_MS 1000
-// `reboot` and service managers send SIGTERM to all processes, and it may reach a task first. Ends that could come from that
-// are held back until the supervisor would have got its own: longest where a signal shows, else for a part of the run time.
+// `reboot` and service managers send SIGTERM to all processes, and it may reach a task before the supervisor.
+// Results that this could explain are delayed until the supervisor would have received its own SIGTERM.
+// The delay is longest if the status shows a signal. In other cases it is a fraction of the run time.
 #define HELD_FOR_SIGNAL_MS 500
 #define HELD_FAILURE_PART 20
 #define HELD_SUCCESS_PART 50
 #define HELD_SUCCESS_MAX_MS 100
-// Short tasks are held for a larger part, up to this time. A sender needs it to get from one process to the next.
+// Short tasks are delayed by a larger fraction, up to HELD_SHORT_MAX_MS.
+// A sender needs that time to get from one process to the next.
 #define HELD_SHORT_PART 10
 #define HELD_SHORT_MAX_MS 10
-// A tenth of a shorter run time protects nothing, and reading /proc would slow such tasks down.
+// Shorter tasks skip the check for signal handlers, because a tenth of their run time is too short to protect them.
+// Reading /proc would also slow them down.
 #define HANDLER_LOOK_MIN_MS 20
 
 static uint32_t draining, adopted;
-static uint32_t awaiting;  // ends that are held until the supervisor has read its signals
+static uint32_t awaiting;  // results that are delayed until the supervisor has read its signals
 static uint64_t next_look_ms = UINT64_MAX, next_adopted_look_ms = UINT64_MAX;
 static uint64_t look_delay_ms = DRAIN_LOOK_MIN_MS;
 
@@ -46,9 +49,10 @@ uint64_t endings_next_look(void) {
   return next_look_ms < next_adopted_look_ms ? next_look_ms : next_adopted_look_ms;
 }
 
-// MARK: Whether it was told to end
+// MARK: Exits caused by a shutdown
 
-/// Also of a process that has exited and was not reaped: one that neither catches nor ignores SIGTERM can't exit for it.
+/// Whether a process catches or ignores SIGTERM. Only such a process can exit normally in response to it.
+/// This also works for a zombie.
 static bool answers_term(pid_t pid) {
   char path[32], text[4096];
   snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
@@ -61,21 +65,21 @@ static bool answers_term(pid_t pid) {
   return (answered >> (SIGTERM - 1) & 1) != 0;
 }
 
-/// Whether the supervisor has got SIGTERM, and hasn't read it yet.
+/// Whether the supervisor has received SIGTERM and hasn't read it yet.
 static bool is_term_pending(void) {
   sigset_t pending;
   return sigpending(&pending) == 0 && sigismember(&pending, SIGTERM) == 1;
 }
 
-/// Whether an exit with 0 may be the answer to SIGTERM. The process must not have been reaped.
+/// Whether exit code 0 may be a response to SIGTERM. The process must not have been reaped.
 static bool may_have_answered(const struct task *task) {
-  // The handlers prove nothing then: Python, for example, removes them before it exits.
+  // Don't trust the handlers during a shutdown, because programs such as Python remove them before they exit.
   if (tasks_shutting_down() == REASON_SHUTDOWN || is_term_pending()) return true;
   bool is_worth_a_look = tasks_shutting_down() != 0 || boot_ms() - task->started_ms >= HANDLER_LOOK_MIN_MS;
   return is_worth_a_look && answers_term(task->pid);
 }
 
-/// Whether a signal that others send has ended it, or one of its children: shells exit with 128 and its number.
+/// Whether an external signal ended the process or one of its children. Shells exit with 128 plus the signal's number.
 static bool shows_signal(int status) {
   int code = WIFEXITED(status) ? WEXITSTATUS(status) : 0;
   int number = WIFSIGNALED(status) ? WTERMSIG(status) : code > 128 ? code - 128 : 0;
@@ -97,7 +101,7 @@ static uint64_t hold_ms(const struct task *task) {
   return part < HELD_SHORT_MAX_MS ? part : HELD_SHORT_MAX_MS;
 }
 
-/// Whether it may have ended for the shutdown.
+/// Whether the shutdown may have caused the task's exit.
 static bool may_be_cut_short(const struct task *task) { return task->status != 0 || task->answers_term; }
 
 void endings_signals_read(void) {
@@ -116,18 +120,18 @@ void endings_shut_down(uint8_t reason) {
   if (draining > 0) next_look_ms = 0;
 }
 
-// MARK: What is left
+// MARK: Leftover processes
 
 static bool is_gone(struct task *task) {
-  // Signal 0 only asks; the group may be gone and its id, in theory, another's.
+  // Signal 0 only tests for existence. This is safe even if the group is gone and its id was reused.
   if (kill(-task->pid, 0) == 0 || errno != ESRCH) return false;
   if (task->session_strays) task->session_strays = kill_strays(task->pid);
-  // Also who has left its session.
+  // The control group also contains processes that have left the session.
   if (task->group != NULL && group_kill(task->group)) return false;
   return !task->session_strays;
 }
 
-/// A task whose process was killed for want of memory has failed, whatever its shell says in the end.
+/// Sets the reason after an OOM kill. Such a task has failed, regardless of its shell's exit code.
 static void look_for_killing(struct task *task) {
   enum killing killing = task->group == NULL ? KILLED_NONE : group_killing(task->group);
   if (killing == KILLED_NONE || task->reason != 0) return;
@@ -137,7 +141,7 @@ static void look_for_killing(struct task *task) {
 
 static struct text victim_of(const struct task *task) {
   bool is_short = task->reason == REASON_OUT_OF_MEMORY || task->reason == REASON_MACHINE_FULL;
-  // Without groups, the agent watches the memory, and the kernel has killed nobody.
+  // Without a control group, the agent enforces the memory limit, so the kernel has no victim to name.
   if (!is_short || task->group == NULL) return (struct text){0};
   const char *name = victim_in(group_name(task->group));
   return (struct text){(const unsigned char *)name, (uint32_t)strlen(name)};
@@ -167,7 +171,7 @@ static void finish(struct task *task, struct buffer *out) {
   slot_release(slot, use.stdout_size == 0 && use.stderr_size == 0 && !use.touched);
 }
 
-/// Tells the ends of those of whom nothing is left.
+/// Reports the results of draining tasks that have no processes left.
 static void drain(struct buffer *out) {
   if (draining == 0) return;
   uint64_t now = boot_ms(), next = UINT64_MAX;
@@ -183,7 +187,7 @@ static void drain(struct buffer *out) {
       is_any_left = true;
       continue;
     }
-    // On a busy machine, the hold can be over before the supervisor has read its signal.
+    // On a busy machine, the delay can expire before the supervisor has read its signal.
     if (task->tell_at_ms != 0 && task->tell_at_ms <= now && is_term_pending()) {
       awaiting++;
       task->tell_at_ms = UINT64_MAX;
@@ -202,26 +206,26 @@ static void drain(struct buffer *out) {
 
 // MARK: Reaping
 
-/// The main process of a task is gone.
+/// Records the exit of a task's main process, and starts draining the task.
 static void note_exit(struct task *task, int status) {
   task->status = status;
   task->ended_us = wall_us();
   task->state = TASK_DRAINING;
   bool is_shutdown = task->reason == REASON_SHUTDOWN || task->reason == REASON_UNKNOWN;
-  // It has succeeded before the signal.
+  // The task succeeded before the signal arrived.
   if (is_shutdown && !may_be_cut_short(task)) task->reason = 0;
   uint64_t hold = hold_ms(task);
   task->tell_at_ms = hold == 0 ? 0 : boot_ms() + hold;
   draining++;
 }
 
-/// Reaps an exited child: the main process of a task, or a leftover of it.
+/// Reaps an exited child, which is the main process of a task or a leftover process.
 static void reap(const siginfo_t *info) {
   pid_t pid = info->si_pid;
   struct task *task = table_find_pid(pid);
   bool is_main = task != NULL && task->state == TASK_RUNNING;
   if (is_main) {
-    // Now, while the unreaped process still holds the group's id. No member can fork past a signal to its group.
+    // Kill the process group now, because the zombie still reserves its id. No member can escape this by forking.
     kill(-pid, SIGKILL);
     bool is_long = boot_ms() - task->started_ms >= SHORT_TASK_MS;
     if (is_long) task->session_strays = kill_strays(pid);
@@ -236,7 +240,7 @@ static void reap(const siginfo_t *info) {
   if (is_main) note_exit(task, reaped.status);
 }
 
-/// The guard has killed what was left of the group.
+/// Handles a process that the guard has reaped. For a main process, the guard has already killed the process group.
 static void take_reaped(const struct reaped *reaped) {
   struct task *task = table_find_pid(reaped->pid);
   bool is_main = task != NULL && task->is_adopted && task->state == TASK_RUNNING;
@@ -260,17 +264,18 @@ void endings_take_reaped(struct buffer *out) {
   drain(out);
 }
 
-// MARK: Tasks of the supervisor before
+// MARK: Adopted tasks
 
 void endings_adopt(struct task *task) {
   task->is_adopted = task->session_strays = true;
-  // The earlier supervisor hasn't looked, so the task may answer it.
+  // Assume that the task handles SIGTERM, because the previous supervisor hasn't checked.
   task->answers_term = true;
   adopted++;
   next_adopted_look_ms = boot_ms() + ADOPTED_LOOK_MS;
 }
 
-/// The guard may have been killed too, or the exit was told to the supervisor before, which was killed before it wrote that down.
+/// Finds adopted tasks that exited without a report from the guard.
+/// The guard may have been killed too. Or the previous supervisor got the exit, but was killed before recording it.
 static void look_for_adopted(uint64_t now) {
   next_adopted_look_ms = adopted == 0 ? UINT64_MAX : now + ADOPTED_LOOK_MS;
   for (struct task *task = living.first; task != NULL; task = task->next) {
@@ -283,7 +288,7 @@ static void look_for_adopted(uint64_t now) {
       else if (task->reason == 0) task->reason = REASON_UNKNOWN;
       kill(-task->pid, SIGKILL);
       note_exit(task, reaped.status);
-      // Others reap what was left, whenever they like.
+      // Don't wait for leftover processes, because other parents may reap them at any time.
       task->is_gone = true;
       next_look_ms = now;
     }

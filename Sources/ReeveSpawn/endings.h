@@ -1,28 +1,28 @@
-// How tasks end: their processes are reaped, what is left of them is killed, and then the agent hears of it.
+// Handles the end of tasks: reaps their processes, kills leftover processes, and then reports to the agent.
 //
-//   running ──the main process is reaped──▶ draining ──nothing of it is left──▶ ended
+//   running ──the main process is reaped──▶ draining ──no process is left──▶ ended
 #pragma once
 
 #include "buffer.h"
 #include "table.h"
 
-/// Reaps what has exited. Ends go to the exits file, and to `out`.
+/// Reaps exited children. Results go to the exits file and to `out`.
 void tasks_reap(struct buffer *out);
 
-/// Takes in what the guard has reaped, when it can be read.
+/// Handles the processes that the guard has reaped. Call it when `guard_file` is readable.
 void endings_take_reaped(struct buffer *out);
 
-/// A task of the supervisor before this one. The guard reaps it.
+/// Starts to watch a task of the previous supervisor. The guard reaps its processes.
 void endings_adopt(struct task *task);
 
-/// Releases the ends that have waited for a pending signal. Call `tasks_reap` afterwards.
+/// Releases the results that were delayed for a pending signal. Call `tasks_reap` afterwards.
 void endings_signals_read(void);
 
-/// The node shuts down: what has just failed may have failed for that.
+/// Gives `reason` to draining tasks that the node's shutdown may have ended, and stops delaying results.
 void endings_shut_down(uint8_t reason);
 
-/// Has another look at what is slow to go.
+/// Checks draining and adopted tasks again, if a check is due.
 void endings_look(uint64_t now, struct buffer *out);
 
-/// When `endings_look` wants to be called again, on the boot clock in ms; UINT64_MAX: no need.
+/// The time of the next call of `endings_look`, in ms on the boot clock. UINT64_MAX: no call is needed.
 uint64_t endings_next_look(void);

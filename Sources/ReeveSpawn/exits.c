@@ -41,7 +41,7 @@ static void put_header(struct buffer *b) {
   put_u32(b, EXITS_VERSION);
 }
 
-/// Gives whole records to `visit` and says where the last of them ends.
+/// Passes each complete record to `visit`. Returns the offset after the last one.
 static size_t visit_records(const struct buffer *b, record_visitor visit) {
   size_t at = HEADER_SIZE;
   while (b->length - at >= 9) {
@@ -124,12 +124,12 @@ void exits_flush(void) {
   }
   if (!failing) note("cannot write " NAME ": %s; results stay in memory meanwhile", strerror(errno));
   failing = true;
-  // Half a record must not stand between whole ones.
+  // Remove the partial write, so that no torn record ends up between complete ones.
   if (ftruncate(file, size) != 0) note("cannot truncate " NAME ": %s", strerror(errno));
 }
 
 bool exits_should_compact(void) {
-  // Twice what the last compaction left: a file of live records only is not written again and again.
+  // Wait for twice the size after the last compaction. Otherwise a file of only live records would be rewritten repeatedly.
   return size > COMPACT_AT && size > 2 * size_when_compacted;
 }
 

@@ -1,14 +1,20 @@
-// DIR/exits: what must outlive the supervisor. An append-only file, written and not synced: it survives a process,
-// and a machine that dies re-runs its tasks anyway.
+// DIR/exits: an append-only file for the state that must outlive the supervisor.
+// Writes are not synced, because they only have to survive a process. If the machine dies, its tasks run again anyway.
 //
 //   header  "REEVEXIT", u32 version
 //   record  u32 length (of kind and body), u32 crc32 (of kind and body), u8 kind, body
 //
-// Bodies: RECORD_ENDED and RECORD_FAILED as in the frames; RECORD_ORDER u64 attempt, u8 reason, u64 wall µs, u32 grace in ms;
-// RECORD_ACKNOWLEDGED list of u64 attempt; RECORD_STARTED u64 attempt, u32 pid, u64 started (ms since boot); RECORD_BOOT the
-// boot's id, from which on that holds; RECORD_TASK before its process exists, and again when it is changed, u64 attempt, u64
-// started (wall µs), u64 started (ms since boot), when its time is over (u64 ms since boot, u32 grace in ms, u8 reason), u64
-// bytes of output that are kept, string tag, string slot, and its control group: u64 number (0: none) and eight u64 of groups.c.
+// Bodies:
+//   RECORD_ENDED, RECORD_FAILED  as in the frames.
+//   RECORD_ORDER         u64 attempt, u8 reason, u64 wall µs, u32 grace in ms.
+//   RECORD_ACKNOWLEDGED  list of u64 attempt.
+//   RECORD_STARTED       u64 attempt, u32 pid, u64 started (ms since boot).
+//   RECORD_BOOT          the id of the boot that the following records belong to.
+//   RECORD_TASK          u64 attempt, u64 started (wall µs), u64 started (ms since boot),
+//                        time limit (u64 deadline in ms since boot, u32 grace in ms, u8 reason),
+//                        u64 bytes of output to keep, string tag, string slot,
+//                        control group: u64 number (0: none), then eight u64 if there is one (see `group_put`).
+//                        Written before the task's process exists, and again after each change.
 #pragma once
 
 #include <stdbool.h>
@@ -20,21 +26,21 @@ enum record_kind { RECORD_ORDER = 1, RECORD_ENDED = 2, RECORD_FAILED = 3, RECORD
 
 typedef void (*record_visitor)(uint8_t kind, const unsigned char *body, size_t length);
 
-/// Reads the file (making it if need be), gives every whole record to `visit`, cuts a torn tail.
+/// Opens or creates the file, passes every complete record to `visit`, and truncates a torn tail.
 void exits_open(record_visitor visit);
 
 #define EXITS_VERSION 1u
 
-/// Adds a record to what the next flush writes.
+/// Buffers a record for the next flush.
 void exits_append(uint8_t kind, const void *body, size_t length);
 
-/// Writes what was appended, in one write. What cannot be written (disk full) is kept for the next flush.
+/// Writes the buffered records in one write. If that fails (disk full), they stay buffered for the next flush.
 void exits_flush(void);
 
-/// Whether something could not be written yet.
+/// Whether buffered records are still unwritten.
 bool exits_unwritten(void);
 
-/// Whether the file has grown enough to be written anew.
+/// Whether the file has grown enough to be compacted.
 bool exits_should_compact(void);
 
 /// Replaces the file by one that holds only the records that `put_live` appends.

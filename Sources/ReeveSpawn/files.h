@@ -1,7 +1,7 @@
-// Small files, such as the kernel's.
+// Reads small files, such as those in /proc.
 #pragma once
 
 #include <stddef.h>
 
-/// Up to `size` - 1 bytes, ended by a NUL; empty if there is no such file. `at` is a directory or AT_FDCWD.
+/// Reads up to `size` - 1 bytes and adds a NUL. `at` is a directory or AT_FDCWD. A missing file gives an empty text.
 void read_file(int at, const char *path, char *text, size_t size);

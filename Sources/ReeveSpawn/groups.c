@@ -14,24 +14,24 @@
 #include "members.h"
 #include "oom_alarms.h"
 
-// The child is in its group while it still shares this process's memory, and the kernel charges the arguments of the program
-// there: a group that has no room for them could cost the supervisor its life.
+// The lowest memory limit. The child joins its group while it still shares the supervisor's memory.
+// The kernel charges the program's arguments to that group. Without room for them, it could kill the supervisor too.
 #define MEMORY_MIN (8u << 20)
-// A task that asks for no core gets what others leave, and yet something.
+// The lowest CPU share, in thousandths of a core, so that a task that requests no core still makes progress.
 #define CPU_MIN 100
 #define SPARE_MAX 128
-// What is still charged for files. The next task's limit would have to push it out first.
+// The most file cache that a reused group may keep, because the next task's limit would have to evict it first.
 #define LEFT_MAX (16u << 20)
-// Most of the files that this process may open are for tasks.
+// Event files with a descriptor from this number up are not kept open, because most descriptors are for tasks.
 #define EVENTS_FILE_MAX 512
 
 struct group {
-  struct group *next;  // of the spare ones, or of those that cannot be removed yet
+  struct group *next;  // next in `spare`, `busy` (not removable yet) or `adopted`
   char name[24], door[48];
   struct limits limits;
-  bool is_closed;      // nothing may begin in it
-  bool is_adopted;     // an earlier supervisor has made it, and may have closed it
-  int events;             // of its memory, open to be read again and again; -1: not yet
+  bool is_closed;      // no new process may start in it
+  bool is_adopted;     // an earlier supervisor created it, and may have closed it
+  int events;             // memory events file, kept open for repeated reads; -1: not open
   struct oom_alarm alarm;
   uint64_t least_memory;  // the lowest limit since its task began, in bytes
   uint64_t cpu_before, kills_before, full_before;
@@ -57,12 +57,12 @@ static bool set_memory(const struct hierarchy *of, const char *group, uint64_t l
   char text[24];
   snprintf(text, sizeof text, "%llu", (unsigned long long)limit);
   if (of->is_unified) {
-    // Where swap is counted at all: it is no way around the limit.
+    // Forbid swap where the kernel accounts for it, so that a task can't bypass the limit.
     hierarchy_write(of, group, "memory.swap.max", limit > 0 ? "0" : "max");
     return hierarchy_write(of, group, "memory.max", limit > 0 ? text : "max");
   }
   const char *value = limit > 0 ? text : "-1";
-  // That with swap may never be the lower one: on the way up it goes first, on the way down last.
+  // The limit that includes swap must never be the lower one. So it is written first for a raise, and last for a cut.
   hierarchy_write(of, group, "memory.memsw.limit_in_bytes", value);
   bool done = hierarchy_write(of, group, "memory.limit_in_bytes", value);
   int error = errno;
@@ -75,12 +75,12 @@ static bool set_cpu(const struct hierarchy *of, const char *group, uint64_t mill
   if (millis < CPU_MIN) millis = CPU_MIN;
   if (!of->is_unified) return hierarchy_write_number(of, group, "cpu.shares", millis * 1024 / 1000);
   uint64_t weight = millis / 10 < 10000 ? millis / 10 : 10000;
-  // Disks are shared alike, where the kernel shares them.
+  // Disks get the same weight, if the kernel supports that.
   hierarchy_write_number(of, group, "io.weight", weight);
   return hierarchy_write_number(of, group, "cpu.weight", weight);
 }
 
-/// In each tenth of a second.
+/// Sets the hard CPU cap as a quota per period of 100 ms.
 static bool set_cpu_most(const struct hierarchy *of, const char *group, uint64_t millis) {
   if (of->is_unified && millis == 0) return hierarchy_write(of, group, "cpu.max", "max");
   if (millis == 0) return hierarchy_write(of, group, "cpu.cfs_quota_us", "-1");
@@ -92,7 +92,7 @@ static bool set_processes(const struct hierarchy *of, const char *group, uint64_
   return most == 0 ? hierarchy_write(of, group, "pids.max", "max") : hierarchy_write_number(of, group, "pids.max", most);
 }
 
-/// Writes what is another than before.
+/// Writes the limits that have changed.
 static bool set_limits(struct group *group, const struct limits *new) {
   const struct hierarchy *memory = hierarchy_of(CONTROL_MEMORY), *cpu = hierarchy_of(CONTROL_CPU);
   const struct hierarchy *processes = hierarchy_of(CONTROL_PROCESSES);
@@ -109,7 +109,7 @@ static bool set_limits(struct group *group, const struct limits *new) {
   return done;
 }
 
-// MARK: What is used
+// MARK: Usage
 
 static uint64_t cpu_in_all(const struct group *group) {
   const struct hierarchy *cpu = hierarchy_of(CONTROL_CPU_TIME);
@@ -129,14 +129,14 @@ uint64_t group_memory(const struct group *group) {
 
 uint64_t group_memory_peak(const struct group *group) {
   const struct hierarchy *memory = hierarchy_of(CONTROL_MEMORY);
-  // In version 2 it cannot be set back, and may be another task's.
+  // In version 2, the peak can't be reset, so it may belong to an earlier task.
   if (memory == NULL || memory->is_unified) return 0;
   uint64_t most = hierarchy_number(memory, group->name, "memory.max_usage_in_bytes", "");
   uint64_t left = hierarchy_number(memory, group->name, "memory.usage_in_bytes", "");
   return most > left ? most - left : 0;
 }
 
-/// How often the kernel has killed for want of memory, and how often the limit was reached (version 2).
+/// The number of OOM kills, and how often the memory limit was reached (version 2 only).
 struct memory_events {
   uint64_t kills, full;
 };
@@ -145,7 +145,7 @@ static struct memory_events memory_events(struct group *group) {
   const struct hierarchy *memory = hierarchy_of(CONTROL_MEMORY);
   struct memory_events events = {0};
   if (memory == NULL) return events;
-  // To open it takes five times as long as to read it, and each task's end asks.
+  // Keep the file open, because it is read after every task and opening takes five times as long as reading.
   const char *file = memory->is_unified ? "memory.events" : "memory.oom_control";
   if (group->events < 0) group->events = hierarchy_open(memory, group->name, file);
   char text[512] = "\n";
@@ -162,7 +162,7 @@ static enum killing killing_in_version_1(const struct hierarchy *memory, struct 
   struct kills_below below = oom_kills_below(memory, group->name);
   if (!has_killed && !has_rung && below.count == 0) return KILLED_NONE;
   bool was_full = group->limits.memory > 0 && oom_was_near_limit(memory, group->name, group->least_memory);
-  // A notification from above can come between two looks.
+  // The alarm alone proves nothing, because a parent group's notification can arrive between two reads.
   if (!was_full && !has_killed && below.count == 0) return KILLED_NONE;
   return was_full || below.is_at_own_limit ? KILLED_AT_LIMIT : KILLED_BY_MACHINE;
 }
@@ -174,7 +174,7 @@ enum killing group_killing(struct group *group) {
   group->kills_before = events.kills;
   group->full_before = events.full;
   if (memory == NULL) return KILLED_NONE;
-  // Version 2 counts the events of groups below, too.
+  // Only version 1 needs extra checks, because version 2 also counts the events of subgroups.
   if (!memory->is_unified) return killing_in_version_1(memory, group, has_killed);
   if (!has_killed) return KILLED_NONE;
   return group->limits.memory > 0 && was_full ? KILLED_AT_LIMIT : KILLED_BY_MACHINE;
@@ -191,7 +191,7 @@ static void begin_to_count(struct group *group) {
 
 // MARK: Groups
 
-/// What was killed may take a moment to be gone, and nobody waits for that.
+/// Tries to remove the discarded groups without waiting. Killed processes may need a moment to exit.
 static void remove_busy(void) {
   for (struct group **link = &busy; *link != NULL;) {
     struct group *group = *link;
@@ -236,7 +236,7 @@ static struct group *make_next(void) {
 
 static struct group *make(void) {
   struct group *group;
-  // An earlier supervisor may have left one that could not be removed.
+  // Skip existing names, because an earlier supervisor may have left a group that could not be removed.
   do group = make_next();
   while (group == NULL && errno == EEXIST);
   return group;
@@ -251,7 +251,7 @@ static struct group *take_spare(void) {
 }
 
 struct group *group_take(const struct limits *limits) {
-  // A used one may be unable to take them, with memory of files that cannot be pushed out.
+  // A spare group may refuse the limits if its file cache can't be evicted.
   struct group *group = take_spare();
   if (group != NULL && !set_limits(group, limits)) {
     discard(group);
@@ -272,7 +272,7 @@ struct group *group_take(const struct limits *limits) {
 bool group_change(struct group *group, const struct limits *limits) {
   struct limits all = group->limits;
   if (limits->memory > 0) all.memory = limits->memory;
-  // One that ran out of less, just before it got more, has run out.
+  // Remember the lowest limit, because the task may have hit it just before it was raised.
   if (all.memory < group->least_memory || group->least_memory == 0) group->least_memory = all.memory;
   if (all.memory > 0 && group->alarm.file < 0) oom_alarm_set(&group->alarm, group->name);
   if (limits->cpu > 0) all.cpu = limits->cpu;
@@ -284,17 +284,17 @@ bool group_change(struct group *group, const struct limits *limits) {
 bool group_kill(struct group *group) {
   const struct hierarchy *processes = hierarchy_of(CONTROL_PROCESSES);
   if (!members_kill(group->name)) return false;
-  // Else it might begin new ones faster than these are found.
+  // Block new processes. Otherwise the task might fork faster than its processes are killed.
   if (!group->is_closed && processes != NULL) hierarchy_write(processes, group->name, "pids.max", "0");
   group->is_closed = true;
   return true;
 }
 
-/// Whether the next task finds it as if it were new.
+/// Whether the group can be reused: it has no subgroups and little file cache.
 static bool is_clean(const struct group *group) {
   for (int i = 0; i < hierarchy_count; i++) {
     struct stat found;
-    // Two links, and one for each group in it.
+    // A directory has two links, plus one for each subgroup.
     if (fstatat(hierarchies[i].place, group->name, &found, 0) != 0 || found.st_nlink > 2) return false;
   }
   const struct hierarchy *memory = hierarchy_of(CONTROL_MEMORY);
@@ -313,7 +313,7 @@ void group_give_back(struct group *group) {
   spare_count++;
 }
 
-// MARK: From one supervisor to the next
+// MARK: Handover to the next supervisor
 
 void group_put(struct buffer *out, const struct group *group) {
   put_u64(out, group == NULL ? 0 : strtoull(group->name, NULL, 10));

@@ -1,5 +1,5 @@
-// Control groups of tasks: one each, in all hierarchies that there are. Making one costs more than starting a process, so that
-// they are used again.
+// Control groups of tasks. A task has one group, which exists in every hierarchy.
+// Groups are reused, because creating one costs more than starting a process.
 #pragma once
 
 #include <stdbool.h>
@@ -7,56 +7,56 @@
 
 #include "buffer.h"
 
-/// What the processes of a task may use together; 0: no limit.
+/// The resources that the processes of a task may use together. 0: no limit.
 struct limits {
   uint64_t memory;       // bytes
-  uint64_t cpu;          // thousandths of a core: its share where others want the rest
-  uint64_t cpu_most;     // thousandths of a core, whoever wants them
-  uint64_t processes;    // with their threads
+  uint64_t cpu;          // thousandths of a core: the task's share under contention
+  uint64_t cpu_most;     // thousandths of a core: a hard cap, even without contention
+  uint64_t processes;    // including their threads
 };
 
 struct group;
 
-/// Whether the kernel has killed a process of a group for want of memory.
+/// Whether the OOM killer has killed a process of a group, and why.
 enum killing { KILLED_NONE, KILLED_AT_LIMIT, KILLED_BY_MACHINE };
 
-/// A group with these limits; NULL, with errno, if it cannot be made.
+/// Returns a spare or new group with these limits. NULL, with errno: no such group could be created.
 struct group *group_take(const struct limits *limits);
 
-/// Sets those that are not 0; false, with errno, if not all of them could be set.
+/// Sets the limits that are not 0. False, with errno: at least one could not be set.
 bool group_change(struct group *group, const struct limits *limits);
 
-/// In each hierarchy.
+/// The group's directory name, which is the same in every hierarchy.
 const char *group_name(const struct group *group);
 
-/// The file to which a process writes "0" to join, from each hierarchy's `place`.
+/// The file to which a process writes "0" to join the group. The path is relative to each hierarchy's `place`.
 const char *group_door(const struct group *group);
 
 bool group_limits_memory(const struct group *group);
 
-/// Since it was taken. Asked once, when nothing is left in it.
+/// Checks for an OOM kill since `group_take`. Call it once, when the group is empty.
 enum killing group_killing(struct group *group);
 
-/// Kills all that is in it or in groups below, and lets nothing new begin; says whether there was anything.
+/// Kills all processes in the group and its subgroups, and blocks new ones. Returns whether there were any.
 bool group_kill(struct group *group);
 
-/// CPU time in µs since it was taken.
+/// CPU time in µs since `group_take`.
 uint64_t group_cpu(const struct group *group);
 
-/// Bytes that belong to its processes and not to files.
+/// The bytes of memory that the group's processes use, without the file cache.
 uint64_t group_memory(const struct group *group);
 
-/// The most bytes that it has had since it was taken, less those of files that are left now; 0 where the host does not tell.
+/// Peak memory in bytes since `group_take`, minus the file cache that remains now. 0: the host doesn't report it.
 uint64_t group_memory_peak(const struct group *group);
 
-/// Nothing is left in the group.
+/// Keeps the group for reuse, or removes it. The group must be empty.
 void group_give_back(struct group *group);
 
-/// Writes down what the next supervisor needs to go on with a group; NULL: none.
+/// Encodes the state that the next supervisor needs to adopt a group. NULL: the task has no group.
 void group_put(struct buffer *out, const struct group *group);
 
-/// The group that was written down; NULL if it is gone.
+/// Adopts the group that `group_put` encoded. NULL: there was none, or it is gone.
 struct group *group_adopt(struct reader *from);
 
-/// Ends and removes all groups that weren't adopted.
+/// Removes all groups that weren't adopted, and kills their processes.
 void groups_clear(void);

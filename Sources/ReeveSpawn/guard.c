@@ -18,11 +18,11 @@
 #include "log.h"
 #include "senders.h"
 
-// More than are started in one turn, after which their pids are on disk.
+// Exceeds the number of starts in one turn. After the turn, their pids are on disk.
 #define BIRTHS 64u
-// More than exit in one turn, after which their ends are on disk.
+// Should exceed the number of exits in one turn. After the turn, their results are on disk.
 #define EXITS 512u
-// A supervisor that is never ready would fail again and again.
+// Limits the restarts, because a supervisor that never gets ready would fail forever.
 #define FAILURES_MAX 3
 #define LOG_EVERY_MS 1000
 
@@ -66,7 +66,7 @@ static int status_of(const siginfo_t *info) {
 
 bool guard_reap(const siginfo_t *info, struct reaped *reaped) {
   *reaped = (struct reaped){.pid = info->si_pid, .session = getsid(info->si_pid), .status = status_of(info)};
-  // The system call also tells what an unreaped process has used.
+  // Unlike the C wrapper, the system call also returns the usage of an unreaped process.
   syscall(SYS_waitid, P_PID, info->si_pid, NULL, WEXITED | WNOHANG | WNOWAIT, &reaped->used);
   births->exits[__atomic_fetch_add(&births->next_exit, 1, __ATOMIC_RELAXED) % EXITS] = *reaped;
   return waitpid(info->si_pid, NULL, WNOHANG) == info->si_pid;
@@ -105,17 +105,18 @@ static bool has_room(void) {
   return poll(&end, 1, 0) == 1 && (end.revents & POLLOUT) != 0;
 }
 
-/// Reaps what earlier supervisors have started, and tells the present one. False: that one must read first.
+/// Reaps the processes of earlier supervisors, and reports them to the current one.
+/// False: call again soon, because the pipe is full or the supervisor itself has exited.
 static bool hand_on(pid_t supervisor) {
   for (;;) {
     siginfo_t info = {0};
     if (waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) != 0 || info.si_pid == 0) return true;
     if (info.si_pid == supervisor || !has_room()) return false;
-    // Until it is reaped, the id of its group is no other's.
+    // Kill a session leader's process group before reaping the leader, because its id can't be reused until then.
     if (getsid(info.si_pid) == info.si_pid) kill(-info.si_pid, SIGKILL);
     struct reaped reaped;
     if (!guard_reap(&info, &reaped)) return true;
-    // Shorter than PIPE_BUF: written whole.
+    // The write is atomic, because it is shorter than PIPE_BUF.
     if (write(notices[1], &reaped, sizeof reaped) != (ssize_t)sizeof reaped) return true;
   }
 }
@@ -129,12 +130,13 @@ static void resume(pid_t supervisor) {
   kill(supervisor, SIGCONT);
 }
 
-/// Passes a signal on, and whose it was: the supervisor can't find that out any more.
+/// Forwards a signal as SIGTERM, unless a task sent it.
+/// The kind of sender is attached, because the supervisor can't determine it any more.
 static void pass_on(pid_t supervisor, enum sender sender) {
   if (sender != SENDER_TASK) sigqueue(supervisor, SIGTERM, (union sigval){.sival_int = (int)sender});
 }
 
-/// Returns the supervisor's status, as of wait(2), when it is gone.
+/// Waits until the supervisor exits, and returns its wait(2) status.
 static int watch_over(pid_t supervisor) {
   sigset_t heard;
   sigemptyset(&heard);
@@ -142,7 +144,7 @@ static int watch_over(pid_t supervisor) {
   sigaddset(&heard, SIGTERM);
   sigaddset(&heard, SIGINT);
   static const struct timespec soon = {.tv_nsec = 1000000};
-  // Begins with a look: tasks may have exited with the last supervisor, and signals of one kind come as one.
+  // The first wait has a timeout, because tasks may have exited with the last supervisor and their SIGCHLDs were merged.
   for (bool is_done = false;;) {
     siginfo_t info = {0};
     int number = sigtimedwait(&heard, &info, is_done ? NULL : &soon);
@@ -154,7 +156,8 @@ static int watch_over(pid_t supervisor) {
   }
 }
 
-/// Ends with the supervisor, unless that was killed.
+/// Exits the guard if the supervisor exited with 0, or exited before it was ready.
+/// Also exits after FAILURES_MAX supervisors in a row weren't ready. In all other cases the caller starts a new one.
 static void end_or_replace(pid_t supervisor, int status) {
   static int failures;
   failures = births->is_ready ? 0 : failures + 1;
@@ -164,7 +167,7 @@ static void end_or_replace(pid_t supervisor, int status) {
   if (failures >= FAILURES_MAX) _exit(1);
 }
 
-/// Forks don't inherit this. Only emulators of other processors refuse it: tasks still run there.
+/// Makes this process a subreaper, which children don't inherit. Only CPU emulators refuse this, and tasks still run there.
 static void adopt_orphans(void) {
   if (prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) != 0) note("cannot become a subreaper: %s", strerror(errno));
 }

@@ -31,7 +31,7 @@ static const struct {
     {"cpu", "cpu", CONTROL_CPU},
     {"cpuacct", "cpu", CONTROL_CPU_TIME},
     {"pids", "pids", CONTROL_PROCESSES},
-    // Only version 2 shares disks by weights; they go with the shares of the cores.
+    // Only version 2 shares disks by weight. The weight follows the CPU share.
     {"blkio", "io", 0},
 };
 
@@ -50,7 +50,7 @@ const struct hierarchy *hierarchy_of(enum control control) {
   return NULL;
 }
 
-// Version 1 moves a process that has one thread, and moves itself, without keeping all others from starting anything.
+// Version 1 uses `tasks`, because a single-threaded process can move itself that way without blocking all other forks.
 const char *hierarchy_door(const struct hierarchy *hierarchy) { return hierarchy->is_unified ? "cgroup.procs" : "tasks"; }
 
 // MARK: Files
@@ -92,7 +92,7 @@ uint64_t hierarchy_sum(
     const struct hierarchy *hierarchy, const char *group, const char *file, const char *first, const char *second) {
   char path[GROUP_FILE_MAX], text[4096];
   snprintf(path, sizeof path, "%s/%s", group, file);
-  // So that the first line has one before it, too.
+  // Prepend a newline, so that words that start with one also match the first line.
   text[0] = '\n';
   read_file(hierarchy->place, path, text + 1, sizeof text - 1);
   return number_behind(text, first) + (second == NULL ? 0 : number_behind(text, second));
@@ -102,9 +102,9 @@ uint64_t hierarchy_number(const struct hierarchy *hierarchy, const char *group, 
   return hierarchy_sum(hierarchy, group, file, word, NULL);
 }
 
-// MARK: The places
+// MARK: Base directories
 
-/// Whether a list with commas has this word.
+/// Whether a comma-separated list contains `word`.
 static bool has_word(const char *list, const char *word) {
   size_t length = strlen(word);
   for (const char *at = list; (at = strstr(at, word)) != NULL; at += length) {
@@ -113,7 +113,7 @@ static bool has_word(const char *list, const char *word) {
   return false;
 }
 
-/// The group that this process is in, as /proc/self/cgroup has it. Without a controller: that of version 2.
+/// Reads this process's group from /proc/self/cgroup. `controller` NULL: the group in version 2.
 static bool own_group(const char *controller, char *path) {
   static char text[PLACE_MAX * 4];
   read_file(AT_FDCWD, "/proc/self/cgroup", text, sizeof text);
@@ -140,7 +140,7 @@ static bool read_mount(char *line, struct mount *mount) {
          && sscanf(rest, " - %63s %*s %255s", mount->kind, mount->options) == 2;
 }
 
-/// Named after the node's directory, so that the next supervisor of that finds it.
+/// Creates a base directory. It is named after the node's directory, so that the node's next supervisor finds it.
 static void add_place(const char *parent, const char *below, bool is_unified, uint8_t controls) {
   struct stat here;
   if (hierarchy_count == HIERARCHIES_MAX || stat(".", &here) != 0) return;
@@ -166,7 +166,7 @@ static const char *visible_part(const struct mount *mount, const char *group) {
   return strncmp(group, mount->shown, shown) == 0 ? group + shown : group;
 }
 
-/// Below its own group.
+/// Creates a base directory in a hierarchy of version 1, below this process's own group.
 static void add_version_1(const struct mount *mount) {
   char group[PLACE_MAX];
   uint8_t controls = 0;
@@ -179,7 +179,7 @@ static void add_version_1(const struct mount *mount) {
   add_place(mount->path, visible_part(mount, group), false, controls);
 }
 
-/// The controls that a list of version 2 names.
+/// Reads a controller list of version 2, and returns it as `enum control` bits.
 static uint8_t controls_in(int at, const char *path) {
   char found[256];
   read_file(at, path, found, sizeof found);
@@ -191,7 +191,7 @@ static uint8_t controls_in(int at, const char *path) {
   return controls;
 }
 
-/// Makes the place in a group, and has that pass its controllers on. False: this user may not change the group.
+/// Creates the base directory in `group`, and enables the controllers for it. False: this user may not change the group.
 static bool add_unified(const struct mount *mount, const char *group) {
   char wanted[32];
   int before = hierarchy_count;
@@ -200,7 +200,8 @@ static bool add_unified(const struct mount *mount, const char *group) {
   struct hierarchy *new = &hierarchies[before];
   for (size_t i = 0; i < CONTROLLER_COUNT; i++) {
     snprintf(wanted, sizeof wanted, "+%s", controllers[i].name_of_version_2);
-    // In a container there may be processes above: with part of this its other groups could not be used any more.
+    // In a container, the parent group may have processes (EBUSY).
+    // Stop then, because enabling only some controllers would make its other subgroups unusable.
     if (!write_file(new->place, "../cgroup.subtree_control", 0, wanted) && errno == EBUSY) break;
     write_file(new->place, "cgroup.subtree_control", 0, wanted);
   }
@@ -208,8 +209,9 @@ static bool add_unified(const struct mount *mount, const char *group) {
   return true;
 }
 
-/// In the highest group above its own that this user may change. For root, that is the root of the hierarchy. To others, systemd
-/// may have delegated a part of it. Only groups without processes can pass controllers on, so its own one is out of the question.
+/// Creates the base directory in the highest ancestor of this process's group that this user may change.
+/// For root, that is the root of the hierarchy. For other users, systemd may have delegated a subtree.
+/// The process's own group doesn't qualify, because only groups without processes can pass controllers on.
 static void add_version_2(const struct mount *mount) {
   char file[PLACE_MAX + 32], group[PLACE_MAX] = "/", above[PLACE_MAX];
   snprintf(file, sizeof file, "%s/cgroup.controllers", mount->path);
@@ -240,9 +242,10 @@ static void find_places(void) {
   if (!any) note("no control groups are mounted");
 }
 
-// MARK: The end of groups
+// MARK: Removing groups
 
-/// Ends and removes the groups of a place, but for those that are to stay (NULL: none); true if no other is left.
+/// Removes the groups in a base directory and kills their processes, except those that `stays` selects (NULL: none).
+/// Returns whether all the other groups are gone.
 static bool remove_all(const struct hierarchy *hierarchy, bool (*stays)(const char *group)) {
   bool done = true;
   int file = openat(hierarchy->place, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -255,7 +258,7 @@ static bool remove_all(const struct hierarchy *hierarchy, bool (*stays)(const ch
   return done;
 }
 
-/// A killed process takes a moment to be gone.
+/// Repeats `remove_all`, because a killed process needs a moment to exit.
 static void clear(const struct hierarchy *hierarchy, bool (*stays)(const char *group)) {
   for (int tries = 0; !remove_all(hierarchy, stays) && tries < LEFT_TRIES; tries++) {
     nanosleep(&(struct timespec){.tv_nsec = 10000000}, NULL);
@@ -266,7 +269,7 @@ void hierarchies_clear(bool (*stays)(const char *group)) {
   for (int i = 0; i < hierarchy_count; i++) clear(&hierarchies[i], stays);
 }
 
-/// Takes this supervisor's directory away, with all that is in it.
+/// Removes a base directory with all its groups and processes.
 static void close_place(struct hierarchy *hierarchy) {
   clear(hierarchy, NULL);
   close(hierarchy->place);
@@ -277,9 +280,10 @@ void hierarchies_close(void) {
   while (hierarchy_count > 0) close_place(&hierarchies[--hierarchy_count]);
 }
 
-// MARK: The beginning
+// MARK: Startup
 
-/// An earlier supervisor may have been in another group, and have had its own below that.
+/// Removes the base directories that an earlier supervisor recorded.
+/// They may differ from ours, because that supervisor may have run in another group.
 static void end_former_places(void) {
   static char text[HIERARCHIES_MAX * PLACE_MAX];
   static struct hierarchy former;
@@ -301,7 +305,7 @@ static void note_places(void) {
   if (!write_file(AT_FDCWD, PATH_FILE, O_CREAT | O_TRUNC, text)) note("cannot write " PATH_FILE ": %s", strerror(errno));
 }
 
-/// Whether groups control anything there, and a process can join one: what the rights to a directory say is not all.
+/// Whether the hierarchy has controllers, and a process can join a group in it. Directory permissions don't prove that.
 static bool works(const struct hierarchy *hierarchy) {
   errno = ENOTSUP;
   if (hierarchy->controls == 0) return false;

@@ -24,10 +24,10 @@ int input_hold(uint64_t attempt) {
 
 int input_open(uint64_t attempt, enum input kind, int *hold) {
   struct path path = path_of(attempt);
-  // A pipe without a writer would make this process wait.
+  // Without O_NONBLOCK, opening a pipe that has no writer would block.
   int file = open(path.text, O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC);
   if (file < 0) return -1;
-  // The task expects a file that waits.
+  // Clear O_NONBLOCK, because the task expects blocking reads.
   fcntl(file, F_SETFL, 0);
   if (kind == INPUT_FILE) {
     unlink(path.text);

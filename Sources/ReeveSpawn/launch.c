@@ -26,20 +26,20 @@
 #define LAUNCHING_MAX 64
 #define DEFAULT_PATH "/usr/local/bin:/usr/bin:/bin"
 
-/// What a child needs until it is another program: a stack and everything for execve. The memory is shared, so that
-/// `error` is seen by the supervisor however the child was made.
+/// The memory that a child needs until execve: a stack and the arguments for execve.
+/// The mapping is shared, so that the supervisor sees `error` after both clone and fork.
 struct launch {
-  struct launch *next;    // of those on their way, or of the spare ones
-  struct launch **owner;  // the task's pointer here; NULL once the task is done with it
+  struct launch *next;    // next in `under_way` or `spare`
+  struct launch **owner;  // the task's pointer to this launch; NULL once the task is done with it
   size_t size;
   pid_t on_its_way;       // cleared by the kernel when the child has left this memory
-  bool collected;         // it is not in the list of those on their way any more
+  bool collected;         // it has been removed from `under_way`
   int error;
   uint8_t step;
   struct surroundings around;
   const char *program;    // NULL: the child looks for it in `search_path`
   const char *search_path;
-  const char *directory;  // by its name; NULL: its own
+  const char *directory;  // path of the working directory; NULL: the slot's `work`
   char *output_file, *error_file;  // NULL: the slot's
   bool appends;
   char **arguments, **environment;
@@ -72,7 +72,7 @@ static void block_return(struct launch *l) {
 
 static bool has_left(const struct launch *l) { return __atomic_load_n(&l->on_its_way, __ATOMIC_ACQUIRE) == 0; }
 
-/// Takes back the memory of children that have left it. A block with an error stays with its task.
+/// Reclaims the blocks that children no longer use. A block with an error stays with its task.
 static void collect(void) {
   struct launch **link = &under_way;
   while (*link != NULL) {
@@ -92,7 +92,7 @@ static void collect(void) {
 
 static struct launch *block_take(size_t size) {
   collect();
-  // Starting everything at once helps nobody; wait for one of them, though not for ever.
+  // Limit concurrent launches, because more of them gain nothing. The wait for a free one is bounded.
   for (int tries = 0; launching >= LAUNCHING_MAX && tries < 20; tries++) {
     struct timespec patience = {.tv_nsec = 5000000};
     pid_t seen = __atomic_load_n(&under_way->on_its_way, __ATOMIC_ACQUIRE);
@@ -146,7 +146,7 @@ static int find_program(struct launch *l) {
   const char *name = l->arguments[0];
   int error = ENOENT;
   if (*name == 0) return ENOENT;
-  // The supervisor's rights say nothing about those of another user.
+  // For another user, the child does the search, because the supervisor's rights say nothing about that user's.
   if (l->around.account.group_count > 0) {
     l->program = strchr(name, '/') != NULL ? name : NULL;
     l->search_path = path_of(l->environment);
@@ -184,7 +184,7 @@ static void child_fail(struct launch *l, long result, uint8_t step) {
   for (;;) bare_call(SYS_exit_group, 127, 0, 0, 0, 0);
 }
 
-/// Descriptors are closed as it becomes the program.
+/// Joins the control group in every hierarchy. The descriptors are closed by execve.
 static void child_join(struct launch *l) {
   for (int i = 0; i < hierarchy_count; i++) {
     long door = bare_call(SYS_openat, hierarchies[i].place, (long)l->around.door, O_WRONLY | O_CLOEXEC, 0, 0);
@@ -193,7 +193,7 @@ static void child_join(struct launch *l) {
   }
 }
 
-/// It goes on seeing what others mount, and nobody sees what is mounted here.
+/// Mounts a private /tmp. The task still sees new mounts of the host, but its own mounts stay invisible to others.
 static void child_hide_tmp(struct launch *l) {
   child_fail(l, bare_call(SYS_unshare, CLONE_NEWNS, 0, 0, 0, 0), STEP_FORK);
   child_fail(l, bare_call(SYS_mount, 0, (long)"/", 0, MS_REC | MS_SLAVE, 0), STEP_FORK);
@@ -201,7 +201,7 @@ static void child_hide_tmp(struct launch *l) {
   child_fail(l, bare_call(SYS_mount, (long)"tmpfs", (long)"/tmp", (long)"tmpfs", flags, (long)"mode=1777"), STEP_FORK);
 }
 
-/// For good: no program such as sudo gives it more rights again.
+/// Switches to the task's user permanently. Setuid programs such as sudo can't raise its rights again.
 static void child_become(struct launch *l, const struct account *who) {
   long group = who->groups[0], user = who->user;
   child_fail(l, bare_call(SYS_setgroups, who->group_count, (long)who->groups, 0, 0, 0), STEP_FORK);
@@ -211,7 +211,8 @@ static void child_become(struct launch *l, const struct account *who) {
   if (l->directory != NULL) child_fail(l, bare_call(SYS_chdir, (long)l->directory, 0, 0, 0, 0), STEP_DIRECTORY);
 }
 
-/// Opens files with the rights of a user until `child_return`. A driver for a container engine needs root afterwards.
+/// Takes a user's rights for opening files, until `child_return`.
+/// The switch is temporary, because a driver for a container engine needs root afterwards.
 static void child_borrow(struct launch *l, const struct account *who) {
   child_fail(l, bare_call(SYS_setgroups, who->group_count, (long)who->groups, 0, 0, 0), STEP_FORK);
   child_fail(l, bare_call(SYS_setresgid, -1, who->groups[0], -1, 0, 0), STEP_FORK);
@@ -226,12 +227,12 @@ static void child_return(struct launch *l) {
 }
 
 static long child_open(const struct launch *l, const char *path) {
-  // A pipe that nobody reads from is refused; without O_NONBLOCK it would be waited for.
+  // O_NONBLOCK makes a pipe without a reader fail. Otherwise the call would block.
   int flags = O_WRONLY | O_CREAT | O_APPEND | O_NONBLOCK | O_CLOEXEC | (l->appends ? 0 : O_TRUNC);
   return bare_call(SYS_openat, AT_FDCWD, (long)path, flags, 0666, 0);
 }
 
-/// Has a stream go to a file, in directories that are made if they are missing. With the task's rights, and from where it runs.
+/// Redirects a stream to a file, and creates missing directories. Uses the task's rights and working directory.
 static void child_redirect(struct launch *l, char *path, int stream) {
   if (path == NULL) return;
   long file = child_open(l, path);
@@ -249,7 +250,7 @@ static void child_redirect(struct launch *l, char *path, int stream) {
   child_fail(l, bare_call(SYS_dup3, file, stream, 0, 0, 0), STEP_OUTPUT);
 }
 
-/// Writes the path of the program in the first directory of a PATH to `path`. It is empty if it would be too long.
+/// Joins the first directory of a PATH and `name` into `path`. `path` is empty if the result would be too long.
 /// Returns the rest of the PATH, or NULL after the last directory.
 static const char *child_next_path(const char *entry, const char *name, volatile char *path) {
   size_t length = 0;
@@ -262,7 +263,7 @@ static const char *child_next_path(const char *entry, const char *name, volatile
   return *entry == 0 ? NULL : entry + 1;
 }
 
-/// Looks the program up with the rights of the task's user, and becomes it. Returns the error if that fails.
+/// Looks the program up with the rights of the task's user, and executes it. Returns the error if that fails.
 static long child_search(struct launch *l) {
   long error = -ENOENT;
   for (const char *entry = l->search_path; entry != NULL;) {
@@ -275,7 +276,7 @@ static long child_search(struct launch *l) {
   return error;
 }
 
-/// The child, until it is another program. No C library here: see system.h.
+/// The child's code until execve. It must not call the C library: see system.h.
 static int child_run(void *pointer) {
   struct launch *l = pointer;
   unsigned long no_signals = 0;
@@ -287,7 +288,7 @@ static int child_run(void *pointer) {
   child_fail(l, bare_call(SYS_fchdir, l->around.work, 0, 0, 0, 0), STEP_DIRECTORY);
   bare_call(SYS_prlimit64, 0, RLIMIT_NOFILE, (long)&files_limit, 0, 0);
   const struct pins *pins = &l->around.pins;
-  // It runs anywhere if these processors are gone: slower, but right.
+  // Errors are ignored. If these processors are gone, the task runs unpinned, which is slower but correct.
   if (pins->any) bare_call(SYS_sched_setaffinity, 0, sizeof pins->mask, (long)pins->mask, 0, 0);
   if (l->around.own_tmp) child_hide_tmp(l);
   const struct account *who = &l->around.account;
@@ -354,7 +355,7 @@ int launch_finish(struct launch *l, uint8_t *step) {
   int error = l->error;
   *step = l->step;
   l->owner = NULL;
-  // Reaped is left, whether or not the kernel had an address to clear.
+  // A reaped child no longer uses this block, even if the kernel had no address to clear.
   __atomic_store_n(&l->on_its_way, 0, __ATOMIC_RELEASE);
   if (l->collected) block_return(l);
   return error;

@@ -1,7 +1,7 @@
-// From a SPAWN frame to a running program.
+// Starts the program of a SPAWN frame.
 //
-// The child shares the supervisor's memory until it has become the program, and the supervisor does not wait for that:
-// on a busy machine waiting (as vfork and posix_spawn do) starts one task per turn of the scheduler's run queue.
+// The child shares the supervisor's memory until execve. Unlike vfork and posix_spawn, the supervisor doesn't wait for that.
+// Otherwise a busy machine would start only one task per pass through the kernel's run queue.
 #pragma once
 
 #include <stdbool.h>
@@ -15,27 +15,27 @@
 
 struct launch;
 
-/// Who a task runs as.
+/// The user and groups that a task runs as.
 struct account {
-  uint32_t user, group_count, groups[GROUPS_MAX];  // no group: as the supervisor
-  bool is_for_files;                               // the program itself runs as the supervisor
+  uint32_t user, group_count, groups[GROUPS_MAX];  // no group: the task runs as the supervisor's user
+  bool is_for_files;                               // only for opening files; the program runs as the supervisor's user
 };
 
-/// The parts of a SPAWN frame; they point into what was received.
+/// The fields of a SPAWN frame. The strings point into the receive buffer.
 struct command {
   uint64_t attempt;
   struct text slot, directory, tag;
   struct limits limits;
   uint64_t time_ms, output;              // 0: no limit
-  uint32_t grace_ms;                     // of the order that ends it after that time
+  uint32_t grace_ms;                     // grace of the kill after `time_ms`
   uint8_t reason;
   struct account account;
   bool own_tmp;
   struct pins pins;
   uint8_t input;                         // enum input
   struct text output_file, error_file;   // empty: the slot's
-  bool appends;                          // to these files
-  struct reader arguments, environment;  // the items alone
+  bool appends;                          // append to these files instead of truncating them
+  struct reader arguments, environment;  // the list items, without the count
   uint32_t argument_count, environment_count;
   size_t bytes;                          // an upper bound for all strings with terminators
 };
@@ -46,29 +46,29 @@ struct launch_result {
   uint8_t step;
 };
 
-/// Notes the limits that tasks are to run under, and raises the supervisor's own. `fork_plainly` is for memory
-/// checkers, which do not follow a child that shares memory.
+/// Saves the limit of open files for tasks, and raises the supervisor's own.
+/// `fork_plainly` is for memory checkers, because they can't follow a child that shares memory.
 void launch_prepare(bool fork_plainly);
 
-/// What a child gets from the supervisor: four descriptors, the file that lets it into its control group, and its rights.
+/// The setup of a child: four descriptors, the file for joining its control group, and its rights.
 struct surroundings {
   int work, input, output, error;  // no input: -1
-  const char *door;  // in each hierarchy; NULL: none
+  const char *door;  // see `group_door`; NULL: no control group
   struct account account;
   bool own_tmp;
   struct pins pins;
-  pid_t *birth;      // gets the child's pid before that runs
+  pid_t *birth;      // receives the child's pid before the child runs
 };
 
-/// Starts `command`. `*owner` points to the launch until the child has become the program; then it turns NULL.
+/// Starts `command`. `*owner` points to the launch, and is set to NULL some time after a successful execve.
 struct launch_result launch(const struct command *command, const struct surroundings *around, struct launch **owner);
 
-/// Whether the child doesn't share the supervisor's memory any more; for an owner, which may be NULL.
+/// Whether the child has stopped sharing the supervisor's memory. `launch` is the owner's pointer and may be NULL.
 bool launch_has_left(const struct launch *launch);
 
-/// Whether the child could not become the program; for an owner, which may be NULL.
+/// Whether the child failed to execute the program. `launch` is the owner's pointer and may be NULL.
 bool launch_has_failed(const struct launch *launch);
 
-/// Why the child could not become the program (0: it did, or died before). For an owner that is not NULL when the
-/// child has been reaped.
+/// Releases a launch whose child has been reaped. `launch` must not be NULL.
+/// Returns the errno that kept the child from executing the program. 0: execve succeeded, or the child died before it.
 int launch_finish(struct launch *launch, uint8_t *step);

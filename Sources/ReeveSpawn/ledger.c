@@ -18,11 +18,12 @@
 #include "strays.h"
 #include "tasks.h"
 
-// Between the note of a start and the process: a supervisor may wait for memory, and the kernel counts in hundredths.
+// How far a process's start time may differ from the recorded one. It can seem earlier, because the kernel counts in
+// hundredths of a second. It can be later, because the supervisor may have waited for memory.
 #define START_EARLY_MS 20
 #define START_LATE_MS 2000
 #define GONE_TRIES 200
-// Older versions have not noted the grace of an order.
+// The default grace, because older versions didn't record the grace of a kill command.
 #define GRACE_UNKNOWN_MS 5000
 
 static char boot[80];
@@ -31,7 +32,7 @@ static bool loaded_boot;
 // MARK: Writing
 
 void ledger_begin(const struct task *task) {
-  static struct buffer record;  // kept: there is one for each start
+  static struct buffer record;  // reused, because every start writes a record
   record.length = 0;
   put_u64(&record, task->attempt);
   put_u64(&record, task->started_us);
@@ -97,7 +98,7 @@ void ledger_forget(uint64_t attempt) {
 
 // MARK: Reading
 
-/// While records are read, a task that has one of its own has its text here.
+/// Finds a task, or adds it to `living`. During loading, `task->end` holds the body of its RECORD_TASK, if any.
 static struct task *find_or_add(uint64_t attempt) {
   struct task *task = table_find(attempt);
   if (task != NULL) return task;
@@ -106,7 +107,7 @@ static struct task *find_or_add(uint64_t attempt) {
   return task;
 }
 
-/// The last one counts: limits may have been changed.
+/// Loads a RECORD_TASK. The last one of a task wins, because its limits may have changed.
 static void load_task(struct reader *r, const unsigned char *body, size_t length) {
   uint64_t attempt = take_u64(r);
   if (r->bad) return;
@@ -158,7 +159,7 @@ static void load_end(uint8_t kind, struct reader *r, const unsigned char *body, 
   list_add(&ended, task);
 }
 
-/// Nothing runs any more from an earlier boot.
+/// Loads a RECORD_BOOT. Tasks from an earlier boot get pid -1, because they can't be running any more.
 static void load_boot(const unsigned char *body, size_t length) {
   bool is_this = length == strlen(boot) && memcmp(body, boot, length) == 0;
   for (struct task *task = living.first; !is_this && task != NULL; task = task->next) task->pid = -1;
@@ -178,9 +179,9 @@ static void load_record(uint8_t kind, const unsigned char *body, size_t length) 
   }
 }
 
-// MARK: What was left
+// MARK: Tasks of earlier supervisors
 
-/// Whether it still is the process that was started: the number may be another's by now.
+/// Whether the pid still belongs to the task's process. The kernel may have reused it.
 static bool is_same(const struct task *task) {
   uint64_t found = process_look(task->pid).started_ms;
   return found + START_EARLY_MS >= task->started_ms && found <= task->started_ms + START_LATE_MS;
@@ -205,7 +206,8 @@ static void compare_output(pid_t pid) {
   if (is_sought) sought.session = getsid(pid);
 }
 
-/// Finds a task that was started a moment before its supervisor was killed, by the file that it writes to; 0: none.
+/// Finds a task's session by its standard output file. 0: not found.
+/// This is for a task that started just before its supervisor was killed, so that its pid wasn't recorded.
 static pid_t find_by_output(const struct task *task) {
   sought.session = 0;
   if (fstat(task->slot->output, &sought.output) == 0) each_process(compare_output);
@@ -230,7 +232,7 @@ static void end_leftovers(void) {
   }
 }
 
-/// Reads a task's own record again. An older version has written none: then it gets no slot.
+/// Restores a task from its RECORD_TASK. Older versions wrote none, and such a task gets no slot.
 static void restore(struct task *task) {
   struct buffer record = task->end;
   task->end = (struct buffer){0};
@@ -254,7 +256,7 @@ static void restore(struct task *task) {
   free(record.bytes);
 }
 
-/// How it ended is not known. An order that came before it still gives the reason.
+/// Ends a task whose exit status is unknown. An earlier kill command still determines the reason.
 static void end_unknown(struct task *task) {
   struct buffer nobody = {0};
   struct slot *slot = task->slot;
@@ -267,7 +269,7 @@ static void end_unknown(struct task *task) {
   free(nobody.bytes);
 }
 
-/// The kernel's, and when its first process began: that of a container may have begun anew.
+/// Builds the boot id from the kernel's id and the start time of process 1, because a container can restart without a boot.
 static void read_boot(void) {
   char id[48];
   read_file(AT_FDCWD, "/proc/sys/kernel/random/boot_id", id, sizeof id);
@@ -280,7 +282,7 @@ void ledger_load(void) {
   exits_open(load_record);
   for (struct task *task = living.first; task != NULL; task = task->next) {
     if (guard_has_replaced() && task->pid == 0) task->pid = guard_find(task->attempt);
-    // An attempt that got no process is forgotten, as if its order had never come: it is no loss.
+    // An attempt without a process is forgotten, as if its SPAWN had never arrived. No work is lost.
     if (!guard_has_replaced() || task->pid != 0) restore(task);
   }
   if (!guard_has_replaced()) end_leftovers();

@@ -1,20 +1,21 @@
-// What the next supervisor has to know of this one's tasks, as records of the exits file.
+// Records this supervisor's tasks in the exits file, so that the next supervisor knows them.
 #pragma once
 
 #include "table.h"
 
-/// Reads what earlier supervisors have written. Unacknowledged ends are known again. What still runs goes on where this
-/// supervisor takes the place of one that was killed, and is ended otherwise: nobody would hear how it ends.
+/// Reads the records of earlier supervisors, and restores the unacknowledged results.
+/// Running tasks are adopted if this supervisor replaces a killed one.
+/// In all other cases they are killed, because their results could not be collected.
 void ledger_load(void);
 
-/// Notes all that is known of a task, on disk before its process exists. Otherwise it might be started again.
+/// Records the state of a task. Flush it before creating the process, because otherwise the task might start twice.
 void ledger_begin(const struct task *task);
 
-/// Notes the process.
+/// Records the task's pid and start time.
 void ledger_start(const struct task *task);
 
-/// Notes the order to end.
+/// Records the task's kill command.
 void ledger_order(const struct task *task);
 
-/// The end of an attempt is acknowledged.
+/// Forgets an ended attempt, because the agent has acknowledged its result.
 void ledger_forget(uint64_t attempt);

@@ -15,7 +15,7 @@ static void line(const char *format, va_list arguments) {
   int more = vsnprintf(text + used, sizeof text - used - 1, format, arguments);
   if (more > 0) used += (size_t)more < sizeof text - used - 1 ? (size_t)more : sizeof text - used - 2;
   text[used++] = '\n';
-  // One write a line, so that lines are whole even if two processes write; a log that is full is no reason to stop.
+  // Use one write per line, so that lines of two processes don't mix. Errors are ignored, because a full log isn't fatal.
   ssize_t ignored = write(STDERR_FILENO, text, used);
   (void)ignored;
 }

@@ -6,7 +6,7 @@
 void note(const char *format, ...) __attribute__((format(printf, 1, 2)));
 void die(const char *format, ...) __attribute__((format(printf, 1, 2), noreturn));
 
-/// For deadlines; never set back.
+/// Monotonic time since boot, for deadlines.
 uint64_t boot_ms(void);
-/// For show.
+/// Wall-clock time, for display.
 uint64_t wall_us(void);

@@ -1,5 +1,6 @@
-// reeve-spawn: the parent of a node's tasks. It outlives the agent, so that an agent can crash or be upgraded without
-// harming a task, and keeps every end until the agent has acknowledged it. protocol.h says how they talk.
+// reeve-spawn: the supervisor, which is the parent of a node's tasks.
+// It outlives the agent, so that the agent can crash or be upgraded without harming a task.
+// It keeps every result until the agent has acknowledged it. protocol.h describes their messages.
 #define _GNU_SOURCE
 #include <errno.h>
 #include <getopt.h>
@@ -30,7 +31,7 @@
 
 #define TERM_GRACE_MS 5000
 #define OWNER_CHECK_MS 200
-// A process that waits for a dead disk can't be killed.
+// Limits the rounds of `kill_orphans`, because a process that waits for a dead disk can't be killed.
 #define ORPHAN_ROUNDS 200
 
 static struct {
@@ -99,7 +100,7 @@ static void start(void) {
   guard_stand();
   write_pid();
   hierarchies_prepare();
-  // Raises the limit of open files, which those of adopted tasks may need.
+  // This raises the limit of open files first, because adopting tasks may need many descriptors.
   launch_prepare(options.fork_plainly);
   ledger_load();
   victims_follow();
@@ -119,7 +120,7 @@ static void start(void) {
   note("started");
 }
 
-/// Ends in order, unless a task has sent the signal: it may have meant its shell.
+/// Starts an orderly shutdown. A signal from a task is ignored, because it may have been meant for the task's shell.
 static void take_order_to_end(const struct signalfd_siginfo *signal) {
   static uint32_t last_sender;
   pid_t pid = (pid_t)signal->ssi_pid;
@@ -129,7 +130,8 @@ static void take_order_to_end(const struct signalfd_siginfo *signal) {
     last_sender = signal->ssi_pid;
     return;
   }
-  // A task may have sent it too: then its end counts, so that it doesn't end one node after the other.
+  // A sender that is gone may have been a task. REASON_UNKNOWN makes its attempt count.
+  // Otherwise that task could shut down one node after another.
   tasks_shut_down(TERM_GRACE_MS, sender == SENDER_GONE ? REASON_UNKNOWN : REASON_SHUTDOWN);
   agent_tell_shutdown();
 }
@@ -152,7 +154,7 @@ static void take_timer(void) {
 }
 
 static uint64_t linger_end(void) {
-  // Ends that nobody has acknowledged are on disk: they need no process to keep them.
+  // Unacknowledged results don't keep the supervisor alive once they are on disk.
   if (agent_connected() || !tasks_none_running() || exits_unwritten()) idle_since_ms = UINT64_MAX;
   else if (idle_since_ms == UINT64_MAX) idle_since_ms = boot_ms();
   return idle_since_ms == UINT64_MAX ? UINT64_MAX : idle_since_ms + options.linger_ms;
@@ -160,8 +162,8 @@ static uint64_t linger_end(void) {
 
 /// Shuts down if the owner is gone. Returns the time of the next check.
 ///
-/// Without cgroups, a batch system doesn't find the supervisor and its tasks. They would outlive the allocation. An agent that
-/// restarts itself keeps its pid.
+/// Without cgroups, a batch system can't find the supervisor and its tasks, so they would outlive the allocation.
+/// An agent that restarts itself keeps its pid.
 static uint64_t check_owner(void) {
   if (options.owner == 0 || agent_connected() || tasks_shutting_down() != 0) return UINT64_MAX;
   if (kill(options.owner, 0) == 0) return boot_ms() + OWNER_CHECK_MS;
@@ -176,20 +178,21 @@ static bool is_orphan(pid_t pid, pid_t session) {
   return look.runs && pid != getpid() && look.parent > 0 && (look.parent == getpid() || look.parent == guard_pid());
 }
 
-/// Kills the daemons that tasks have left. Their children are then adopted, too, and killed in the next round.
+/// Kills the daemons that tasks have left behind. Their children become orphans, and are killed in the next round.
 static void kill_orphans(void) {
   for (int round = 0; round < ORPHAN_ROUNDS && kill_chosen(is_orphan); round++) usleep(5000);
 }
 
 static void arm(uint64_t at_ms) {
-  // A timer that rings early does no harm, and setting it in every turn costs a call.
+  // Keep an earlier timer, because an early wakeup is harmless and setting it in every turn costs a system call.
   if (at_ms >= armed_for_ms) return;
   armed_for_ms = at_ms;
   struct itimerspec when = {.it_value = {(time_t)(at_ms / 1000), (long)(at_ms % 1000) * 1000000 + 1}};
   timerfd_settime(timer, TFD_TIMER_ABSTIME, &when, NULL);
 }
 
-/// One turn: what has happened, what was asked, what is due; then disk, then the agent. True: nothing is left to do.
+/// Runs one turn: handles events, requests and deadlines, writes to disk, and then sends to the agent.
+/// True: the supervisor should exit.
 static bool turn(void) {
   struct epoll_event events[8];
   int count = epoll_wait(poll_set, events, 8, agent_has_more() ? 0 : -1);
@@ -211,7 +214,7 @@ static bool turn(void) {
   uint64_t unsaid = agent_send(poll_set);
 
   if (tasks_shutting_down() != 0 && tasks_none_running()) return true;
-  // The next one has a guard again.
+  // Exit when idle without a guard, so that the next supervisor has one again.
   if (guard_pid() == 0 && tasks_none_running() && !exits_unwritten()) return true;
   uint64_t end = linger_end(), tick = tasks_next_tick();
   if (end <= boot_ms()) return true;
@@ -224,7 +227,7 @@ static bool turn(void) {
 int main(int count, char **arguments) {
   parse(count, arguments);
   start();
-  // The first turn comes at once: there may be no agent, and tasks of the supervisor before.
+  // Run the first turn at once, because adopted tasks need it even if no agent connects.
   arm(boot_ms());
   while (!turn()) continue;
   if (options.owner != 0) kill_orphans();

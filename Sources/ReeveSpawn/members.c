@@ -48,7 +48,7 @@ static void visit_processes(const struct hierarchy *hierarchy, const char *group
   char path[GROUP_FILE_MAX], text[1 << 15];
   snprintf(path, sizeof path, "%s/cgroup.procs", group);
   read_file(hierarchy->place, path, text, sizeof text);
-  // The rest of a long list is found at the next look. Half a number would name another process.
+  // Drop an incomplete last line, because a truncated pid would name another process. A later call finds the rest.
   char *last = strrchr(text, '\n'), *rest = NULL;
   if (last == NULL) return;
   *last = 0;

@@ -8,19 +8,19 @@
 
 typedef void (*group_visitor)(const struct hierarchy *hierarchy, const char *group, void *context);
 
-/// Visits the groups below a group, each after those below itself. Without any, it costs one `stat`.
+/// Visits the subgroups of a group in post-order. Without subgroups, it costs one `stat`.
 void members_each_group(const struct hierarchy *hierarchy, const char *group, group_visitor visit, void *context);
 
-/// Visits the processes of a group and of those below it, up to some thousands in each.
+/// Visits the processes of a group and its subgroups, up to a few thousand per group.
 ///
-/// In version 1, a process may be in a group below in only one hierarchy. Such a process can be visited more than once.
+/// In version 1, a process may be in a subgroup in only one hierarchy. Such a process can be visited more than once.
 void members_each(const char *group, void (*visit)(pid_t pid, void *context), void *context);
 
-/// The same in one hierarchy, so that each process is visited once.
+/// Like `members_each`, but in one hierarchy, so that each process is visited once.
 void members_each_in(const struct hierarchy *hierarchy, const char *group, void (*visit)(pid_t pid, void *context), void *context);
 
 /// Kills the processes of `members_each`. Returns whether there were any.
 bool members_kill(const char *group);
 
-/// Removes a group with all groups and processes in it. False: a killed process needs a moment to be gone.
+/// Removes a group with all its subgroups and processes. False: a killed process hasn't exited yet.
 bool members_remove(const struct hierarchy *hierarchy, const char *group);

@@ -8,13 +8,13 @@
 
 #include "members.h"
 
-// Alarms only use the first part of the files that this process may open. The rest is for tasks.
+// Alarms use only the first quarter of the descriptors that this process may open. The rest is for tasks.
 #define FILES_PART 4
 
 static int above_file = -1;
 static uint64_t above_count;
 
-/// -1: the kernel or the limit of files doesn't allow it.
+/// Returns an eventfd that counts a group's OOM notifications. -1: the kernel or the descriptor limit doesn't allow it.
 static int listen_to(const struct hierarchy *memory, const char *group) {
   int file = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK), control = hierarchy_open(memory, group, "memory.oom_control");
   struct rlimit files;
@@ -35,7 +35,7 @@ static uint64_t take_count(int file) {
 bool oom_alarm_has_rung(struct oom_alarm *alarm) {
   uint64_t own = alarm->file < 0 ? 0 : take_count(alarm->file);
   if (own == 0) return false;
-  // The kernel notifies a parent first, so this count includes all that reached the group from above.
+  // The kernel notifies a parent first, so this count includes every notification that the group got from above.
   above_count += take_count(above_file);
   uint64_t from_above = above_count - alarm->above_before;
   alarm->above_before = above_count;
@@ -61,7 +61,7 @@ void oom_alarm_close(struct oom_alarm *alarm) {
   alarm->file = -1;
 }
 
-// Where swap is limited too, version 1 does not count each time at which the limit is reached.
+// This uses the peak, because version 1 doesn't count every hit of the limit if swap is limited too.
 bool oom_was_near_limit(const struct hierarchy *memory, const char *group, uint64_t limit) {
   return hierarchy_number(memory, group, "memory.max_usage_in_bytes", "") >= limit / 8 * 7;
 }

@@ -12,7 +12,7 @@
 #include "log.h"
 #include "members.h"
 
-// Most tasks of a busy node have ended by then, and none has filled it.
+// The delay before a score is raised. On a busy node, most tasks have ended by then, and none has filled the memory yet.
 #define RAISED_AFTER_MS 10
 #define HIGHEST "1000"
 
@@ -29,7 +29,7 @@ static void write_score(pid_t pid, void *score) {
   close(file);
 }
 
-/// Processes inherit the score, so that later ones have it, too.
+/// Sets the score of a task's current processes. Later processes inherit it.
 static void set_score(const struct task *task, char *score) {
   if (task->group != NULL) members_each(group_name(task->group), write_score, score);
   else write_score(task->pid, score);
@@ -55,7 +55,7 @@ void oom_scores_tick(uint64_t now) {
   next_ms = UINT64_MAX;
   for (struct task *task = living.first; task != NULL; task = task->next) {
     if (!task->gets_oom_score || task->state != TASK_RUNNING) continue;
-    // The score belongs to the memory: a child that still shares the supervisor's would change that of the supervisor.
+    // Wait for execve, because processes that share memory share the score. Otherwise the supervisor's would change too.
     bool is_young = now < task->started_ms + RAISED_AFTER_MS;
     if (is_young || !launch_has_left(task->launch)) {
       next_ms = now + RAISED_AFTER_MS;

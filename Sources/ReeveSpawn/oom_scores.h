@@ -1,17 +1,17 @@
-// Tasks without a limit of memory are killed first when their node has none left. The kernel goes by the scores of processes.
+// Sets `oom_score_adj`, so that the kernel first kills tasks without a memory limit when the node runs out of memory.
 #pragma once
 
 #include <stdint.h>
 
 #include "table.h"
 
-/// Gives a task that has just started the highest score, unless it is short.
+/// Schedules the highest score for a task that has just started. Very short tasks end before they get it.
 void oom_scores_expect(struct task *task);
 
-/// Gives a task the supervisor's own score, as it has a limit now.
+/// Gives a task the supervisor's own score, because the task has a memory limit now.
 void oom_scores_reset(struct task *task);
 
 void oom_scores_tick(uint64_t now);
 
-/// When `oom_scores_tick` wants to be called again, on the boot clock in ms; UINT64_MAX: no need.
+/// The time of the next call of `oom_scores_tick`, in ms on the boot clock. UINT64_MAX: no call is needed.
 uint64_t oom_scores_next_tick(void);

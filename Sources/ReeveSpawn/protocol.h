@@ -1,4 +1,4 @@
-// What the agent and its supervisor say to each other, over DIR/spawn.sock.
+// The protocol between the agent and its supervisor, over DIR/spawn.sock.
 //
 // A stream of frames in each direction, everything little-endian:
 //   frame  = u32 length (of kind and body), u8 kind, body
@@ -6,50 +6,52 @@
 //   list   = u32 count, items
 //
 // Agent to supervisor
-//   HELLO     u32 version. First on every connection.
-//   SPAWN     u64 attempt, string slot, string directory (where to run; empty: the slot's own `work`), list of string argv,
-//             list of string env ("A=B", the whole of it), string tag (opaque, given back with everything said of the attempt),
-//             list of limits: u8 key, u64 value. One that cannot be had here is none; see `enum limit`, which also has whose
-//             rights it gets. Then, or nothing: string file for standard output, string file for standard error (empty: the
-//             slot's), u8 whether they keep what they have. They count from where it runs, and are opened with its rights;
-//             directories that are missing are made.
-//             An attempt that is already known is not started again: what is known of it is said again.
-//   KILL      u64 attempt, u8 reason, u32 grace in ms. TERM to the process group now, KILL when the grace is
-//             over. The first reason that is not 0 stays, is on disk before the signal, and comes with the end.
-//   FORGET    list of u64 attempt. Their ends are acknowledged.
-//   SIGNAL    u64 attempt, u8 number, for the whole process group. It is no order to end. STOP and CONT also reach all other
-//             processes of its control group.
-//   MEASURE   USAGE is wanted.
-//   PING      PONG is wanted.
-//   CHANGE    u64 attempt, string tag, list of limits as in SPAWN. What runs has this tag from now on, and those of its limits
-//             of memory, cores, processes and pins that are there. What the kernel refuses, such as less memory than is in use,
-//             stays as it was.
-//   END_INPUT u64 attempt. Nothing more comes on its standard input, which was a pipe.
-//   SHUTDOWN  u32 grace in ms. Every task is killed so (with REASON_SHUTDOWN), then the supervisor exits.
+//   HELLO     u32 version. The first frame on every connection.
+//   SPAWN     u64 attempt, string slot, string directory (working directory; empty: the slot's `work`),
+//             list of string argv, list of string env ("A=B", the complete environment),
+//             string tag (opaque, returned in WELCOME, ENDED and FAILED), list of limits: u8 key, u64 value.
+//             Limits that this host can't enforce are ignored. See `enum limit`, which also selects the task's user.
+//             Optional rest: string file for standard output, string file for standard error (empty: the slot's),
+//             u8 whether to append to them. Their paths are relative to the working directory.
+//             The files are opened with the task's rights. Missing directories are created.
+//             A known attempt is not started again. The supervisor repeats its STARTED, ENDED or FAILED instead.
+//   KILL      u64 attempt, u8 reason, u32 grace in ms. Sends TERM to the process group now, and KILL after the grace.
+//             The first nonzero reason is kept. It is written to disk before the signal and reported in ENDED.
+//   FORGET    list of u64 attempt. Acknowledges their results.
+//   SIGNAL    u64 attempt, u8 number. Signals the whole process group, but doesn't count as a kill command.
+//             STOP and CONT also reach all other processes of the attempt's control group.
+//   MEASURE   Requests USAGE.
+//   PING      Requests PONG.
+//   CHANGE    u64 attempt, string tag, list of limits as in SPAWN. Replaces the tag of a running attempt.
+//             Also applies the listed limits of memory, cores, processes and pins.
+//             A limit stays unchanged if the kernel refuses the new value, such as less memory than is in use.
+//   END_INPUT u64 attempt. Closes the pipe that is the attempt's standard input.
+//   SHUTDOWN  u32 grace in ms. Kills every task as KILL does, with REASON_SHUTDOWN. Then the supervisor exits.
 //
 // Supervisor to agent
-//   WELCOME   u32 version, u32 how many ENDED and FAILED frames follow at once (the unacknowledged ones),
-//             list of running: u64 attempt, u32 pid, u64 started, u8 reason, string tag, string slot; u8 what
-//             can be had here, as bits: by control groups, a limit of memory (1), shares of cores (2), counted cpu time (4), a
-//             limit of processes (8); rights as in LIMIT_USER and on (16); that PING is answered (32); standard input as in
-//             LIMIT_INPUT (64); and files for output (128).
-//   STARTED   u64 attempt, u32 pid, u64 started. The process exists; FAILED may still follow if the kernel
-//             refuses the program (a program that is not there is refused before).
-//   ENDED     u64 attempt, i32 status as of wait(2), u8 reason (0: nobody ordered it), u64 started, u64 ended,
+//   WELCOME   u32 version, u32 number of ENDED and FAILED frames that follow at once (the unacknowledged results),
+//             list of running attempts: u64 attempt, u32 pid, u64 started, u8 reason, string tag, string slot;
+//             u8 capability bits. From control groups: memory limit (1), CPU shares (2), CPU time accounting (4),
+//             process limit (8). Others: rights as in LIMIT_USER and the following keys (16), PING is answered (32),
+//             standard input as in LIMIT_INPUT (64), output files (128).
+//   STARTED   u64 attempt, u32 pid, u64 started. The process exists. FAILED may still follow if the kernel refuses the
+//             program. A missing program fails without STARTED, unless the task has a LIMIT_USER.
+//   ENDED     u64 attempt, i32 status as of wait(2), u8 reason (0: it ended by itself), u64 started, u64 ended,
 //             u64 cpu µs, u64 peak memory, u64 read, u64 written, u64 stdout size, u64 stderr size (bytes),
-//             u8 whether the sandbox was touched, string tag, string slot, string name of a process that the kernel killed
-//             for want of memory (empty: none, or not known).
-//             Said when nothing of the attempt's process group and session is left.
-//   FAILED    u64 attempt, i32 errno, u8 step, string tag, string slot. It never ran. Counts as an end.
-//   USAGE     list of u64 attempt, and as many u64 each of: cpu µs, memory, peak memory, read, written (bytes), processes. Of
-//             what runs.
-//   PONG      u8 whether the supervisor shuts down. Also said when it begins to, to an agent that has sent a PING.
+//             u8 whether the sandbox was touched, string tag, string slot,
+//             string name of a process that the OOM killer killed (empty: none, or unknown).
+//             Sent when no process is left in the attempt's process group and session.
+//   FAILED    u64 attempt, i32 errno, u8 step, string tag, string slot. The program never ran. Counts as a result.
+//   USAGE     list of u64 attempt (the running ones), then six columns with one u64 per attempt:
+//             cpu µs, memory, peak memory, read, written (bytes), processes.
+//   PONG      u8 whether the supervisor is shutting down. Also sent when a signal starts the shutdown, if the agent has
+//             sent a PING before.
 //
-// A frame, and what it lists by keys, may have more at its end than is said here: a newer version's, which is passed over.
-// Requests of unknown kinds below WELCOME are, too. So agents and supervisors of different versions get on.
+// A newer version may add fields at the end of a frame, and new keys to its lists. The receiver skips them.
+// The supervisor also skips requests of unknown kinds below WELCOME, so that different versions stay compatible.
 //
-// Times are wall-clock µs. ENDED and FAILED are said again to each new connection until forgotten.
-// A slot is a directory holding work/, stdout and stderr; a relative one counts from DIR.
+// Times are wall-clock µs. ENDED and FAILED are repeated on each new connection until FORGET acknowledges them.
+// A slot is a directory holding work/, stdout and stderr. A relative slot path starts at DIR.
 #pragma once
 
 #define PROTOCOL_VERSION 1u
@@ -75,31 +77,31 @@ enum frame_kind {
 };
 
 enum limit {
-  LIMIT_MEMORY = 1,       // bytes that its processes may have together
-  LIMIT_CPU = 2,          // thousandths of a core: its share where others want the rest
-  LIMIT_CPU_MOST = 3,     // thousandths of a core, whoever wants them
-  LIMIT_PROCESSES = 4,    // with their threads
-  LIMIT_TIME = 5,         // ms after which a kill order comes by itself: there may be no agent then
-  LIMIT_TIME_REASON = 6,  // of that order
-  LIMIT_TIME_GRACE = 7,   // ms
-  LIMIT_OUTPUT = 8,       // bytes that are kept of each stream: the first half of that and the last
-  LIMIT_USER = 9,         // uid of who it runs as, with LIMIT_GROUP; else it is the supervisor's
+  LIMIT_MEMORY = 1,       // bytes that the task's processes may use together
+  LIMIT_CPU = 2,          // thousandths of a core: the task's share under contention
+  LIMIT_CPU_MOST = 3,     // thousandths of a core: a hard cap, even without contention
+  LIMIT_PROCESSES = 4,    // number of processes, including their threads
+  LIMIT_TIME = 5,         // ms until the supervisor kills the task itself, because the agent may be gone then
+  LIMIT_TIME_REASON = 6,  // reason for the kill after LIMIT_TIME
+  LIMIT_TIME_GRACE = 7,   // grace in ms for the kill after LIMIT_TIME
+  LIMIT_OUTPUT = 8,       // bytes kept of each stream: half from its start, half from its end
+  LIMIT_USER = 9,         // uid of the task; needs LIMIT_GROUP, otherwise the task runs as the supervisor's user
   LIMIT_GROUP = 10,       // gid plus 1; once for each of the user's groups, the main one first
-  LIMIT_OWN_TMP = 11,     // 1: /tmp is empty, in memory, its own, and gone with it
-  LIMIT_INPUT = 12,       // its standard input is `input/ATTEMPT` in DIR; 1: a file, which is deleted then, 2: a pipe
-  LIMIT_KEEP_RIGHTS = 13, // 1: only its slot, its directory and its files for output are those of LIMIT_USER
-  LIMIT_PIN = 40,         // number of a processor plus 1; once for each on which it may run. None: on all
+  LIMIT_OWN_TMP = 11,     // 1: the task gets a private, empty /tmp in memory, which disappears with the task
+  LIMIT_INPUT = 12,       // standard input is DIR/input/ATTEMPT; 1: a file, deleted once opened, 2: a pipe
+  LIMIT_KEEP_RIGHTS = 13, // 1: LIMIT_USER applies only to the slot, the working directory and the output files
+  LIMIT_PIN = 40,         // number of a processor plus 1; once for each allowed processor. None: all are allowed
 };
 
 enum failed_step { STEP_SLOT = 1, STEP_DIRECTORY = 2, STEP_EXEC = 3, STEP_FORK = 4, STEP_OUTPUT = 5 };
 
-// The reasons that are the supervisor's own; all others are the agent's business.
+// The reasons that the supervisor sets itself. The agent defines all others.
 #define REASON_SHUTDOWN 255u
-#define REASON_OUT_OF_MEMORY 254u  // the kernel killed a process, as they had reached their limit
-#define REASON_UNKNOWN 253u        // its supervisor was killed, or the machine went down: nobody knows how it ended
-#define REASON_MACHINE_FULL 252u   // the kernel killed a process, as the machine or its container had no memory left
+#define REASON_OUT_OF_MEMORY 254u  // the kernel killed a process, because the task had reached its memory limit
+#define REASON_UNKNOWN 253u        // the result is unknown, because the supervisor was killed or the machine went down
+#define REASON_MACHINE_FULL 252u   // the kernel killed a process, because the machine or its container ran out of memory
 
-// Linux refuses more than 2 MiB of arguments and environment by default, so that a longer frame is a mistake.
+// A longer frame is an error, because Linux by default refuses more than 2 MiB of arguments and environment.
 #define FRAME_MAX (4u << 20)
 #define TAG_MAX (64u << 10)
 #define PATH_BYTES_MAX 4000u

@@ -5,18 +5,19 @@
 #include "slots.h"
 #include "table.h"
 
-/// Tells that a task runs or, if it has ended, its end again.
+/// Appends STARTED for a task, or its stored result if it has ended.
 void report(const struct task *task, struct buffer *out);
 
-/// WELCOME, and the unacknowledged ends after it.
+/// Appends WELCOME, followed by the unacknowledged results.
 void report_all(struct buffer *out);
 
-/// Makes `task` an ended one, on disk first. `killed` names a process that the kernel killed for want of memory.
+/// Marks `task` as ended, and appends its result to the exits file and to `out`. The turn flushes the file first.
+/// `killed` names a process that the OOM killer killed.
 void report_end(struct task *task, const struct slot_use *use, struct text killed, struct buffer *out);
 
-/// The same for a task that never became its program.
+/// Like `report_end`, for a task whose program was never executed.
 void report_failure(struct task *task, int error, uint8_t step, struct text slot, struct buffer *out);
 
-/// How many bytes of STARTED frames were put since the last `starts_said`.
+/// The bytes of STARTED frames appended since the last `starts_said`.
 size_t starts_unsaid(void);
 void starts_said(void);

@@ -1,4 +1,5 @@
-// Whether a signal comes from a task. A task can send one to its parent by accident: `kill $PPID` ends a login shell's window.
+// Finds out whether a signal comes from a task.
+// A task can signal its parent by accident, because scripts use `kill $PPID` to close a login shell's window.
 #pragma once
 
 #include <sys/types.h>

@@ -57,7 +57,7 @@ static bool drop_oldest(void) {
   return true;
 }
 
-/// Opens, giving up idle slots as long as descriptors run out.
+/// Opens a file. If descriptors run out, it closes idle slots and tries again.
 static int open_somehow(int at, const char *path, int flags) {
   for (;;) {
     int file = openat(at, path, flags | O_CLOEXEC, 0600);
@@ -69,7 +69,7 @@ static int open_somehow(int at, const char *path, int flags) {
   }
 }
 
-/// Opens a directory, made if it isn't there. A link or a file that a task has put in its place is removed.
+/// Opens a directory, and creates it if it is missing. If a task has replaced it with a link or a file, that is removed.
 static int open_directory(int at, const char *name, mode_t mode) {
   for (int tries = 0; tries < 2; tries++) {
     if (mkdirat(at, name, mode) != 0 && errno != EEXIST) break;
@@ -80,8 +80,8 @@ static int open_directory(int at, const char *name, mode_t mode) {
   return -1;
 }
 
-/// Opens the file of a stream. A link, a pipe or a locked file that a task has put in its place is removed: a link could lead
-/// anywhere, and a pipe would make this process wait.
+/// Opens the file of a stream. If a task has replaced it with a link, a pipe or an unwritable file, that is removed.
+/// Otherwise a link could lead anywhere, and a pipe would block the supervisor.
 static int open_output(int place, const char *name) {
   for (int tries = 0; tries < 2; tries++) {
     int file = open_somehow(place, name, O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_NONBLOCK);
@@ -97,7 +97,7 @@ static int open_output(int place, const char *name) {
   return -1;
 }
 
-/// Opens the file of a stream that a task writes to. It stays, whatever it is.
+/// Opens the file of a stream that a running task writes to. Never removes it. -1: not an accessible regular file.
 static int reopen_output(int place, const char *name) {
   int file = open_somehow(place, name, O_WRONLY | O_APPEND | O_NOFOLLOW | O_NONBLOCK);
   struct stat found;
@@ -118,8 +118,8 @@ static int slot_open(struct slot *slot, uint8_t *step) {
   return error;
 }
 
-/// When a directory was last changed. The next change will show: on kernels with coarse file times two changes within one
-/// tick of some milliseconds look alike, so a fresh time is set back.
+/// Returns a directory's mtime, after backdating it if it is recent, so that the next change is detectable.
+/// On kernels with coarse file times, two changes within one tick of a few milliseconds get the same mtime.
 static struct timespec settle_time(int at, const char *directory, const struct stat *found) {
   struct timespec now;
   clock_gettime(CLOCK_REALTIME, &now);
@@ -131,7 +131,7 @@ static struct timespec settle_time(int at, const char *directory, const struct s
   return is_set ? again.st_mtim : found->st_mtim;
 }
 
-/// Remembers what its directories look like before a task starts.
+/// Records the state of the slot's directories before a task starts.
 static bool remember(struct slot *slot) {
   struct stat place, work;
   if (fstatat(AT_FDCWD, slot->path, &place, AT_SYMLINK_NOFOLLOW) != 0 || fstat(slot->work, &work) != 0) return false;
@@ -146,7 +146,7 @@ static bool remember(struct slot *slot) {
 
 static bool is_same_time(struct timespec a, struct timespec b) { return a.tv_sec == b.tv_sec && a.tv_nsec == b.tv_nsec; }
 
-/// Whether all in it still is what is open here.
+/// Whether the open descriptors still refer to the files at the slot's path.
 static bool is_unchanged(const struct slot *slot) {
   struct stat found;
   return fstatat(AT_FDCWD, slot->path, &found, AT_SYMLINK_NOFOLLOW) == 0 && found.st_dev == slot->device
@@ -195,7 +195,7 @@ struct slot *slot_adopt(struct text path) {
     slot->error = reopen_output(place, "stderr");
     close(place);
   }
-  // With no time to compare to, it counts as touched.
+  // The slot will count as touched, because there is no recorded mtime to compare with.
   slot->used = true;
   return slot;
 }
@@ -225,7 +225,7 @@ struct slot *slot_take(struct text path, int *error, uint8_t *step) {
 }
 
 bool slot_give(struct slot *slot, uint32_t owner) {
-  // The agent may have made somebody the owner of the directory, and that of nothing else.
+  // Skip this only for the supervisor's own user, because the agent may have changed the owner of `work` alone.
   if (slot->owner == owner && owner == geteuid()) return true;
   int files[] = {slot->work, slot->output, slot->error};
   for (int i = 0; i < 3; i++) {
@@ -240,7 +240,7 @@ static void trim(int file, uint64_t most, uint64_t *cut) {
   if (fstat(file, &found) != 0 || (uint64_t)found.st_size <= most) return;
   uint64_t block = 4096, first = most / 2 / block * block, end = ((uint64_t)found.st_size - most / 2) / block * block;
   uint64_t from = *cut > first ? *cut : first;
-  // Not for each line: who writes on has a little more.
+  // Punch at least `most` / 8 bytes at once, not after every line. So a stream can keep slightly more than `most`.
   if (end < from + most / 8) return;
   if (fallocate(file, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)from, (off_t)(end - from)) == 0) *cut = end;
 }

@@ -1,5 +1,5 @@
-// The directories that tasks run in. Reopening a slot's three descriptors costs more than the rest of a start, so
-// those of slots used lately are kept open for as long as nothing was written there.
+// The directories that tasks run in. Recently used slots stay open as long as no task has written to them.
+// This is because reopening a slot's three descriptors costs more than the rest of a start.
 #pragma once
 
 #include <stdbool.h>
@@ -9,16 +9,16 @@
 #include "buffer.h"
 
 struct slot {
-  struct slot *next;               // of the same hash
-  struct slot *newer, *older;      // among the idle ones
+  struct slot *next;               // next in the hash bucket
+  struct slot *newer, *older;      // neighbors in the list of idle slots
   char *path;
   int work, output, error;
-  uint32_t owner;                  // of its work directory and its output
-  uint32_t mode;                   // of the work directory
-  uint64_t device, inode;          // of its own directory, to notice that the agent moved the slot away
-  struct timespec changed;         // its own directory, by which anything in it that is replaced shows
-  struct timespec modified;        // the work directory, before the task starts
-  uint64_t cut[2];                 // up to where the middle of each stream is gone
+  uint32_t owner;                  // owner of the work directory and the output files
+  uint32_t mode;                   // mode of the work directory
+  uint64_t device, inode;          // identify the slot directory, to notice that the agent moved the slot away
+  struct timespec changed;         // mtime of the slot directory, which changes if an entry is replaced
+  struct timespec modified;        // mtime of the work directory before the task starts
+  uint64_t cut[2];                 // end offset of the hole punched into each stream
   bool used;
 };
 
@@ -27,21 +27,21 @@ struct slot_use {
   bool touched;
 };
 
-/// The open slot for a task to start in, or NULL with `*error` and `*step` set. Missing directories are made.
+/// Opens a slot for a new task, and creates missing directories. NULL: failure, with `*error` and `*step` set.
 struct slot *slot_take(struct text path, int *error, uint8_t *step);
 
-/// The slot of a task that runs already. What a task has left of it is opened.
+/// Opens the slot of a task that is already running. Parts that the task has removed stay closed.
 struct slot *slot_adopt(struct text path);
 
-/// Makes a user the owner of all in it that a task may write to; false, with errno, if that cannot be.
+/// Makes a user the owner of the work directory and the output files. Returns false with errno on failure.
 bool slot_give(struct slot *slot, uint32_t owner);
 
-/// Keeps of each stream that has more than `most` bytes the first half of that and the last, which stay where they are: what was
-/// between takes no room any more.
+/// Frees the disk space in the middle of each stream that is longer than `most` bytes.
+/// The first and the last `most` / 2 bytes stay at their offsets.
 void slot_trim(struct slot *slot, uint64_t most);
 
-/// What a task left there.
+/// Returns the sizes of the task's output, and whether the task has changed the slot.
 struct slot_use slot_look(const struct slot *slot);
 
-/// Gives the slot back; its descriptors stay open only if it is `clean`.
+/// Releases the slot. Its descriptors stay open only if it is `clean`.
 void slot_release(struct slot *slot, bool clean);

@@ -19,7 +19,8 @@ struct process_look process_look(pid_t pid) {
   char path[32], text[1024];
   snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
   read_file(AT_FDCWD, path, text, sizeof text);
-  // The name may hold anything; behind it the state is field 3, times are 14 to 17, the start is 22 and the memory 24.
+  // Parse after the last ')', because the name may contain any character.
+  // The fields are: 3 state, 4 parent, 14 to 17 CPU times, 22 start time, 24 resident memory.
   char *field = strrchr(text, ')');
   struct process_look look = {.parent = -1, .runs = field != NULL && strncmp(field, ") Z", 3) != 0};
   uint64_t tick_us = 1000000 / (uint64_t)sysconf(_SC_CLK_TCK);
@@ -39,7 +40,7 @@ static bool is_stray(pid_t pid, pid_t session) { return getsid(pid) == session &
 static bool kill_one(pid_t pid, pid_t session, choice is_meant) {
   int process = (int)syscall(SYS_pidfd_open, pid, 0);
   if (process < 0) return false;
-  // Asked again with the process held: the pid may have become another's since it was listed.
+  // Check again with the pidfd open, because the pid may have been reused since it was listed.
   bool meant = is_meant(pid, session);
   if (meant) syscall(SYS_pidfd_send_signal, process, SIGKILL, NULL, 0);
   close(process);

@@ -1,5 +1,5 @@
-// System calls for a child that shares the supervisor's memory. The C library's wrappers write errno, which is the
-// supervisor's own at that time.
+// System calls for a child that shares the supervisor's memory.
+// The child can't use the C library's wrappers, because they would overwrite the supervisor's errno.
 #pragma once
 
 #include <sys/syscall.h>

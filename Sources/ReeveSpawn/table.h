@@ -11,8 +11,7 @@
 
 enum task_state { TASK_RUNNING, TASK_DRAINING, TASK_ENDED };
 
-// What a task that ran for less may have left, or used otherwise than its exit tells, is not worth a look: that would cost
-// more than the task.
+// Shorter tasks are not checked for strays or for usage beyond their rusage, because that would cost more than the task.
 #define SHORT_TASK_MS 200
 
 struct usage {
@@ -21,36 +20,36 @@ struct usage {
 
 struct task {
   struct task *next_of_attempt, *next_of_pid;
-  struct task *next, *previous;  // of its list: the living, or the ended
+  struct task *next, *previous;  // neighbors in `living` or `ended`
   enum task_state state;
   uint64_t attempt;
   pid_t pid;
   uint8_t reason;
-  bool order_waits;              // the kill order is not carried out yet
-  bool session_strays;           // processes of its session outside its group were seen
+  bool order_waits;              // the kill command has not been carried out yet
+  bool session_strays;           // processes of its session were seen outside its process group
   bool is_adopted;               // an earlier supervisor has started it, and the guard reaps it
-  bool is_missing;               // its process was gone at the last look, and the guard has not told of it
-  bool is_gone;                  // nothing of it is left
-  bool answers_term;             // its exit with 0 may be an answer to TERM
+  bool is_missing;               // its process was gone at the last check, and the guard has not reported it
+  bool is_gone;                  // none of its processes is left
+  bool answers_term;             // its exit code 0 may be a response to SIGTERM
   bool gets_oom_score;           // see oom_scores.h
-  uint64_t tell_at_ms;           // its end is held back until then
+  uint64_t tell_at_ms;           // its result is delayed until then
   uint32_t grace_ms;
-  uint64_t kill_at_ms;           // 0: no order, or KILL was sent
-  uint64_t over_at_ms;           // when its time is over; 0: never, or it has been ordered to end for that
+  uint64_t kill_at_ms;           // when to send SIGKILL; 0: no kill command, or SIGKILL was sent
+  uint64_t over_at_ms;           // deadline of its time limit; 0: no limit, or the deadline was handled
   uint32_t over_grace_ms;
   uint8_t over_reason;
   uint64_t started_us, started_ms, ended_us;
   int status;
-  struct usage usage;            // of what has been reaped; the peak, of all that was seen
-  struct usage now;              // of what ran at the last look
-  uint64_t output_most;          // bytes that are kept of each stream; 0: all
-  int input;                     // keeps its standard input open for more; -1: that has ended, or is no pipe
+  struct usage usage;            // totals of the reaped processes; the peak also covers all samples
+  struct usage now;              // the latest sample
+  uint64_t output_most;          // bytes to keep of each stream; 0: all
+  int input;                     // write end that keeps its standard input open; -1: closed, or not a pipe
   struct launch *launch;
   struct slot *slot;
-  struct group *group;           // NULL: it has no limits
+  struct group *group;           // NULL: the task has no control group
   unsigned char *tag;
   uint32_t tag_length;
-  uint8_t end_kind;              // what is told of its end: FRAME_ENDED or FRAME_FAILED
+  uint8_t end_kind;              // frame kind of its result: FRAME_ENDED or FRAME_FAILED
   struct buffer end;
 };
 
@@ -69,7 +68,7 @@ struct task *table_add(uint64_t attempt);
 void table_add_pid(struct task *task);
 void table_remove_pid(struct task *task);
 
-/// Takes the task out of everything and frees it.
+/// Removes the task from the table of attempts and from `list`, and frees it.
 void table_remove(struct task *task, struct task_list *list);
 
 void list_add(struct task_list *list, struct task *task);

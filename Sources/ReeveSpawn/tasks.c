@@ -24,7 +24,7 @@
 #include "reports.h"
 #include "table.h"
 
-// What a task writes in that time may be more than is kept of it.
+// The interval for trimming output. In between, a task's output can exceed its limit.
 #define TRIM_EVERY_MS 1000
 
 static uint8_t shutdown_reason;
@@ -46,7 +46,7 @@ void tasks_leave_group(struct task *task) {
   task->group = NULL;
 }
 
-/// Where the task is to run, as a descriptor; -1 and errno if there is no such directory.
+/// Returns a descriptor of the task's working directory, or -1 with errno if it can't be opened.
 static int working_directory(const struct command *command, const struct slot *slot) {
   // A task of another user enters the directory itself, with its own rights.
   if (command->directory.length == 0 || command->account.group_count > 0) return slot->work;
@@ -88,10 +88,10 @@ static struct launch_result start(struct task *task, const struct command *comma
   if (is_limited) task->group = group_take(limits);
   struct launch_result result = {.error = errno, .step = STEP_FORK};
   if (task->group != NULL) around.door = group_door(task->group);
-  // Without a limit of its memory it could harm others; without the rest it only runs beside them.
+  // Without its memory limit, a task could harm others. Without the other limits, it only competes with them.
   bool may_run = !is_limited || task->group != NULL || limits->memory == 0;
   if (may_run) {
-    // First, so that an attempt on disk without a pid here surely has no process.
+    // This comes before the record, so that a recorded attempt without a pid in the guard's memory has no process.
     around.birth = guard_expect(task->attempt);
     ledger_begin(task);
     exits_flush();
@@ -122,7 +122,7 @@ void tasks_change(const struct command *command) {
   ledger_begin(task);
 }
 
-/// Has it ended when its time is over, and its output trimmed.
+/// Schedules the task's time limit and the trimming of its output.
 static void watch(const struct task *task) {
   if (task->over_at_ms > 0 && task->over_at_ms < next_kill_ms) next_kill_ms = task->over_at_ms;
   if (task->output_most > 0 && next_trim_ms == UINT64_MAX) next_trim_ms = boot_ms() + TRIM_EVERY_MS;
@@ -161,7 +161,7 @@ void tasks_spawn(const struct command *command, struct buffer *out) {
   }
   task->pid = result.pid;
   watch(task);
-  // Without any limits, the agent leaves memory to the kernel alone.
+  // A task without any limits keeps its score, because the agent then leaves memory entirely to the kernel.
   if (command->limits.memory == 0 && command->limits.cpu > 0) oom_scores_expect(task);
   table_add_pid(task);
   list_add(&living, task);
@@ -176,7 +176,7 @@ void tasks_adopt(struct task *task) {
   watch(task);
   if (task->group != NULL && !group_limits_memory(task->group)) oom_scores_expect(task);
   if (task->reason == 0) return;
-  // The supervisor before may not have carried the order out.
+  // The previous supervisor may not have carried out the kill command.
   task->order_waits = true;
   orders_waiting++;
 }
@@ -194,7 +194,7 @@ void tasks_order_kill(uint64_t attempt, uint8_t reason, uint32_t grace_ms) {
   ledger_order(task);
 }
 
-/// Only while the main process is unreaped: until then its pid, and so the group's id, is nobody else's.
+/// Signals a task's process group. The main process must be unreaped, because otherwise its pid may have been reused.
 static void signal_group(const struct task *task, int number) {
   // Before the child has made its session there is no such group yet.
   if (kill(-task->pid, number) != 0 && errno == ESRCH) kill(task->pid, number);
@@ -214,7 +214,7 @@ void tasks_signal(uint64_t attempt, uint8_t number) {
   const struct task *task = table_find(attempt);
   if (task == NULL || task->state != TASK_RUNNING) return;
   signal_group(task, number);
-  // A driver can't pass SIGSTOP on to its container.
+  // SIGSTOP and SIGCONT go to the whole control group, because a driver can't pass SIGSTOP on to its container.
   if (task->group == NULL || (number != SIGSTOP && number != SIGCONT)) return;
   members_each(group_name(task->group), signal_other_group, &(struct group_signal){task->pid, number});
 }
@@ -222,7 +222,7 @@ void tasks_signal(uint64_t attempt, uint8_t number) {
 void tasks_carry_out_orders(struct buffer *out) {
   if (orders_waiting == 0) return;
   exits_flush();
-  // What exited by itself in the meantime has an end of its own, though it bears the order's reason.
+  // Reap first, so that a task that has already exited keeps its own status. It still gets the kill command's reason.
   tasks_reap(out);
   uint64_t now = boot_ms();
   for (struct task *task = living.first; task != NULL && orders_waiting > 0; task = task->next) {
@@ -232,7 +232,7 @@ void tasks_carry_out_orders(struct buffer *out) {
     if (task->state != TASK_RUNNING) continue;
     signal_group(task, SIGTERM);
     uint64_t kill_at = now + task->grace_ms;
-    // A second order may shorten the grace, never lengthen it.
+    // A second kill command may shorten the grace, but never lengthen it.
     if (task->kill_at_ms == 0 || kill_at < task->kill_at_ms) task->kill_at_ms = kill_at;
     if (task->kill_at_ms < next_kill_ms) next_kill_ms = task->kill_at_ms;
   }
@@ -250,9 +250,9 @@ void tasks_shut_down(uint32_t grace_ms, uint8_t reason) {
   endings_shut_down(reason);
 }
 
-// MARK: What is due
+// MARK: Deadlines
 
-/// Where there is an agent it has done so before.
+/// Kills the tasks that have exceeded their time limit. A connected agent has normally done so already.
 static void end_those_over(uint64_t now, struct buffer *out) {
   for (struct task *task = living.first; task != NULL; task = task->next) {
     if (task->over_at_ms == 0 || task->over_at_ms > now) continue;

@@ -1,6 +1,6 @@
 // The attempts that this supervisor knows: running ones, and ended ones until the agent has acknowledged them.
 //
-//   running ──the main process is reaped──▶ draining ──nothing of it is left──▶ ended ──FORGET──▶ (gone)
+//   running ──the main process is reaped──▶ draining ──no process is left──▶ ended ──FORGET──▶ (gone)
 #pragma once
 
 #include <stdbool.h>
@@ -10,39 +10,39 @@
 #include "launch.h"
 #include "table.h"
 
-/// Starts an attempt and says so in `out`; says what is known of it if it is known already.
+/// Starts an attempt and reports it in `out`. A known attempt is only reported again.
 void tasks_spawn(const struct command *command, struct buffer *out);
 
-/// Gives what runs another tag, and those limits of its group that the command has.
+/// Replaces the tag of a running task, and applies the group limits and pins that `command` contains.
 void tasks_change(const struct command *command);
 
-/// Sends a signal to a task and its group. It is no order to end: what ends for it ends by itself.
+/// Sends a signal to a task's process group. This is not a kill command, so a resulting exit has no reason.
 void tasks_signal(uint64_t attempt, uint8_t number);
 
-/// Ends the standard input of a task, which was a pipe.
+/// Closes the pipe that is a task's standard input.
 void tasks_end_input(uint64_t attempt);
 
-/// Notes a kill order. It is carried out by `tasks_carry_out_orders`, once the order is on disk.
+/// Records a kill command. `tasks_carry_out_orders` writes it to disk and then carries it out.
 void tasks_order_kill(uint64_t attempt, uint8_t reason, uint32_t grace_ms);
 void tasks_carry_out_orders(struct buffer *out);
 
-/// Orders all to end, for REASON_SHUTDOWN or, where it isn't certain that the node shuts down, REASON_UNKNOWN. Nothing is started
-/// from here on.
+/// Issues a kill command for every task, and refuses new tasks from now on.
+/// `reason` is REASON_SHUTDOWN, or REASON_UNKNOWN if it isn't certain that the node is shutting down.
 void tasks_shut_down(uint32_t grace_ms, uint8_t reason);
 
-/// The reason; 0: it goes on.
+/// The reason of the shutdown. 0: the supervisor is not shutting down.
 uint8_t tasks_shutting_down(void);
 
-/// Goes on with a task of the supervisor before this one.
+/// Adopts a task of the previous supervisor.
 void tasks_adopt(struct task *task);
 
-/// Nothing of the task is left in its control group.
+/// Releases the task's control group, which must be empty.
 void tasks_leave_group(struct task *task);
 
-/// Carries out what is due: KILL after a grace, another look at what is slow to go.
+/// Does the timed work: output trimming, OOM scores, time limits, SIGKILL after a grace, and checks of draining tasks.
 void tasks_tick(struct buffer *out);
 
-/// When `tasks_tick` wants to be called again, on the boot clock in ms; UINT64_MAX: no need.
+/// The time of the next call of `tasks_tick`, in ms on the boot clock. UINT64_MAX: no call is needed.
 uint64_t tasks_next_tick(void);
 
 bool tasks_none_running(void);

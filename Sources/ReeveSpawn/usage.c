@@ -27,15 +27,15 @@ void usage_add(struct task *task, const struct rusage *found) {
 
 void usage_complete(struct task *task) {
   if (task->group == NULL || boot_ms() - task->started_ms < SHORT_TASK_MS) return;
-  // Also of children that nobody has waited for.
+  // The group's CPU time also includes children that were never waited for.
   uint64_t cpu_us = group_cpu(task->group);
   if (cpu_us > task->usage.cpu_us) task->usage.cpu_us = cpu_us;
-  // What it had of files that it has removed counts there, too: where it was looked at, that is nearer the truth.
+  // Prefer the sampled peak if there is one, because the group's peak includes the cache of files that the task deleted.
   uint64_t peak = task->now.processes == 0 ? group_memory_peak(task->group) : 0;
   if (peak > task->usage.peak_bytes) task->usage.peak_bytes = peak;
 }
 
-// MARK: Now
+// MARK: Sampling
 
 static void add_transfers(pid_t pid, struct usage *now) {
   char path[32], text[512];
@@ -59,12 +59,12 @@ static void add_process(pid_t pid, void *context) {
 static void look_at_group(struct task *task) {
   const struct hierarchy *memory = hierarchy_of(CONTROL_MEMORY);
   members_each_in(memory != NULL ? memory : &hierarchies[0], group_name(task->group), add_process, &task->now);
-  // What they share is there once, and what was reaped is there, too.
+  // Prefer the group's counters, because they count shared memory once and include reaped processes.
   if (memory != NULL) task->now.memory_bytes = group_memory(task->group);
   if (hierarchy_of(CONTROL_CPU_TIME) != NULL) task->now.cpu_us = group_cpu(task->group);
 }
 
-/// Of tasks without a group: by session.
+/// Adds a process to the task of its session, if that task has no control group.
 static void look_at_process(pid_t pid) {
   struct task *task = table_find_pid(getsid(pid));
   if (task != NULL && task->group == NULL) add_process(pid, &task->now);

@@ -1,4 +1,4 @@
-// What tasks use and have used.
+// Measures the resource usage of tasks.
 #pragma once
 
 #include <sys/resource.h>
@@ -6,11 +6,11 @@
 #include "buffer.h"
 #include "table.h"
 
-/// Adds what a reaped process of the task has used.
+/// Adds the usage of a reaped process to its task.
 void usage_add(struct task *task, const struct rusage *found);
 
-/// Adds what only its group knows, when nothing of the task is left but that.
+/// Adds the usage that only the task's control group has counted. Call it after the last process has exited.
 void usage_complete(struct task *task);
 
-/// Looks at all that runs, and says so in a USAGE frame.
+/// Samples all living tasks and appends a USAGE frame.
 void usage_put_all(struct buffer *out);

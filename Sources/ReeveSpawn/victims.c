@@ -24,7 +24,7 @@ void victims_follow(void) {
   if (kernel_log >= 0) lseek(kernel_log, 0, SEEK_END);
 }
 
-/// Copies up to the first of these characters.
+/// Copies `from` up to the first character that is in `ends`.
 static void copy_until(char *to, size_t size, const char *from, const char *ends) {
   snprintf(to, size, "%.*s", (int)strcspn(from, ends), from);
 }

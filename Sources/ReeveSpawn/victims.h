@@ -1,4 +1,4 @@
-// The processes that the kernel killed for want of memory, as its log names them. Only root can read that on many machines.
+// Finds the victims of the OOM killer in the kernel's log. On many machines, only root can read that log.
 #pragma once
 
 /// Begins to follow the kernel's log.

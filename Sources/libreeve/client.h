@@ -9,7 +9,7 @@
 struct reeve_client {
   struct cluster cluster;
   bool is_open;
-  size_t address;  // the next to be tried
+  size_t address;  // the index of the next address to try
   int64_t outage_micros;
   char code[32], error[2048];
 };

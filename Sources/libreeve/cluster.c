@@ -22,10 +22,10 @@
 #endif
 // An agent waits for a master before it answers.
 #define LOGIN_SECONDS_MAX 15
-// Shorter, because the old token may still work, and `reeve_close` waits for it.
+// A renewal has a shorter limit, because the old token may still work and `reeve_close` waits for the renewal.
 #define RENEWAL_SECONDS_MAX 3
 
-/// A variable of this process; an empty one counts as unset.
+/// Returns an environment variable. NULL: it is unset or empty.
 static const char *variable(const char *name) {
   const char *value = getenv(name);
   return value == NULL || *value == 0 ? NULL : value;
@@ -58,7 +58,7 @@ static char *installed_login_path(void) {
 
 static bool can_access(const char *path, int mode) { return faccessat(AT_FDCWD, path, mode, AT_EACCESS) == 0; }
 
-/// The file's text without white space around it, for `gpr_free`; NULL: `errno` says why.
+/// Returns the file's text without surrounding white space, for `gpr_free`. NULL: see `errno`.
 static char *read_text(const char *path, struct stat *status) {
   int file = open(path, O_RDONLY | O_CLOEXEC);
   if (file < 0) return NULL;
@@ -166,7 +166,7 @@ static int read_authority(struct cluster *cluster, const char *token_file, char 
 }
 
 static int take_token(struct cluster *cluster, const char *path, const char *text, mode_t mode, char *why, size_t why_size) {
-  // First, so that no error advises to change the mode of /dev/null.
+  // This check comes first, so that no error advises changing the mode of /dev/null.
   if (!login_is_token(text)) {
     snprintf(why, why_size, "The token file \"%s\" holds no token.", path);
     return REEVE_DENIED;
@@ -294,7 +294,7 @@ static int use_defaults(struct cluster *cluster, const char *addresses, char *wh
   } else if (can_access(login_socket, F_OK)) {
     result = use_socket(cluster, login_socket, addresses, why, why_size);
   } else {
-    // A missing cluster explains more than its missing token.
+    // Report a missing cluster first, because that error is more helpful than one about its missing token.
     result = find_addresses(cluster, addresses, NULL, why, why_size);
     cluster_free(cluster);
     if (result == 0) result = use_file(cluster, token, addresses, why, why_size);

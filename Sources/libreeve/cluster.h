@@ -5,15 +5,15 @@
 #include <stddef.h>
 
 struct cluster {
-  char **addresses;  // HOST:PORT, as gRPC takes them
+  char **addresses;  // HOST:PORT, in the format of gRPC
   size_t address_count;
-  char *authorization;  // the value of the header of that name
+  char *authorization;  // the value of the `authorization` header
   char *authority;      // the only trusted certificate, as PEM
   char *login_socket;   // the source of the token. NULL: a file
 };
 
-/// Fills in `cluster`. The arguments are those of `struct reeve_options`, may be NULL.
-/// Returns 0 or a negative `enum reeve_status`; `why` is then a sentence, and there is nothing to be freed.
+/// Fills in `cluster`. `addresses` and `token_file` are as in `struct reeve_options`, and may be NULL.
+/// Returns 0 or a negative `enum reeve_status`. After a failure, `why` has the reason and there is nothing to free.
 int cluster_find(struct cluster *cluster, const char *addresses, const char *token_file, char *why, size_t why_size);
 /// Gets a new token from the login socket, because its tokens last only an hour. This can take a few seconds.
 /// Returns false if that fails. The old token then stays, and `why` is a sentence.

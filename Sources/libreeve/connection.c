@@ -19,15 +19,15 @@
 #define SECOND INT64_C(1000000)
 #define BACKOFF_FIRST (SECOND / 10)
 #define BACKOFF_MAX (5 * SECOND)
-// A stream that broke sooner was none: a master that breaks off each is given ever more time.
+// The backoff is reset only after a stream lasted this long, so that it grows if a master breaks every stream.
 #define LASTED SECOND
-// For a master to answer the subscription: it may have to wait for its journal.
+// The time limit for the answer to a subscription. It is long because the master may wait for its journal.
 #define ANSWER_WITHIN (15 * SECOND)
 #define HEARTBEAT_LEAST (SECOND / 100)
 #define HEARTBEAT_MOST (600 * SECOND)
 #define SILENT_BEATS 3
 #define GOODBYE (1 * SECOND)
-// So much may wait for the caller before the master is left to wait; and for the master before the caller is refused.
+// Receiving pauses while the queued news exceed NEWS_BYTES_MAX. Requests are rejected once the outbox has OUTBOX_BYTES_MAX.
 #define NEWS_BYTES_MAX ((size_t)16 << 20)
 #define OUTBOX_BYTES_MAX MESSAGE_BYTES_MAX
 
@@ -44,14 +44,14 @@ static void push_news(struct connection *c, struct news news) {
 
 // MARK: Sending
 
-/// A call is closed when its last message has been taken: from here on each is, for nobody.
+/// Discards all further messages. Receiving continues, because a call closes only after its last message was read.
 static void ignore_what_comes(struct connection *c) {
   c->phase = LEAVING;
   if (c->stalled) stream_receive(&c->stream);
   c->stalled = false;
 }
 
-/// Sends the next message, if the stream takes one.
+/// Sends the next message, if the stream is ready for one.
 static void pump(struct connection *c) {
   if (c->phase != SUBSCRIBED || c->stream.sending) return;
   const struct message *message = outbox_next(&c->outbox);
@@ -145,7 +145,7 @@ static void subscribe(struct connection *c, const Reeve__Internal__V1__Subscribe
   pump(c);
 }
 
-/// Takes in a message. Returns whether it is to be told.
+/// Handles a message from the master. Returns whether to pass it on to the caller.
 static bool take_in(struct connection *c, const Reeve__Internal__V1__FrameworkDown *down) {
   bool is_subscribed = down->message_case == REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_SUBSCRIBED;
   switch (c->phase) {
@@ -167,7 +167,7 @@ static bool take_in(struct connection *c, const Reeve__Internal__V1__FrameworkDo
       }
       return down->message_case != REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_HEARTBEAT;
     default:
-      // Said before the master heard that the stream is left.
+      // The master sent this message before it learned that the stream is closing.
       return false;
   }
 }
@@ -202,8 +202,8 @@ static void receive(struct connection *c) {
   if (!c->stalled) stream_receive(&c->stream);
 }
 
-/// Each address is tried once in a round; after a round comes a pause of 0.1 s, doubling to 5 s, of which a random part of up
-/// to a half is left out, so that not all frameworks of a restarted master come at once.
+/// Returns the backoff, which follows each pass over all addresses. It starts at 0.1 s and doubles up to 5 s.
+/// Jitter shortens it by up to half, so that the frameworks of a restarted master don't all reconnect at once.
 static int64_t pause_before_retry(struct connection *c) {
   unsigned rounds = c->failures / (unsigned)c->cluster.address_count;
   if (c->failures % c->cluster.address_count != 0) return 0;
@@ -254,15 +254,15 @@ static void stream_has_closed(struct connection *c) {
   c->phase = WAITING;
 }
 
-// MARK: Time
+// MARK: Timers
 
 static int64_t silent_at(const struct connection *c) {
-  // While nothing is asked for, nothing can be heard.
+  // Silence doesn't count while receiving is paused, because no message can arrive.
   return c->stalled ? INT64_MAX : c->last_heard + SILENT_BEATS * c->heartbeat;
 }
 
 static int64_t beat_at(const struct connection *c) {
-  // Twice as often as promised, for a heartbeat takes its time.
+  // Send heartbeats twice as often as required, because they take time to arrive.
   return c->stream.sending ? INT64_MAX : c->last_sent + c->heartbeat / 2;
 }
 
@@ -277,7 +277,7 @@ static int64_t next_due(const struct connection *c) {
 
 static void tick(struct connection *c, int64_t due) {
   int64_t now = now_micros();
-  // After the queue was shut down it takes no new call.
+  // Don't connect while closing, because a completion queue accepts no new call after its shutdown.
   if (c->closing) return;
   switch (c->phase) {
     case WAITING:
@@ -287,7 +287,7 @@ static void tick(struct connection *c, int64_t due) {
       if (now >= c->answer_by) leave(c, "the master does not answer the subscription");
       break;
     case SUBSCRIBED:
-      // Who was stopped for a while has not listened meanwhile.
+      // A late tick means that this process was suspended. The gap doesn't count as silence of the master.
       if (now - due > c->heartbeat) c->last_heard = now;
       if (now >= silent_at(c)) {
         char why[128];
@@ -324,7 +324,7 @@ static void *run(void *argument) {
   }
 }
 
-// MARK: Life
+// MARK: Starting and stopping
 
 void connection_start(struct connection *c, struct cluster cluster, struct message *subscribe, int wake) {
   *c = (struct connection){.cluster = cluster, .subscribe = subscribe, .wake = wake, .phase = WAITING};
@@ -336,13 +336,13 @@ void connection_start(struct connection *c, struct cluster cluster, struct messa
   pthread_cond_init(&c->left, &monotonic);
   pthread_condattr_destroy(&monotonic);
 
-  // Also the threads that gRPC makes inherit the mask: signals are the program's.
+  // The threads of gRPC also inherit the mask, so that signals reach the program's own threads.
   sigset_t all, before;
   sigfillset(&all);
   pthread_sigmask(SIG_SETMASK, &all, &before);
   grpc_init();
   stream_create(&c->stream);
-  // The core, too, ends a process that can have no thread.
+  // gRPC's core also aborts if it can't create a thread.
   if (pthread_create(&c->thread, NULL, run, c) != 0) abort();
   pthread_sigmask(SIG_SETMASK, &before, NULL);
 }

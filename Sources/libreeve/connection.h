@@ -1,7 +1,7 @@
-// The thread that speaks with the master: connects, subscribes, sends what waits, and does all that again.
+// The connection thread. It connects to the master, subscribes and sends queued messages. It reconnects after a failure.
 //
-//   waiting ──it is time──▶ calling ──subscribed──▶ subscribed ──broken, silent, nonsense──▶ leaving ──▶ waiting
-//                              └───────refused─────────┴──────────────────────────────────────────────▶ over
+//   waiting ──retry time──▶ calling ──subscribed──▶ subscribed ──error, silence, bad message──▶ leaving ──▶ waiting
+//                              └───────rejected────────┴─────────────────────────────────────────────────▶ over
 #pragma once
 
 #include <pthread.h>
@@ -22,10 +22,10 @@ struct connection {
 
   // Set before the thread starts.
   struct message *subscribe;
-  int wake;  // an eventfd: there are news
+  int wake;  // an eventfd that signals queued news
   pthread_t thread;
 
-  // All below is guarded by the lock.
+  // The lock guards all fields below.
   pthread_mutex_t lock;
   pthread_cond_t left;
   struct stream stream;
@@ -33,29 +33,29 @@ struct connection {
   enum { WAITING, CALLING, SUBSCRIBED, LEAVING, OVER } phase;
   // Microseconds of the monotonic clock.
   int64_t retry_at, answer_by, last_sent, last_heard;
-  int64_t subscribed_at;  // 0: the stream is not
-  int64_t heartbeat;      // microseconds
-  size_t address;         // the next to be tried
-  unsigned failures;  // in a row
-  unsigned seed;      // of the jitter
+  int64_t subscribed_at;  // 0: the stream isn't subscribed
+  int64_t heartbeat;      // the interval, in microseconds
+  size_t address;         // the index of the next address to try
+  unsigned failures;  // the number of consecutive failures
+  unsigned seed;      // for the jitter of the backoff
   bool closing, told_away, is_torn_down;
-  bool stalled;  // what was received waits for the caller; nothing more is asked for
+  bool stalled;  // receiving is paused until the caller takes the queued news
 
   struct outbox outbox;
 
   struct news_queue news;
 };
 
-/// Takes over the cluster, the subscription and an eventfd.
+/// Starts the connection thread. Takes ownership of the cluster, the subscription and the eventfd.
 void connection_start(struct connection *, struct cluster, struct message *subscribe, int wake);
-/// Sends what waits, for a second at most, and frees all.
+/// Sends the queued messages for at most one second. Then stops the thread and frees the connection's resources.
 void connection_stop(struct connection *);
 
 enum send_result { SENT, SEND_FULL, SEND_OVER };
-/// Takes the message over. The slices of an accept are taken off the demand.
+/// Queues a message and takes ownership of it. The slices of an accept are subtracted from the demand.
 enum send_result connection_send(struct connection *, struct message *);
-/// Replaces the demand, which it takes over, and whose shapes have keys of their own.
+/// Replaces the demand and takes ownership of it. Each of its shapes needs a unique key.
 enum send_result connection_demand(struct connection *, Reeve__Internal__V1__Demand *, uint64_t serial);
 
-/// All news, oldest first, linked; the caller frees each with `news_free`.
+/// Takes all queued news as a linked list, oldest first. The caller frees each item with `news_free`.
 struct news *connection_take(struct connection *);

@@ -9,8 +9,8 @@
 
 // MARK: Decoding
 
-// Two bytes can stand for an empty offer, which takes a hundred times as much in memory. A sound message of packed columns
-// takes at most eight times its bytes, so that none is refused that a master sends.
+// Limits the memory for decoding, because an empty offer takes two bytes on the wire and a hundred times that in memory.
+// A valid message of packed columns needs at most eight times its size, so no message of a master is rejected.
 #define MEMORY_A_BYTE 16
 #define MEMORY_AT_LEAST (1 << 20)
 
@@ -43,7 +43,7 @@ static bool wrong(char *why, size_t size, const char *format, ...) {
   return false;
 }
 
-/// Whether a column holds `count` strings that can be C strings, or is empty as a whole where `optional`.
+/// Whether a column holds `count` valid strings without NUL bytes. An `optional` column may also be empty.
 static bool check_strings(
     const Reeve__Internal__V1__PackedStrings *strings, const char *column, size_t count, bool optional, char *why, size_t size) {
   size_t ends = strings == NULL ? 0 : strings->n_ends;
@@ -76,7 +76,7 @@ static bool check_updates(const Reeve__Internal__V1__TaskUpdates *updates, char 
     return wrong(why, size, "updates: %zu attempts for %zu tasks", updates->n_attempts, count);
   }
   for (size_t i = 0; i < count; i++) {
-    // Not taken for `unknown`: a framework would run the task again.
+    // Don't map an unrecognized state to REEVE_UNKNOWN, because the framework would run the task again.
     if (updates->states[i] > REEVE_CANCELLED) {
       return wrong(why, size, "updates: state %" PRIu32 " at %zu; 0 to 6 are known", updates->states[i], i);
     }
@@ -99,7 +99,7 @@ static bool check(const Reeve__Internal__V1__FrameworkDown *down, char *why, siz
   switch (down->message_case) {
     case REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_UPDATES: return check_updates(down->updates, why, size);
     case REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_OFFERS: return check_offers(down->offers, why, size);
-    // The others make sense whatever is in them, and kinds that are not known are passed over.
+    // The other kinds of message are valid with any content. Unknown kinds are ignored.
     default: return true;
   }
 }
@@ -119,9 +119,9 @@ Reeve__Internal__V1__FrameworkDown *incoming_decode(const uint8_t *bytes, size_t
 
 void incoming_free(Reeve__Internal__V1__FrameworkDown *down) { reeve__internal__v1__framework_down__free_unpacked(down, NULL); }
 
-// MARK: Telling
+// MARK: Callbacks
 
-/// One `char *` a string, all in one piece of memory, for `gpr_free`; NULL where the column is empty as a whole.
+/// Converts a column into an array of C strings in one allocation, for `gpr_free`. NULL: the column is empty.
 static const char **unpack_strings(const Reeve__Internal__V1__PackedStrings *strings) {
   if (strings == NULL || strings->n_ends == 0) return NULL;
   const char **result = gpr_malloc(strings->n_ends * (sizeof *result + 1) + strings->data.len);
@@ -154,7 +154,7 @@ static void tell_updates(
     reeve *r, const struct reeve_callbacks *callbacks, void *context, const Reeve__Internal__V1__TaskUpdates *told,
     struct acknowledgements *acknowledgements) {
   size_t count = told->n_ids;
-  // Without a callback nobody has taken them in.
+  // Without a callback, the updates aren't handled and so aren't acknowledged.
   if (count == 0 || callbacks->updates == NULL) return;
   const char **names = unpack_strings(told->names), **reasons = unpack_strings(told->reasons),
              **nodes = unpack_strings(told->nodes);

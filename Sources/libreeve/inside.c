@@ -11,7 +11,7 @@
 #include "reeve/internal/v1/task.pb-c.h"
 #include "unix_socket.h"
 
-// Nothing here is of gRPC, so that a program that only talks to its node is linked without it.
+// This file doesn't use gRPC, so that a program that only talks to its node can be linked without it.
 
 #define REPLY_BYTES_MAX (1 << 20)
 #define PATIENCE_MS 10000
@@ -23,7 +23,7 @@ static int64_t now_ms(void) {
   return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
-/// How long an agent that restarts is waited for: REEVE_CONNECT_TIMEOUT, such as 500ms, 30s or 1m30s.
+/// Returns how long to wait for a restarting agent. REEVE_CONNECT_TIMEOUT sets it, for example to 500ms, 30s or 1m30s.
 static int64_t patience_ms(void) {
   static const struct {
     const char *name;
@@ -72,7 +72,7 @@ static void put_length(uint8_t *place, size_t length) {
   for (int i = 0; i < 4; i++) place[i] = (uint8_t)(length >> 8 * i);
 }
 
-/// NULL: there is no answer.
+/// Sends a request and reads the reply. NULL: no valid reply arrived.
 static Reeve__Internal__V1__TaskReply *exchange(int line, const Reeve__Internal__V1__TaskRequest *request) {
   size_t length = reeve__internal__v1__task_request__get_packed_size(request);
   uint8_t *bytes = malloc(4 + length);
@@ -91,20 +91,20 @@ static Reeve__Internal__V1__TaskReply *exchange(int line, const Reeve__Internal_
   return reply;
 }
 
-/// Asks the node, if this is a task; `reply` is then to be freed.
+/// Sends a request to the node, if this process is a task. The caller frees `*reply` unless it is NULL.
 static int ask(Reeve__Internal__V1__TaskRequest *request, Reeve__Internal__V1__TaskReply **reply) {
   *reply = NULL;
   const char *path = getenv("REEVE_SOCKET");
   request->attempt = getenv("REEVE_ATTEMPT");
   if (path == NULL || request->attempt == NULL) return REEVE_OK;
-  // Each request may arrive twice.
+  // Retrying is safe, because every request is idempotent.
   for (int64_t end = now_ms() + patience_ms();;) {
     int line = unix_socket_connect(path, 0);
     if (line >= 0) {
       int64_t asked = now_ms();
       *reply = exchange(line, request);
       close(line);
-      // The agent was there meanwhile. A warning may take days.
+      // Time spent connected to the agent doesn't count, because the wait for a warning may take days.
       end += now_ms() - asked;
     }
     if (*reply != NULL) break;

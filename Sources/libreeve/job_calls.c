@@ -246,7 +246,7 @@ struct log_reader {
   int (*output)(const void *, size_t, bool, void *);
   void *context;
   char attempt[64];
-  int64_t ends[2];  // of the reported bytes of that attempt: standard output, standard error
+  int64_t ends[2];  // the offsets up to which that attempt's output was reported: standard output, standard error
 };
 
 static int take_log(struct call *call, const ProtobufCMessage *message) {

@@ -20,7 +20,8 @@ bool login_is_token(const char *text);
 /// Returns the first certificate in the text, for `gpr_free`. NULL: it has no complete one.
 char *login_certificate(const char *text);
 
-/// These two return 0 or a negative `enum reeve_status`. After a failure, `why` is a sentence and `login` is empty.
+/// Parses a login. This function and `login_ask` return 0 or a negative `enum reeve_status`.
+/// After a failure, `why` has the reason and `login` is empty.
 int login_parse(struct login *, const char *text, const char *path, char *why, size_t why_size);
 /// Asks a login socket, and waits `seconds` at most.
 int login_ask(struct login *, const char *path, int seconds, char *why, size_t why_size);

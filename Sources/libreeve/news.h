@@ -1,4 +1,4 @@
-// What the library's thread has for the caller's, oldest first.
+// The queue of events ("news") from the connection thread to the caller's thread, oldest first.
 #pragma once
 
 #include <stddef.h>
@@ -9,10 +9,10 @@
 struct news {
   struct news *next;
   enum { NEWS_MESSAGE, NEWS_AWAY, NEWS_FAILED } kind;
-  uint64_t stream;                 // that it came on
-  Reeve__Internal__V1__FrameworkDown *down;  // of a message
-  size_t bytes;                    // that it had on the wire
-  char *reason;                    // of the others
+  uint64_t stream;                 // the number of the stream that caused the event
+  Reeve__Internal__V1__FrameworkDown *down;  // only for NEWS_MESSAGE
+  size_t bytes;                    // the size of the message on the wire
+  char *reason;                    // only for NEWS_AWAY and NEWS_FAILED
 };
 
 struct news_queue {
@@ -20,8 +20,8 @@ struct news_queue {
   size_t bytes;
 };
 
-/// Takes over what the news point to.
+/// Appends an event. Takes ownership of its `down` and `reason`.
 void news_push(struct news_queue *, struct news);
-/// All of them, linked, to be freed one by one.
+/// Takes all events as a linked list. Free each with `news_free`.
 struct news *news_take(struct news_queue *);
 void news_free(struct news *);

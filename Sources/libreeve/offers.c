@@ -20,7 +20,7 @@ void offers_add(struct offer_book *book, const Reeve__Internal__V1__Offers *offe
 }
 
 static struct offer *find(const struct offer_book *book, uint64_t id) {
-  // The newest first: those are mostly meant.
+  // Search from the end, because callers usually refer to recent offers.
   for (size_t i = book->count; i > 0; i--) {
     if (book->offers[i - 1].id == id) return &book->offers[i - 1];
   }

@@ -1,4 +1,4 @@
-// The offers that can be accepted, as far as the caller has been told.
+// The offers that can be accepted, according to the events dispatched so far.
 #pragma once
 
 #include <stdbool.h>
@@ -12,7 +12,7 @@ struct offer {
   uint64_t id;
   uint32_t key, count;
   struct reeve_resources shape;
-  uint64_t accept;  // the request that it is used by and that has no reply yet; 0: it is open
+  uint64_t accept;  // the serial of the unanswered accept that uses the offer. 0: the offer is open
 };
 
 struct offer_book {
@@ -21,9 +21,10 @@ struct offer_book {
 };
 
 void offers_add(struct offer_book *, const Reeve__Internal__V1__Offers *);
-/// An open one; NULL: it was used, declined or rescinded, or has never been made. Lives until the book changes.
+/// Returns an open offer. The pointer is valid until the book changes.
+/// NULL: the offer was used, declined or rescinded, or was never made.
 struct offer *offers_find_open(const struct offer_book *, uint64_t id);
-/// Whatever it was.
+/// Removes an offer, whether it is open or used by an accept.
 void offers_remove(struct offer_book *, uint64_t id);
-/// An accept was answered: its offers are used up, or open again if it was refused.
+/// Handles the reply to an accept. Removes its offers, or reopens them if the accept was rejected.
 void offers_settle(struct offer_book *, uint64_t accept, bool is_refused);

@@ -36,10 +36,10 @@ static struct message *take_first(struct queue *queue) {
   return message;
 }
 
-/// Takes out the message of that serial; NULL: there is none.
+/// Removes and returns the message with this serial. NULL: there is none.
 static struct message *take_answered(struct queue *queue, uint64_t serial) {
   struct message *before = NULL, *message = queue->first;
-  // Replies mostly come in the order of requests, so that it is the first.
+  // The first message usually matches, because most replies arrive in the order of the requests.
   while (message != NULL && message->serial != serial) {
     before = message;
     message = message->next;
@@ -74,10 +74,11 @@ static int64_t *find_left(struct demand *demand, uint32_t key) {
   return NULL;
 }
 
-/// What is accepted for is not demanded any more; a refused accept has taken nothing. Returns whether that changes a demand.
+/// Subtracts the slices of an accept from the demands. A `sign` of -1 adds them back after a rejection.
+/// Returns whether a demand changed.
 static bool take_off(struct outbox *outbox, const struct message *accept, int sign) {
   bool is_changed = false;
-  // Of several the master has one, and takes it off that.
+  // Update every earlier demand, because any of them may be the one from which the master subtracts.
   for (struct demand *demand = outbox->demands; demand != NULL; demand = demand->next) {
     if (demand->number > accept->serial) break;
     for (size_t i = 0; i < accept->taken_count; i++) {
@@ -104,7 +105,7 @@ static void say(struct outbox *outbox, struct demand *demand, uint64_t serial) {
 
 static void give_back(struct outbox *outbox, const struct message *accept) {
   bool is_more = take_off(outbox, accept, -1);
-  // Else the master has never taken it off.
+  // Resend the demand only if it was resent after this accept. Otherwise the master's copy still includes the slices.
   if (!is_more || accept->serial > outbox->said_again) return;
   for (struct demand *demand = outbox->demands; demand != NULL; demand = demand->next) say(outbox, demand, 0);
   outbox->said_again = outbox->last_serial;
@@ -116,7 +117,7 @@ void outbox_add(struct outbox *outbox, struct message *message) {
   append(&outbox->waiting, message);
 }
 
-/// Takes the first one out.
+/// Removes and frees the first demand of the list.
 static void drop(struct demand **demands) {
   struct demand *demand = *demands;
   *demands = demand->next;
@@ -127,7 +128,7 @@ static void drop(struct demand **demands) {
 void outbox_set_demand(struct outbox *outbox, Reeve__Internal__V1__Demand *wanted, uint64_t serial) {
   struct demand **end = &outbox->demands;
   while (*end != NULL && (*end)->is_said) end = &(*end)->next;
-  // One that was not said yet need not be.
+  // Drop a demand that wasn't queued yet, because the new one replaces it.
   if (*end != NULL) drop(end);
   struct demand *demand = *end = gpr_zalloc(sizeof *demand + wanted->n_shapes * sizeof *demand->left);
   demand->number = demand->serial = outbox->last_serial = serial;
@@ -141,7 +142,7 @@ void outbox_add_demand(struct outbox *outbox) {
   }
 }
 
-/// One that is refused is as if it had not been said; any other is in the place of those before it.
+/// Handles the reply to a demand. A rejected demand is dropped. A confirmed demand replaces all earlier ones.
 static void settle_demand(struct outbox *outbox, uint64_t serial, bool is_refused) {
   struct demand **place = &outbox->demands;
   while (*place != NULL && (*place)->serial != serial) place = &(*place)->next;

@@ -1,4 +1,4 @@
-// What waits to be sent, what was sent and has no reply yet, and the demand: all that outlives a stream.
+// The outgoing state that outlives a stream: queued messages, unanswered requests and the demand.
 #pragma once
 
 #include <stdbool.h>
@@ -7,25 +7,25 @@
 
 #include "reeve/internal/v1/framework_session.pb-c.h"
 
-/// So many slices off the demand for a key.
+/// The number of slices that an accept subtracts from the demand for a key.
 struct taken {
   uint32_t key, count;
 };
 
-/// What goes to the master.
+/// An encoded message to the master.
 struct message {
   struct message *next;
-  uint64_t serial;  // 0: has no reply, and goes with the stream that it was made for
-  uint64_t stream;  // of those: which
+  uint64_t serial;  // 0: the message expects no reply, and is dropped when its stream ends
+  uint64_t stream;  // the number of that stream, if `serial` is 0
   Reeve__Internal__V1__FrameworkUp__MessageCase kind;
   size_t length;
-  uint8_t *bytes;  // behind `taken`
+  uint8_t *bytes;  // points into the same allocation, after `taken`
   size_t taken_count;
-  struct taken taken[];  // of an accept
+  struct taken taken[];  // only for an accept
 };
 
 struct message *message_pack(const Reeve__Internal__V1__FrameworkUp *);
-/// An accept that takes so much off the demand.
+/// Encodes an accept that subtracts the given slices from the demand.
 struct message *message_pack_accept(const Reeve__Internal__V1__FrameworkUp *, const struct taken *, size_t count);
 
 struct queue {
@@ -33,42 +33,42 @@ struct queue {
   size_t bytes;
 };
 
-/// What is wanted, less what was accepted for since.
+/// A demand, minus the slices accepted since it was made.
 struct demand {
   struct demand *next;
-  uint64_t number;  // of its request; what an accept takes is taken off those with a lower one than its own
-  uint64_t serial;  // 0: it has its reply
+  uint64_t number;  // the serial of its request. An accept is subtracted only from demands with a lower number
+  uint64_t serial;  // 0: the reply has arrived
   bool is_said;
   Reeve__Internal__V1__Demand *wanted;
-  int64_t left[];  // of each shape; below 0: more than that was accepted
+  int64_t left[];  // the remaining slices of each shape. Negative: more were accepted than demanded
 };
 
 struct outbox {
   struct queue waiting, unanswered;
-  struct demand *demands;  // the last that was not refused, and those said since, oldest first
-  uint64_t last_serial;    // of all requests
-  uint64_t said_again;     // the last request before the demand was said again; 0: it was not
+  struct demand *demands;  // the last confirmed demand and the later unanswered ones, oldest first
+  uint64_t last_serial;    // the serial of the latest request of any kind
+  uint64_t said_again;     // `last_serial` when the demand was last resent. 0: it wasn't resent
 };
 
-/// Takes the message over. The slices of an accept are taken off the demand.
+/// Queues a message and takes ownership of it. The slices of an accept are subtracted from the demand.
 void outbox_add(struct outbox *, struct message *);
-/// The next to be sent; NULL: none waits.
+/// Returns the next message to send. NULL: the queue is empty.
 const struct message *outbox_next(const struct outbox *);
-/// It was handed to the stream.
+/// Records that the next message was passed to the stream. A request is kept until its reply arrives.
 void outbox_sent(struct outbox *);
-/// What waits, and what may have to be sent again.
+/// Returns the total size of the queued messages and the unanswered requests.
 size_t outbox_bytes(const struct outbox *);
 
-/// Replaces the demand, which it takes over; if it is refused, the one before it comes back.
+/// Replaces the demand and takes ownership of it. If the master rejects it, the previous demand applies again.
 void outbox_set_demand(struct outbox *, Reeve__Internal__V1__Demand *, uint64_t serial);
-/// Says it.
+/// Queues the demand, unless it was queued before.
 void outbox_add_demand(struct outbox *);
 
-/// Returns whether the framework is torn down by it.
+/// Handles a reply. Returns whether it confirms the teardown of the framework.
 bool outbox_take_reply(struct outbox *, const Reeve__Internal__V1__FrameworkReply *);
 
-/// A new stream begins: with the demand, a reconciliation of all if the framework was there before, and what the last stream
-/// left without a reply.
+/// Refills the queue for a new stream. The demand comes first. If `is_resumed`, a reconciliation of all tasks follows.
+/// The unanswered and unsent requests come last.
 void outbox_begin(struct outbox *, bool is_resumed);
 
 void outbox_free(struct outbox *);

@@ -1,27 +1,27 @@
 /// libreeve: frameworks for Reeve, in C. To submit jobs to the queue instead, use reeve_client.h.
 ///
-/// A framework says what it wants (`reeve_demand`), is offered slices of the cluster that fit it, and answers with tasks
-/// (`reeve_accept`) or not (`reeve_decline`). What becomes of its tasks it is told by updates.
+/// A framework declares its demand (`reeve_demand`), and the master offers matching slices of the cluster. The framework
+/// accepts an offer with tasks (`reeve_accept`) or declines it (`reeve_decline`). Updates report the states of its tasks.
 ///
-/// *One descriptor.* `reeve_fd` is readable when there is something to be told: wait for it with `poll` or the like, then call
-/// `reeve_dispatch`, which calls the callbacks back. Nothing else calls them, so that they run on the caller's thread, one
-/// after the other. A thread of the library speaks with the master meanwhile: it answers heartbeats, connects again and
-/// subscribes again by itself, also while the program computes.
+/// *Event loop.* `reeve_fd` is readable when events are pending. Wait for it, for example with `poll`, and then call
+/// `reeve_dispatch`. Only `reeve_dispatch` calls the callbacks, so they run on your thread, one at a time. A background
+/// thread of the library sends heartbeats, reconnects and resubscribes, even while your program is busy.
 ///
-/// *At least once.* Updates come until they are acknowledged, which the library does after the callback for them has returned
-/// 0: so what an update means must be durable by then, where that matters. Requests get one reply each, but for a demand that
-/// another has replaced before it was sent. Those without a reply when a connection breaks are sent again on the next one.
+/// *At-least-once delivery.* The master repeats updates until they are acknowledged. The library acknowledges them after
+/// the `updates` callback has returned 0. If an update must survive a crash, store it durably before you return. Each
+/// request gets one reply, except a demand that was replaced before it was sent. If the connection breaks, the library
+/// resends unanswered requests on the next connection.
 ///
-/// *Coming back.* A framework that subscribes again under its id has the tasks that it had, if it does so within
-/// `failover_micros`. It is told the state of all that has not ended, or whose end it has not acknowledged. An accept is named
-/// by its `addition`: sent again under the same name, by a process that does not know whether the one before it got so far, it
-/// is answered as the first time.
+/// *Failover.* A framework keeps its tasks if it subscribes again with the same ID within `failover_micros`. It then gets
+/// the state of each task that hasn't ended, or whose end it hasn't acknowledged. The `addition` of an accept is its
+/// idempotency key. A repeated accept with the same key gets the same reply as the first. A restarted process can
+/// therefore repeat an accept whose outcome it doesn't know.
 ///
-/// There is no global state: handles have nothing in common. One handle is used by one thread at a time. Signals are
-/// blocked on the library's threads. Memory that runs out ends the process, as it does in gRPC's core.
+/// The library has no global state, so handles are independent. Only one thread may use a handle at a time. Signals are
+/// blocked on the library's threads. If memory runs out, the process aborts, as it does in gRPC's core.
 ///
-/// Functions return 0 or a negative `enum reeve_status`, and `reeve_error` then says what was wrong in a sentence, with the
-/// field, its value and what would be right. Strings are UTF-8. What callbacks are handed lives until they return.
+/// Functions return 0 or a negative `enum reeve_status`. After a failure, `reeve_error` names the field, its value and
+/// the valid values. Strings are UTF-8. The arguments of a callback are valid until it returns.
 ///
 ///     struct reeve_callbacks callbacks = {.size = sizeof callbacks, .offers = offers, .updates = updates};
 ///     struct reeve_options options = {.size = sizeof options, .framework = "hello", .callbacks = &callbacks};
@@ -50,141 +50,150 @@ typedef struct reeve reeve;
 
 enum reeve_status {
   REEVE_OK = 0,
-  REEVE_INVALID = -1,      ///< an argument; nothing was done
-  REEVE_UNAVAILABLE = -2,  ///< no cluster is to be found
+  REEVE_INVALID = -1,      ///< an argument is invalid, and nothing was done
+  REEVE_UNAVAILABLE = -2,  ///< the cluster wasn't found or doesn't answer
   REEVE_DENIED = -3,       ///< the login, token or `ca.pem` is unusable, or others can read the token
-  REEVE_FULL = -4,         ///< too much waits to be sent: dispatch, and try again when replies have come
-  REEVE_ENDED = -5,        ///< the master has refused the subscription: the session is over
+  REEVE_FULL = -4,         ///< the send queue is full. Dispatch, and try again after replies have arrived
+  REEVE_ENDED = -5,        ///< the session is over, for example because the master rejected the subscription
   REEVE_REJECTED = -6,     ///< the cluster has rejected a call of a client, and nothing has changed
   REEVE_STOPPED = -7,      ///< a callback has stopped a call of a client
 };
 
 struct reeve_resources {
-  int64_t cpu_millis;  ///< thousandths of a core
+  int64_t cpu_millis;  ///< thousandths of a CPU
   int64_t memory;      ///< bytes
   int64_t disk;        ///< bytes
 };
 
-// MARK: What is told
+// MARK: Events
 
 struct reeve_subscription {
   const char *framework;
-  const char *job;  ///< whose tasks the framework's are, for `reeve ps`
-  uint32_t term;    ///< of the master; grows with each that leads
-  bool resumed;     ///< it had subscribed before, and has what it had
-  const char *const *capabilities;  ///< of the master; ends with NULL
+  const char *job;  ///< the job that contains the framework's tasks, for `reeve ps`
+  uint32_t term;    ///< the master's term. It increases with each new leader
+  bool resumed;     ///< the framework has subscribed before, and keeps its tasks
+  const char *const *capabilities;  ///< the master's capabilities, then NULL
 };
 
 enum reeve_slice_kind {
   REEVE_POOLED = 0,  ///< the rack picks the node
-  REEVE_PINNED = 1,  ///< one node's, which the rack has set aside
+  REEVE_PINNED = 1,  ///< the rack has reserved the slice on one node
 };
 
 /// Slices of one shape on one rack.
 struct reeve_offer {
   uint64_t id;
-  uint32_t key;  ///< of the demand that it is for
+  uint32_t key;  ///< the key of the demand that the offer answers
   struct reeve_resources shape;
   uint32_t count;
   const char *rack;
   enum reeve_slice_kind kind;
-  const char *node;        ///< pinned only; else empty
-  int64_t expires_micros;  ///< from when it was sent
+  const char *node;        ///< the node of a pinned offer. Empty: the offer is pooled
+  int64_t expires_micros;  ///< the lifetime of the offer, counted from when the master sent it
 };
 
 enum reeve_state {
   REEVE_UNKNOWN = 0,   ///< the framework has no such task
-  REEVE_QUEUED = 1,    ///< accepted; or it has come back, and is placed again without an offer
-  REEVE_ASSIGNED = 2,  ///< on its way to a node
+  REEVE_QUEUED = 1,    ///< accepted, or requeued to be placed again without an offer
+  REEVE_ASSIGNED = 2,  ///< assigned to a rack, and not started yet
   REEVE_RUNNING = 3,
-  REEVE_SUCCEEDED = 4,  ///< the end, as are those below, unless somebody has the task run again (`reeve retry`)
+  REEVE_SUCCEEDED = 4,  ///< this state and those below are final, unless a user runs `reeve retry`
   REEVE_FAILED = 5,
   REEVE_CANCELLED = 6,
 };
 
-/// The latest of a task: of several changes between two updates only the last may be told.
+/// The latest state of a task. Intermediate states may be skipped.
 struct reeve_update {
   const char *task;
   enum reeve_state state;
-  const char *reason;  ///< a code such as `out-of-memory`; empty where all is well
-  int32_t status;      ///< exit code, or minus the signal
-  const char *node;    ///< where it runs or ran; empty where it does not
-  uint64_t attempt;    ///< one launch of it; 0: none
+  const char *reason;  ///< a code such as `out-of-memory`. Empty: no problem
+  int32_t status;      ///< the exit code, or the negated signal number
+  const char *node;    ///< the node on which the task runs or ran. Empty: none
+  uint64_t attempt;    ///< identifies one start of the task. 0: none
 };
 
-/// To one request: it was done, or changed nothing. Replies may come in another order than requests were made.
+/// The reply to one request. A rejected request changes nothing. Replies may arrive in a different order than the requests.
 struct reeve_reply {
-  /// Of the request. 0: of a decline or an acknowledgement, which have a reply only if they are refused, or of a demand that
-  /// was said again after a reconnection.
+  /// The serial of the request. 0: the master rejected a message that normally gets no reply.
+  /// Such messages include declines, acknowledgements and demands that were resent after a reconnection.
   uint64_t serial;
-  const char *code;     ///< NULL: done; else why not, as a code such as `invalid`
-  const char *field;    ///< what of the request is meant; may be empty
+  const char *code;     ///< the error code, such as `invalid`. NULL: the request succeeded
+  const char *field;    ///< the field of the request that caused the problem; may be empty
   const char *message;  ///< the problem; empty if the request succeeded
-  uint64_t tasks;       ///< of an accept: how many it has; of a kill: how many it changes
+  uint64_t tasks;       ///< the number of tasks that an accept created or a kill affected
   const char *hint;     ///< the next step after a problem; may be empty
 };
 
-/// Each may be NULL. They may call any function of the handle but `reeve_dispatch` and `reeve_close`.
+/// The callbacks of a session. Each may be NULL.
+/// A callback may call any function on the handle except `reeve_dispatch` and `reeve_close`.
 struct reeve_callbacks {
-  size_t size;  ///< `sizeof (struct reeve_callbacks)`, by which later versions know what is in it
-  /// First, and after each `disconnected`. What was demanded is demanded again by now, less the slices accepted since.
+  size_t size;  ///< `sizeof (struct reeve_callbacks)`, so that later versions know which fields exist
+  /// Called when the subscription succeeds, at the start and after each `disconnected`.
+  /// The library resends your demand by itself, minus the slices accepted since.
   void (*subscribed)(reeve *, const struct reeve_subscription *, void *context);
   void (*offers)(reeve *, const struct reeve_offer *, size_t count, void *context);
-  /// These offers are void: expired, or wanted by others, or their rack is lost.
+  /// Called when offers become invalid, for example because they expired, others need them, or their rack was lost.
   void (*rescinded)(reeve *, const uint64_t *offers, size_t count, const char *reason, void *context);
-  /// Those that want an acknowledgement get one when this returns 0; else they come again after the next subscription.
-  /// Without it none is acknowledged.
+  /// Called with the latest states of tasks. Return 0 to acknowledge the updates that need an acknowledgement. Otherwise
+  /// the master repeats them after the next subscription. NULL: no update is acknowledged.
   int (*updates)(reeve *, const struct reeve_update *, size_t count, void *context);
   void (*reply)(reeve *, const struct reeve_reply *, void *context);
-  /// The stream has broken, or no master answers; told once until the next `subscribed`. All offers are void. Tasks run on.
+  /// Called when the stream breaks or no master answers. It isn't called again before the next `subscribed`.
+  /// All offers become invalid. Tasks keep running.
   void (*disconnected)(reeve *, const char *reason, void *context);
-  /// The session is over: the subscription was refused, or a newer one of the same id has taken its place. The last callback.
+  /// Called when the session is over. The master rejected the subscription, or a newer one with the same ID replaced it.
+  /// No callback follows.
   void (*failed)(reeve *, const char *reason, void *context);
 };
 
-// MARK: A session
+// MARK: Sessions
 
 struct reeve_options {
   size_t size;             ///< `sizeof (struct reeve_options)`
-  const char *framework;   ///< its id: 1 to 64 letters, digits, `-`, `_`, `.`
-  const char *name;        ///< for people; NULL: its id
-  const char *role;        ///< whose share of the cluster it uses; NULL: `default`
+  const char *framework;   ///< the framework's ID: 1 to 64 letters, digits, `-`, `_`, `.`
+  const char *name;        ///< the display name. NULL: the ID
+  const char *role;        ///< the role whose share of the cluster the framework uses. NULL: `default`
   const char *user;        ///< NULL: the user of the login. The master rejects any other name
-  int64_t failover_micros;  ///< after its stream has ended its tasks go on for so long; 0: they end at once
-  /// HOST:PORT of the masters, separated by commas and tried in turn. NULL: `REEVE_ADDRESS`, else the addresses of the login,
-  /// else the file `address` in the data directory (`REEVE_DATA`, else `reeve` in `XDG_STATE_HOME`, else `~/.local/state/reeve`).
+  int64_t failover_micros;  ///< how long tasks keep running after the stream has ended. 0: they are killed at once
+  /// HOST:PORT of the masters, comma-separated. The library tries them in turn.
+  /// NULL: `REEVE_ADDRESS`, or else the addresses of the login, or else the file `address` in the data directory. The
+  /// data directory is `REEVE_DATA`, or else `reeve` in `XDG_STATE_HOME`, or else `~/.local/state/reeve`.
   const char *addresses;
   /// A login from `reeve token create`, or the cluster's `token` with `ca.pem` next to it. Only its owner may read it.
   /// NULL: the library logs in as the command line does, for example by `REEVE_TOKEN_FILE`. Connections always use TLS.
   const char *token_file;
-  const struct reeve_callbacks *callbacks;  ///< copied
-  void *context;                            ///< handed to each callback
+  const struct reeve_callbacks *callbacks;  ///< the library copies the struct
+  void *context;                            ///< passed to each callback
 };
 
-/// Begins a session; the connection is made after the call. On failure `*out` is a handle that knows nothing but the error.
-/// Close it in any case. If the login comes from a socket, the call waits up to 15 s for it.
+/// Opens a session. The library connects in the background. If the login comes from a socket, the call waits up to 15 s
+/// for it. After a failure, `*out` is a handle that only holds the error. Close `*out` even then.
 REEVE_API int reeve_open(const struct reeve_options *, reeve **out);
 
-/// Ends the session: waits up to a second for what was said to be sent. NULL is allowed. The framework's tasks go on for
-/// `failover_micros`; to end them for good, `reeve_tear_down` and wait for the reply.
+/// Closes the session and frees the handle. Waits up to one second for queued messages to be sent. NULL is allowed.
+/// The framework's tasks keep running for `failover_micros`. To kill them and remove the framework, first call
+/// `reeve_tear_down` and wait for the reply.
 REEVE_API void reeve_close(reeve *);
 
-/// Readable when `reeve_dispatch` has something to do. It belongs to the library: only wait for it. -1 after a failed open.
+/// Returns a descriptor that is readable when `reeve_dispatch` has events to deliver.
+/// The library owns it, so don't read or close it. -1: `reeve_open` failed.
 REEVE_API int reeve_fd(const reeve *);
 
-/// Calls back for all that has come, without waiting for more.
-/// Returns `REEVE_ENDED` when `failed` has been called back, and from then on.
+/// Calls the callbacks for all pending events. It doesn't wait for new events.
+/// Returns `REEVE_ENDED` from the call that delivers `failed`, and from all later calls.
 REEVE_API int reeve_dispatch(reeve *);
 
-/// What was wrong with the last call that failed. Lives until the next one.
+/// Returns the error message of the last call that failed. It is valid until the next failure.
 REEVE_API const char *reeve_error(const reeve *);
 
 // MARK: Requests
 //
-// They are sent at once, or when there is a connection again. Where `serial` is not NULL it becomes what the reply bears.
+// The library sends a request at once, or as soon as it is connected again.
+// If `serial` isn't NULL, the function sets `*serial` to the number that the reply will carry.
 
-/// A node's attribute must have one of the values; negated, none of them, or be missing. Every node has its name and that of its
-/// rack as `node` and `rack`, and what its agent was started with.
+/// Requires that an attribute of a node has one of the values. If `negated`, the attribute must be missing or match no
+/// value. Every node has the attributes `node` (its name) and `rack` (its rack's name). It also has the attributes that
+/// its agent was started with.
 struct reeve_constraint {
   const char *attribute;
   const char *const *values;  ///< ends with NULL
@@ -192,91 +201,100 @@ struct reeve_constraint {
 };
 
 struct reeve_demand {
-  size_t size;   ///< `sizeof (struct reeve_demand)`, the same in each
-  uint32_t key;  ///< the framework's name for it, which offers bear; each once
+  size_t size;   ///< `sizeof (struct reeve_demand)`, the same in each element
+  uint32_t key;  ///< your identifier for this element, unique in the array. Offers repeat it
   struct reeve_resources shape;
   uint32_t count;
-  const char *const *racks;  ///< wanted first, by name; ends with NULL; NULL: any
-  int64_t wait_micros;       ///< so long only those racks are offered
+  const char *const *racks;  ///< the names of the preferred racks, then NULL. NULL: any rack
+  int64_t wait_micros;       ///< how long the master offers only the preferred racks
   enum reeve_slice_kind kind;
-  const struct reeve_constraint *constraints;  ///< all must hold; tasks that are accepted for it run on such nodes only
+  const struct reeve_constraint *constraints;  ///< a node must meet all of them. Accepted tasks inherit them
   size_t constraint_count;
 };
 
-/// What the framework wants beyond what it has accepted for. Replaces what was demanded before, unless it is refused. The slices
-/// that accepted tasks take are taken off, each of the key of its offer, so that it need be said again only where it changes:
-/// after a reconnection the library says it. Without demand there are no offers.
+/// Declares the slices that the framework wants in addition to those it has accepted. Without demand there are no offers.
+/// The call replaces the previous demand, unless the master rejects it. The slices that accepted tasks use are subtracted
+/// from the demand with the key of their offer. The library resends the demand after a reconnection. You therefore need
+/// to call this function only when your needs change.
 REEVE_API int reeve_demand(reeve *, const struct reeve_demand *, size_t count, uint64_t *serial);
 
 enum reeve_node_loss {
-  REEVE_REQUEUE = 0,  ///< runs again elsewhere, up to three times
-  REEVE_WAIT = 1,     ///< waits until the node is back, so that no two attempts overlap
+  REEVE_REQUEUE = 0,  ///< the task runs again elsewhere. By default, it fails when it loses its third node
+  REEVE_WAIT = 1,     ///< the task waits until the node is back, so that no two attempts overlap
   REEVE_FAIL = 2,
 };
 
 struct reeve_task {
-  size_t size;                    ///< `sizeof (struct reeve_task)`, the same in each
-  const char *id;                 ///< unique within the framework, for its life
+  size_t size;                    ///< `sizeof (struct reeve_task)`, the same in each element
+  const char *id;                 ///< unique within the framework for its whole lifetime
   const char *const *argv;        ///< the program and its arguments; ends with NULL
-  const char *const *env;         ///< `NAME=value`, set beside the few that every task gets; ends with NULL; NULL: none
+  const char *const *env;         ///< `NAME=value`, then NULL. Set in addition to the standard variables. NULL: none
   struct reeve_resources resources;
-  int64_t time_limit_micros;  ///< of one attempt; 0: none
-  int64_t grace_micros;       ///< from the polite signal to the hard one; 0: 5 s; negative: none
-  uint32_t retries;           ///< after failures that another try may change
+  int64_t time_limit_micros;  ///< the limit for one attempt. 0: unlimited
+  int64_t grace_micros;       ///< the grace period between SIGTERM and SIGKILL. 0: 5 s. Negative: none
+  uint32_t retries;           ///< automatic retries after failures that another attempt may fix
   int32_t priority;
-  const char *directory;  ///< an absolute path; NULL: a directory of its own
+  const char *directory;  ///< an absolute path. NULL: the task's own sandbox
   enum reeve_node_loss on_node_loss;
 };
 
-/// Runs tasks in slices of offers of one rack, one or several in each. The offers are used up: what the tasks do not take goes
-/// back. If the reply says that it was refused they are open again. Neighbours that differ only in `id` and `argv` cost little more than those.
+/// Runs tasks in the slices of offers from one rack. Each slice holds one or several tasks. The accept uses up the
+/// offers, and unused resources return to the cluster. If the master rejects the accept, the offers are open again.
+/// Adjacent tasks that differ only in `id` and `argv` share a template, so each costs little more than those two fields.
 ///
-/// `addition` names this accept, once for the life of the framework; NULL: a random name. A program that writes it down before
-/// the call, and finds it at its next start without knowing whether it was taken, accepts the same tasks under the same name
-/// again, with no offers: the reply then says how many it has, or that there was no such accept.
+/// `addition` names this accept, and must be unique for the lifetime of the framework. NULL: a random name.
+/// To recover from a crash, store the name before the call. If you don't know the outcome after a restart, accept the
+/// same tasks under the same name, with no offers. The reply then gives the number of tasks, or reports that there was no
+/// such accept.
 REEVE_API int reeve_accept(
     reeve *, const uint64_t *offers, size_t offer_count, const char *addition, const struct reeve_task *, size_t count,
     uint64_t *serial);
 
-/// The offers are not wanted now. Their shapes are offered again after a while that grows with each time; new demand ends it.
-/// Those void already are passed over. There is no reply.
+/// Declines offers. The master offers their shapes again after a delay that grows with each decline. A new demand ends
+/// the delay. Offers that are no longer open are ignored. There is no reply.
 REEVE_API int reeve_decline(reeve *, const uint64_t *offers, size_t count);
 
-/// Ends tasks, by their ids. Updates say when they have ended, also of those that the framework does not have.
+/// Kills tasks by ID. Updates report when they have ended. An ID that the framework doesn't have also gets an update.
 REEVE_API int reeve_kill(reeve *, const char *const *tasks, size_t count, uint64_t *serial);
 
-/// To what runs as a task, which reads it as a line of the file that its `REEVE_MESSAGES` names: at most 64 KiB, and no newline in
-/// it. The reply says that it was handed on; it is lost where the task has ended or its node is away by then. May come twice if
-/// the connection breaks before the reply.
+/// Sends a message to a running task. The task reads it as a line of the file that `REEVE_MESSAGES` names. The message
+/// has at most 64 KiB and contains no newline. The reply only confirms that the master has forwarded it. The message is
+/// lost if the task has ended or its node is unreachable by then. It may arrive twice if the connection breaks before the
+/// reply.
 REEVE_API int reeve_message(reeve *, const char *task, const void *data, size_t length, uint64_t *serial);
 
-/// Asks for updates on these tasks; with none, on all that have not ended or whose end is not acknowledged.
+/// Requests updates for these tasks.
+/// If `count` is 0, requests them for all tasks that haven't ended or whose end isn't acknowledged.
 REEVE_API int reeve_reconcile(reeve *, const char *const *tasks, size_t count, uint64_t *serial);
 
-/// The framework is done: its tasks are ended, and its id is not taken again. The reply is the last that is told; where it is
-/// lost with the connection, `failed` says that the id is not taken again.
+/// Removes the framework and kills its tasks. Its ID can't be used again. The reply is the last event. If the connection
+/// breaks before the reply arrives, `failed` reports that the ID can't be used again.
 REEVE_API int reeve_tear_down(reeve *, uint64_t *serial);
 
 // MARK: Inside a task
 //
-// For programs that run as tasks, of whomever: they need no session. Each call asks the task's node and waits for its answer;
-// outside of a task nothing happens, and 0 comes back. REEVE_INVALID: the node refuses it; REEVE_UNAVAILABLE: it does not answer
-// for ten seconds, or as long as REEVE_CONNECT_TIMEOUT says. Its agent may restart meanwhile.
+// These functions are for any program that runs as a task. They need no session. Each call sends a request to the task's
+// node and waits for the answer. The node's agent may restart meanwhile. Outside a task, the functions do nothing and
+// return 0.
+// REEVE_INVALID: the node rejected the request.
+// REEVE_UNAVAILABLE: the node was unreachable for ten seconds, or for the time in REEVE_CONNECT_TIMEOUT.
 
-/// Says how far the task is, from 0 to 1, and a line of text or NULL: `reeve show` has both while it runs.
+/// Reports the task's progress from 0 to 1, with a line of text or NULL. `reeve show` displays both while the task runs.
 REEVE_API int reeve_task_progress(double fraction, const char *message);
 
-/// Sets a value that other tasks get when this one has ended well, such as "rows" and "1042"; the last value of a key counts.
+/// Sets an output value, such as "1042" for the key "rows". Other tasks get it after this task has succeeded.
+/// The last value of a key wins.
 REEVE_API int reeve_task_output(const char *key, const char *value);
 
-/// Makes a file of the task's sandbox data of its job now, before the task has ended.
+/// Publishes a file of the task's sandbox as data of its job now, before the task has ended.
 REEVE_API int reeve_task_publish(const char *path);
 
-/// Saves the directory that `REEVE_CHECKPOINT` names now, and returns when that is done.
+/// Saves the checkpoint directory that `REEVE_CHECKPOINT` names. Returns when it is saved.
 REEVE_API int reeve_task_checkpoint(void);
 
-/// Waits until the task is told to end. `reason` is then why, such as `preempted`, cut where there is no room for it, and
-/// `left_millis` how long it has for it; both are empty where that is not known. For a thread of its own.
+/// Waits until the task is about to be stopped. Call it on a separate thread, because it blocks.
+/// `reason` gets the cause, such as `preempted`, truncated to fit `reason_bytes`. Empty: unknown.
+/// `*left_millis` gets the time until the task is killed. 0: unknown.
 REEVE_API int reeve_task_warning(char *reason, size_t reason_bytes, int64_t *left_millis);
 
 #ifdef __cplusplus

@@ -42,12 +42,12 @@ REEVE_API const char *reeve_client_error_code(const reeve_client *);
 struct reeve_job {
   size_t size;                       ///< `sizeof (struct reeve_job)`
   const char *id;                    ///< NULL: Reeve assigns a number
-  const char *name;                  ///< for people
+  const char *name;                  ///< the display name
   const char *const *argv;           ///< required: the program and its arguments, then NULL
-  const char *const *env;            ///< `NAME=value`, then NULL. Tasks also take over PATH and similar variables
+  const char *const *env;            ///< `NAME=value`, then NULL. Tasks also inherit PATH and similar variables
   int32_t array;                     ///< the number of tasks. `%{index}` in `argv` counts them from 0. 0: a single task
-  struct reeve_resources resources;  ///< of each task. Default: 1 CPU, and 64 MiB without a limit
-  int64_t time_limit_micros;         ///< of one attempt. 0: unlimited
+  struct reeve_resources resources;  ///< for each task. Default: 1 CPU, and 64 MiB without a limit
+  int64_t time_limit_micros;         ///< the limit for one attempt. 0: unlimited
   int32_t retries;                   ///< automatic retries after a failure
   int32_t priority;                  ///< larger is more urgent
   const char *directory;             ///< an absolute path. NULL: your current directory. "": an empty sandbox
@@ -70,7 +70,7 @@ struct reeve_job_status {
   int32_t total, pending, running, completed, failed, cancelled;  ///< numbers of tasks
 };
 
-/// Submits a job, and returns when it is on disk. A repeated call after an outage creates no second job.
+/// Submits a job, and returns when it is on disk. The library's own retries during an outage create no second job.
 REEVE_API int reeve_submit(reeve_client *, const struct reeve_job *, struct reeve_job_status *out);
 /// Submits the text of a job file in YAML or JSON, like `reeve submit -f`. Use it for workflows and all other settings.
 REEVE_API int reeve_submit_file(reeve_client *, const char *text, struct reeve_job_status *out);

@@ -33,7 +33,7 @@ static int refuse_length(reeve *r, size_t length) {
       r, REEVE_INVALID, "the message has %zu bytes; at most %zu are taken: send it in parts", length, MESSAGE_BYTES_MAX);
 }
 
-/// Sends a request and says what its reply will bear. An accept takes what is `taken` off the demand.
+/// Sends a request, and sets `*serial` to the number that its reply will carry. An accept subtracts `taken` from the demand.
 static int request_taking(
     reeve *r, Reeve__Internal__V1__FrameworkUp *up, const struct taken *taken, size_t taken_count, uint64_t *serial) {
   up->serial = ++r->serial;
@@ -77,7 +77,7 @@ static char **copy_strings(const char *const *strings, size_t *count) {
   return copy;
 }
 
-/// Points into `demand`, but for what `free_shape` frees.
+/// Converts a demand. The result points into `demand`, except for the parts that `free_shape` frees.
 static Reeve__Internal__V1__ShapeDemand *make_shape(const struct reeve_demand *demand) {
   struct {
     Reeve__Internal__V1__ShapeDemand shape;
@@ -118,7 +118,7 @@ static void free_shape(Reeve__Internal__V1__ShapeDemand *shape) {
   gpr_free(shape);
 }
 
-/// One that owns all that is in it, for it is said again after a reconnection.
+/// Returns a deep copy, because the demand is resent after a reconnection.
 static Reeve__Internal__V1__Demand *copy_demand(const Reeve__Internal__V1__Demand *demand, size_t length) {
   uint8_t *bytes = gpr_malloc(length + 1);
   reeve__internal__v1__demand__pack(demand, bytes);
@@ -178,14 +178,14 @@ static int check_offers(reeve *r, const uint64_t *offers, size_t count, const ch
   return 0;
 }
 
-/// 64 random bits, in hexadecimal: none comes twice.
+/// Writes 64 random bits in hexadecimal. That is enough to make a collision unlikely.
 static void make_addition(char text[17]) {
   uint64_t number;
   if (getrandom(&number, sizeof number, 0) != sizeof number) abort();
   snprintf(text, 17, "%016" PRIx64, number);
 }
 
-/// The slices of each of the open offers that the tasks go into, for `gpr_free`.
+/// Returns how many slices of each open offer the tasks use, for `gpr_free`.
 static struct taken *find_taken(
     const struct offer_book *book, const uint64_t *offers, size_t offer_count, const Reeve__Internal__V1__JobSpec *job) {
   struct batch *tasks = gpr_zalloc((job->n_templates + 1) * sizeof *tasks);
@@ -228,7 +228,7 @@ int reeve_accept(
   Reeve__Internal__V1__FrameworkUp up = REEVE__INTERNAL__V1__FRAMEWORK_UP__INIT;
   up.message_case = REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_ACCEPT;
   up.accept = &accept;
-  // An accept without offers is an earlier one, whose slices are not in this process's demand.
+  // An accept without offers repeats an earlier one. Its slices aren't part of this process's demand.
   struct taken *taken = find_taken(&r->offers, offers, offer_count, &spec.job);
   status = request_taking(r, &up, taken, offer_count, serial);
   gpr_free(taken);

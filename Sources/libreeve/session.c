@@ -57,7 +57,7 @@ static int check_options(reeve *r, const struct reeve_options *options) {
 
 static struct message *pack_subscribe(const reeve *r, const struct reeve_options *options) {
   char empty[] = "";
-  // Those of the master that this library can make use of.
+  // The master's capabilities that this library can use.
   char *capabilities[] = {(char[]){"messages"}, (char[]){"pinned"}};
   Reeve__Internal__V1__Subscribe subscribe = REEVE__INTERNAL__V1__SUBSCRIBE__INIT;
   subscribe.protocol = PROTOCOL;
@@ -125,7 +125,7 @@ static void note_offers(reeve *r, const Reeve__Internal__V1__FrameworkDown *down
 }
 
 static void tell(reeve *r, const struct news *news, struct acknowledgements *acknowledgements) {
-  // Numbers of updates are a stream's: those of an earlier one come again under others.
+  // Update IDs are valid only on their stream. The master repeats the updates of an earlier stream with new IDs.
   if (news->stream != r->stream) acknowledgements->count = 0;
   r->stream = news->stream;
   switch (news->kind) {

@@ -1,4 +1,4 @@
-// A handle.
+// The state behind the public handle `reeve`.
 #pragma once
 
 #include "connection.h"
@@ -12,12 +12,12 @@ struct reeve {
   void *context;
   char *framework, *user;
   struct offer_book offers;
-  uint64_t serial;  // the last that was given
-  uint64_t stream;  // of what was told last
+  uint64_t serial;  // the serial of the latest request
+  uint64_t stream;  // the stream number of the last dispatched event
   bool is_dispatching;
-  char *failure;  // why the session is over; NULL: it is not
+  char *failure;  // the reason why the session failed. NULL: it hasn't failed
   char error[1024];
 };
 
-/// Notes what is wrong, as a sentence with field, value and what is right. Returns `status`.
+/// Sets the handle's error message, and returns `status`. The message names the field, its value and the valid values.
 int fail(reeve *, int status, const char *format, ...) __attribute__((format(printf, 3, 4)));

@@ -10,9 +10,9 @@ static bool is_same(struct reeve_resources a, struct reeve_resources b) {
 
 static bool is_sound(struct reeve_resources size) { return size.cpu_millis >= 0 && size.memory >= 0 && size.disk >= 0; }
 
-/// How often a size goes into a room, but at most so often.
+/// Returns how many times `size` fits into `room`, up to `most`.
 static uint32_t count_in(struct reeve_resources room, struct reeve_resources size, uint32_t most) {
-  // What is below zero is for the master to refuse.
+  // Negative amounts never fit. The master rejects them.
   if (!is_sound(room) || !is_sound(size)) return 0;
   int64_t count = most;
   if (size.cpu_millis > 0 && room.cpu_millis / size.cpu_millis < count) count = room.cpu_millis / size.cpu_millis;
@@ -21,10 +21,10 @@ static uint32_t count_in(struct reeve_resources room, struct reeve_resources siz
   return (uint32_t)count;
 }
 
-// MARK: Order
+// MARK: Sorting
 
-/// How much of everything a batch's size is: by what there is least of, where that is the same by all together, and where that
-/// is too by one after the other.
+/// The sort key of a batch. Batches are compared by dominant share (`most`), then by the sum of the shares (`all`).
+/// Remaining ties are broken by CPU, memory, disk and index.
 struct amount {
   double most, all;
   struct batch *batch;
@@ -43,7 +43,7 @@ static int compare_amounts(const void *a, const void *b) {
 
 static double share(int64_t amount, double total) { return total > 0 ? (double)amount / total : 0; }
 
-/// The smallest first, by their shares of all those slices; for `gpr_free`.
+/// Sorts batches by their share of the total resources of `slices`, smallest first. Free the result with `gpr_free`.
 static struct amount *order(struct batch *batches, size_t count, const struct batch *slices, size_t slice_count) {
   double cpus = 0, memory = 0, disk = 0;
   for (size_t i = 0; i < slice_count; i++) {
@@ -66,7 +66,7 @@ static struct amount *order(struct batch *batches, size_t count, const struct ba
 
 // MARK: Packing
 
-/// What is left of slices that something was put into.
+/// The free resources of partly filled slices.
 struct pieces {
   struct batch *batches;
   size_t count, capacity;
@@ -84,7 +84,7 @@ static void add_pieces(
   begun->batches[begun->count++] = (struct batch){.size = room, .count = count};
 }
 
-/// Puts as many into each of those rooms as go, until `rest` are in. Returns how many rooms something was put into.
+/// Fills each of `rooms` with as many tasks as fit, and subtracts them from `*rest`. Returns the number of rooms used.
 static uint32_t put(struct pieces *begun, struct batch rooms, struct reeve_resources size, uint32_t *rest) {
   uint32_t each = count_in(rooms.size, size, *rest);
   if (each == 0) return 0;
@@ -105,7 +105,7 @@ static void remove_empty(struct pieces *begun) {
   begun->count = kept;
 }
 
-/// What fills a slice goes into it.
+/// Puts tasks into slices of exactly their size.
 static void fill_exactly(struct batch *slices, size_t slice_count, struct batch *tasks, size_t task_count) {
   for (size_t i = 0; i < slice_count; i++) {
     for (size_t j = 0; j < task_count && slices[i].count > 0; j++) {
@@ -126,7 +126,7 @@ void slices_fill(struct batch *slices, size_t slice_count, struct batch *tasks, 
     struct reeve_resources size = largest_last[i - 1].batch->size;
     uint32_t rest = 0;
     for (; i > 0 && is_same(largest_last[i - 1].batch->size, size); i--) rest += largest_last[i - 1].batch->count;
-    // Pieces that come of this round are looked at in the next.
+    // Pieces that this loop adds are considered only for the next task size.
     for (size_t j = 0, before = begun.count; j < before && rest > 0; j++) {
       uint32_t used = put(&begun, begun.batches[j], size, &rest);
       begun.batches[j].count -= used;

@@ -13,12 +13,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-// What the completion queue hands back. One call is open at a time, so that the kind of operation says all.
+// The tags of the completion queue. The kind of operation is enough, because only one call is open at a time.
 enum { CALL = 1, SEND, RECEIVE, HALF_CLOSE };
 
 static void start(struct stream *s, const grpc_op *operations, size_t count, uintptr_t tag) {
   grpc_call_error error = grpc_call_start_batch(s->call, operations, count, (void *)tag, NULL);
-  // Anything else is a mistake of this file.
+  // Any error here is a bug in this file.
   if (error != GRPC_CALL_OK) abort();
   s->outstanding++;
 }
@@ -29,16 +29,16 @@ static grpc_channel *open_channel(const char *address, const char *authority, bo
       {.type = GRPC_ARG_STRING, .key = GRPC_SSL_TARGET_NAME_OVERRIDE_ARG, .value.string = "reeve"},
       {.type = GRPC_ARG_INTEGER, .key = GRPC_ARG_MAX_RECEIVE_MESSAGE_LENGTH, .value.integer = MESSAGE_BYTES_MAX},
       {.type = GRPC_ARG_INTEGER, .key = GRPC_ARG_MAX_SEND_MESSAGE_LENGTH, .value.integer = MESSAGE_BYTES_MAX},
-      // Masters do not compress: nothing that is small on the wire and huge in memory is let in.
+      // Decompression is off, so that a small message can't become huge in memory. Masters don't compress.
       {.type = GRPC_ARG_INTEGER, .key = GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, .value.integer = 0},
       {.type = GRPC_ARG_INTEGER,
        .key = GRPC_COMPRESSION_CHANNEL_ENABLED_ALGORITHMS_BITSET,
        .value.integer = 1 << GRPC_COMPRESS_NONE},
-      // To try again is the session's: only it knows that a new stream begins with a subscription.
+      // The session retries by itself, because gRPC doesn't know that a new stream must begin with a subscription.
       {.type = GRPC_ARG_INTEGER, .key = GRPC_ARG_ENABLE_RETRIES, .value.integer = 0},
-      // Else channels to one address share a connection, and with it the core's own back-off.
+      // Otherwise channels to one address share a connection, and with it the backoff of gRPC's core.
       {.type = GRPC_ARG_INTEGER, .key = GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, .value.integer = 1},
-      // A master is reached directly, whatever `http_proxy` says.
+      // Connect to the master directly, even if `http_proxy` is set.
       {.type = GRPC_ARG_INTEGER, .key = GRPC_ARG_ENABLE_HTTP_PROXY, .value.integer = 0},
       {.type = GRPC_ARG_INTEGER, .key = GRPC_ARG_KEEPALIVE_TIME_MS, .value.integer = pings ? 5000 : INT_MAX},
       {.type = GRPC_ARG_INTEGER, .key = GRPC_ARG_KEEPALIVE_TIMEOUT_MS, .value.integer = 10000},
@@ -155,11 +155,11 @@ enum stream_event stream_settle(struct stream *s, grpc_event event) {
       break;
     case RECEIVE:
       s->receiving = false;
-      // None is the end of the stream: its status follows.
+      // NULL marks the end of the stream. Its status follows.
       if (s->received != NULL) result = STREAM_RECEIVED;
       break;
   }
-  // The status may overtake other operations, which are over by then: each is waited for, as it points into this.
+  // The status may arrive before the events of other operations. Wait for all of them, because they point into `s`.
   if (s->has_status && s->outstanding == 0 && result != STREAM_RECEIVED) {
     close_call(s);
     return STREAM_CLOSED;
@@ -169,7 +169,7 @@ enum stream_event stream_settle(struct stream *s, grpc_event event) {
 
 bool stream_was_rejected(const struct stream *s) {
   switch (s->status) {
-    case GRPC_STATUS_ABORTED:  // a newer subscription of the id, or it was torn down
+    case GRPC_STATUS_ABORTED:  // a newer subscription has the same ID, or the framework was torn down
     case GRPC_STATUS_INVALID_ARGUMENT:
     case GRPC_STATUS_NOT_FOUND:
     case GRPC_STATUS_ALREADY_EXISTS:

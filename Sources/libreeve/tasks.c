@@ -10,7 +10,7 @@
 
 #define GRACE_DEFAULT INT64_C(5000000)
 
-/// A later version's tasks may be larger: the first says how large all are.
+/// Returns task `i`. The first task's `size` is the stride, because a later version of the struct may be larger.
 static const struct reeve_task *task_at(const struct reeve_task *tasks, size_t i) {
   return (const struct reeve_task *)(const void *)((const char *)tasks + i * tasks->size);
 }
@@ -25,8 +25,8 @@ static size_t count_strings(const char *const *strings) {
 
 // MARK: Checks
 //
-// Only of what could not be said in columns; all else is the master's to judge, whose rules may be others than they were when
-// this was built.
+// These checks reject only tasks that can't be encoded as columns. The master validates everything else, because its
+// rules may have changed since this library was built.
 
 static int check_task(reeve *r, const struct reeve_task *task, size_t i) {
   if (task->id == NULL || *task->id == 0) {
@@ -57,7 +57,7 @@ static int check_tasks(reeve *r, const struct reeve_task *tasks, size_t count) {
     bytes += strlen(task->id);
     for (size_t j = 0; task->argv[j] != NULL; j++) bytes += strlen(task->argv[j]);
   }
-  // The columns' ends are 32 bits wide.
+  // The limit also keeps the columns' end offsets within their 32 bits.
   if (bytes <= MESSAGE_BYTES_MAX) return 0;
   return fail(
       r, REEVE_INVALID, "tasks: %zu bytes of ids and arguments; one message holds at most %zu: accept in parts", bytes,
@@ -75,7 +75,7 @@ static bool have_same_strings(const char *const *a, const char *const *b) {
   return true;
 }
 
-/// Whether two tasks differ in no more than id and arguments.
+/// Whether two tasks differ at most in their ID and arguments.
 static bool have_same_template(const struct reeve_task *a, const struct reeve_task *b) {
   bool have_directory = a->directory != NULL && b->directory != NULL;
   return a->resources.cpu_millis == b->resources.cpu_millis && a->resources.memory == b->resources.memory
@@ -119,7 +119,7 @@ static Reeve__Internal__V1__TaskTemplate *make_template(const struct reeve_task 
     variable->value = equals + 1;
     template->environment[i] = variable;
   }
-  // Masters want them sorted, and refuse a name that comes twice.
+  // Masters require variables sorted by name, and reject duplicate names.
   qsort(template->environment, template->n_environment, sizeof *template->environment, compare_variables);
   return template;
 }
@@ -161,7 +161,7 @@ static void allocate_columns(struct task_spec *spec, const struct reeve_task *ta
   allocate(&spec->words, word_bytes, words);
   spec->arguments.ends = gpr_malloc(count * sizeof *spec->arguments.ends);
   spec->columns.templates = gpr_malloc(count * sizeof *spec->columns.templates);
-  // None depends on another.
+  // The tasks have no dependencies.
   spec->columns.dependency_ends = gpr_zalloc(count * sizeof *spec->columns.dependency_ends);
   spec->columns.n_templates = spec->columns.n_dependency_ends = spec->arguments.n_ends = count;
   spec->job.templates = gpr_malloc(count * sizeof *spec->job.templates);

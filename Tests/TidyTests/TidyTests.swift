@@ -55,22 +55,12 @@ import Testing
     }
   }
 
-  /// Older comments in C are excepted. Lower their numbers when you correct some.
   @Test func `no sentence of a comment starts with a vague word`() throws {
     let vague: Set = ["what", "who", "whoever", "whatever", "nobody", "somebody", "of"]
-    let limits = ["ReeveSpawn": 31, "libreeve": 30]
-    var found: [String: [String]] = [:]
     for file in try SourceTree.files() {
       for start in file.sentenceStarts where vague.contains(start.word) {
-        found[file.target, default: []].append("\(file.path):\(start.line): \(start.word)")
+        Issue.record("\(file.path):\(start.line): name the subject instead of \"\(start.word)\"")
       }
-    }
-    for (target, locations) in found {
-      let limit = limits[target] ?? 0
-      #expect(
-        locations.count <= limit,
-        "name the subject, such as the task (at most \(limit)):\n\(locations.joined(separator: "\n"))"
-      )
     }
   }
 

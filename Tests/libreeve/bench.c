@@ -1,4 +1,4 @@
-// How many offers a second a framework answers, both ends in one process: `name value unit` lines.
+// Measures how many offers a framework answers per second, with both ends in one process. Prints `name value unit` lines.
 #include <poll.h>
 #include <pthread.h>
 #include <stdatomic.h>
@@ -36,7 +36,7 @@ static void *dispatch(void *context) {
   return NULL;
 }
 
-/// Says some offers, one a message, hears what comes of them, and so on.
+/// Measures the rate. Each iteration sends offers, one per message, and then reads the framework's answers.
 static void measure(const char *name, void (*offers)(reeve *, const struct reeve_offer *, size_t, void *)) {
   struct story s;
   story_begin(&s);

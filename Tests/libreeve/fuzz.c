@@ -1,4 +1,4 @@
-// What a master may send, byte by byte: decoded, and told to callbacks that read all of it.
+// Fuzzes the messages from a master. Each input is decoded and passed to callbacks that read its contents.
 #include <stdlib.h>
 #include <string.h>
 

@@ -16,12 +16,13 @@ void run_test(const char *name, void (*test)(void)) {
   passed++;
 }
 
-// A test that fails ends all. An argument is part of the names of those to be run.
+// The first failing test aborts the program. An argument selects the tests whose names contain it.
 int main(int count, char **arguments) {
   only = count > 1 ? arguments[1] : NULL;
   // The tests must not find the cluster of the shell or task that runs them.
   const char *names[] = {
-      "REEVE_ADDRESS", "REEVE_TOKEN_FILE", "REEVE_LOGIN_SOCKET", "REEVE_DATA", "XDG_CONFIG_HOME", "XDG_STATE_HOME"};
+      "REEVE_ADDRESS", "REEVE_TOKEN_FILE", "REEVE_LOGIN_SOCKET", "REEVE_DATA", "REEVE_CLUSTER", "XDG_CONFIG_HOME",
+      "XDG_STATE_HOME"};
   for (size_t i = 0; i < sizeof names / sizeof *names; i++) unsetenv(names[i]);
   run_slice_tests();
   run_request_tests();

@@ -18,7 +18,7 @@ static gpr_timespec thirty_seconds(void) {
   return gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), gpr_time_from_seconds(30, GPR_TIMESPAN));
 }
 
-/// Waits for the operation of that tag; one at a time is under way. Returns whether it went well.
+/// Waits for the operation with this tag, and returns whether it succeeded. Only one operation is pending at a time.
 static int await(struct master *m, const void *tag) {
   grpc_event event = grpc_completion_queue_next(m->queue, thirty_seconds(), NULL);
   CHECK(event.type == GRPC_OP_COMPLETE);
@@ -124,7 +124,7 @@ void master_say_bytes(struct master *m, const void *bytes, size_t length) {
   grpc_slice slice = grpc_slice_from_copied_buffer(bytes, length);
   grpc_byte_buffer *buffer = grpc_raw_byte_buffer_create(&slice, 1);
   grpc_op operation = {.op = GRPC_OP_SEND_MESSAGE, .data.send_message.send_message = buffer};
-  // The framework may have left meanwhile.
+  // Ignore a failure, because the framework may have disconnected.
   perform(m, &operation, 1);
   grpc_byte_buffer_destroy(buffer);
   grpc_slice_unref(slice);

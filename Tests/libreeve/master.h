@@ -1,6 +1,6 @@
-// A master that says what a test makes it say: gRPC's C core as the server, driven step by step.
+// A fake master that a test drives step by step. It uses gRPC's C core as the server.
 //
-// Whatever does not happen within thirty seconds ends the test.
+// The test aborts if a step takes more than thirty seconds.
 #pragma once
 
 #include <grpc/grpc.h>
@@ -19,21 +19,21 @@ struct master {
   grpc_call *call;
   int port;
   char address[32];
-  char authorization[128];  // of the last call
+  char authorization[128];  // the header of the last call
 };
 
-/// `port` 0: any.
+/// Starts the server. `port` 0: any free port.
 void master_start(struct master *, int port);
-/// Starts a server that shows another certificate than that of the master.
+/// Starts a server that presents the given certificate instead of the master's.
 void master_start_as(struct master *, int port, const struct identity *);
-/// Cuts what is open; nobody listens any more.
+/// Cancels all open calls and stops listening.
 void master_stop(struct master *);
 
-/// Waits for a framework to call; the older call, if any, is over.
+/// Drops the previous call, if any, and waits for a framework to call.
 void master_answer(struct master *);
-/// The next message but heartbeats, to be freed with `heard_free`; NULL: it has said its last.
+/// Returns the next message that isn't a heartbeat, for `heard_free`. NULL: the framework has closed the stream.
 Reeve__Internal__V1__FrameworkUp *master_hear(struct master *);
-/// The next message, whatever it is.
+/// Like `master_hear`, but also returns heartbeats.
 Reeve__Internal__V1__FrameworkUp *master_hear_any(struct master *);
 void heard_free(Reeve__Internal__V1__FrameworkUp *);
 
@@ -41,5 +41,5 @@ void master_say(struct master *, const Reeve__Internal__V1__FrameworkDown *);
 void master_say_bytes(struct master *, const void *bytes, size_t length);
 /// Ends the call with a status.
 void master_end(struct master *, grpc_status_code, const char *text);
-/// Breaks the call off.
+/// Cancels the call.
 void master_cut(struct master *);

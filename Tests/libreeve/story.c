@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-// MARK: What is told
+// MARK: Recorded callbacks
 
 static void tell(struct story *s, const char *format, ...) __attribute__((format(printf, 2, 3)));
 static void tell(struct story *s, const char *format, ...) {
@@ -77,7 +77,7 @@ static void failed(reeve *r, const char *reason, void *context) {
   tell(context, "failed: %s", reason);
 }
 
-/// The next line, for `free`; waits for it.
+/// Waits for the next recorded line, and returns it for `free`.
 static char *next_line(struct story *s, const char *expected) {
   char *end;
   while ((end = strchr(s->told, '\n')) == NULL) {
@@ -124,7 +124,7 @@ void expect_error(struct story *s, int result, int status, const char *sentence)
   abort();
 }
 
-// MARK: Beginning and end
+// MARK: Setup and teardown
 
 void write_file(struct story *s, const char *name, const char *text) {
   char path[256];
@@ -180,14 +180,14 @@ void story_subscribe_again(struct story *s) {
 
 void story_end(struct story *s) {
   expect_no_more(s);
-  // First the master, who would otherwise be waited for.
+  // Stop the master first. Otherwise `reeve_close` would wait for it.
   master_stop(&s->master);
   reeve_close(s->r);
   remove_directory(s->directory);
   free(s->told);
 }
 
-// MARK: What is heard and said
+// MARK: Messages to and from the master
 
 Reeve__Internal__V1__FrameworkUp *hear(struct story *s, Reeve__Internal__V1__FrameworkUp__MessageCase kind) {
   Reeve__Internal__V1__FrameworkUp *up = master_hear(&s->master);
@@ -289,7 +289,7 @@ void say_updates(struct story *s, uint64_t first, size_t count, enum reeve_state
   free(names);
 }
 
-// MARK: What the framework does
+// MARK: Requests of the framework
 
 struct reeve_demand demand_for(uint32_t key, uint32_t count) {
   return (struct reeve_demand){

@@ -1,4 +1,4 @@
-// A framework and a master in one process, and what the framework is told, as lines.
+// A test harness with a framework and a fake master in one process. It records the framework's callbacks as lines.
 #pragma once
 
 #include "master.h"
@@ -8,51 +8,53 @@ struct story {
   struct master master;
   reeve *r;
   char directory[64], token_file[80];
-  char *told;  // what was told and is not expected yet, a line each
+  char *told;  // the recorded callbacks that the test hasn't checked yet, one per line
   int updates_result;
   struct reeve_options options;
   struct reeve_callbacks callbacks;
 };
 
-/// A master that listens, and options for a framework `sweep` of it.
+/// Starts a fake master, and prepares the options for a framework `sweep` that connects to it.
 void story_begin(struct story *);
-/// Opens the framework with the story's options, and hears its subscription.
+/// Opens the framework with the story's options, and confirms its subscription.
 void story_subscribe(struct story *);
-/// Hears another subscription of it.
+/// Waits for the framework to subscribe again, and confirms the subscription as resumed.
 void story_subscribe_again(struct story *);
 void story_end(struct story *);
 /// Writes a file with mode 0600 into the story's directory.
 void write_file(struct story *, const char *name, const char *text);
 
-/// The next line that is told is this one.
+/// Waits for the next recorded line, and checks that it equals `line`.
 void expect(struct story *, const char *line);
-/// So it is, of a stream that has broken for a reason in gRPC's own words.
+/// Checks that the next line reports a broken stream. The reason isn't checked, because gRPC chooses its wording.
 void expect_away(struct story *);
-/// The stream has broken, and the reason contains these words.
+/// Checks that the next line reports a broken stream, with a reason that contains `words`.
 void expect_away_for(struct story *, const char *words);
-/// Nothing is told that was not expected.
+/// Dispatches pending events, and checks that no recorded line is left.
 void expect_no_more(struct story *);
 
-/// The last call has failed with that status and that sentence.
+/// Checks that the last call failed with `status` and the error message `sentence`.
 void expect_error(struct story *, int result, int status, const char *sentence);
 
-/// The next message is of that kind (`REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_…`), to be freed with `heard_free`.
+/// Checks that the master's next received message has this kind, and returns it for `heard_free`.
+/// The kinds are `REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_…`.
 Reeve__Internal__V1__FrameworkUp *hear(struct story *, Reeve__Internal__V1__FrameworkUp__MessageCase);
-/// The next that is heard is a demand; how many slices of its first shape it is for.
+/// Checks that the next received message is a demand. Returns the slice count of its first shape.
 uint32_t hear_demand(struct story *);
-/// So it is, and nothing more is asked of it.
+/// Like `hear`, but discards the message.
 void hear_and_forget(struct story *, Reeve__Internal__V1__FrameworkUp__MessageCase);
 
 void say_subscribed(struct story *, int64_t heartbeat_micros, bool resumed);
-/// `count` slices of a core and 64 MiB on rack `west`.
+/// Offers `count` slices of 1 CPU and 64 MiB on rack `west`.
 void say_offer(struct story *, uint64_t id, uint32_t key, uint32_t count);
 void say_rescind(struct story *, uint64_t offer, const char *reason);
 void say_reply(struct story *, uint64_t serial, const char *code, uint64_t tasks);
-/// Tasks `t0`, `t1` … are in that state; update numbers count from `first`, 0: none of them is to be acknowledged.
+/// Sends updates that put the tasks `t0`, `t1` … into this state. Update IDs count from `first`.
+/// `first` 0: no update needs an acknowledgement.
 void say_updates(struct story *, uint64_t first, size_t count, enum reeve_state);
 
-/// So many slices of a core and 64 MiB.
+/// Returns a demand for `count` slices of 1 CPU and 64 MiB.
 struct reeve_demand demand_for(uint32_t key, uint32_t count);
-/// Demands so many of them as key 7.
+/// Demands `count` such slices with key 7. Returns the serial.
 uint64_t demand(struct story *, uint32_t count);
 struct reeve_task task_named(const char *id);

@@ -1,11 +1,11 @@
-// What is demanded, and said again on the next stream.
+// Tests of demands, and of how they are resent on the next stream.
 #include <stdio.h>
 #include <string.h>
 
 #include "story.h"
 #include "tests.h"
 
-/// The next that is heard is a demand for two keys, of so many slices.
+/// Checks that the next received message is a demand for two keys, with these slice counts.
 static void expect_demanded(struct story *s, uint32_t first, uint32_t second) {
   Reeve__Internal__V1__FrameworkUp *up = hear(s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_DEMAND);
   CHECK(up->demand->n_shapes == 2);
@@ -14,7 +14,7 @@ static void expect_demanded(struct story *s, uint32_t first, uint32_t second) {
   heard_free(up);
 }
 
-/// A framework demands five slices, and the master takes that; the reply is under way.
+/// Begins a story in which the framework demands five slices. The master's confirmation is sent but not dispatched yet.
 static void begin_demanding(struct story *s) {
   story_begin(s);
   story_subscribe(s);
@@ -42,7 +42,7 @@ static void a_broken_stream_is_followed_by_another_that_says_again_what_stands(v
       &s, reeve_accept(s.r, offers + 1, 1, NULL, tasks, 1, NULL), REEVE_INVALID,
       "offers[0]: 18 cannot be accepted; it was used, declined or rescinded, or never made");
   story_subscribe_again(&s);
-  // What was accepted for is not demanded any more.
+  // The accepted slices are subtracted from the demand.
   CHECK(hear_demand(&s) == 3);
   Reeve__Internal__V1__FrameworkUp *up = hear(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_RECONCILE);
   CHECK(up->serial == 0 && up->reconcile->n_tasks == 0);
@@ -50,7 +50,7 @@ static void a_broken_stream_is_followed_by_another_that_says_again_what_stands(v
   up = hear(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_ACCEPT);
   CHECK(up->serial == serial && strcmp(up->accept->tasks->addition, "part-1") == 0);
   heard_free(up);
-  // It was refused, so that its slices are demanded again.
+  // The master rejects the accept, so its slices are demanded again.
   say_reply(&s, serial, "gone", 0);
   expect(&s, "reply 2: gone field Not so.");
   CHECK(hear_demand(&s) == 5);
@@ -70,7 +70,7 @@ static void what_an_accept_of_several_offers_takes_is_taken_off_the_demand_for_e
   expect(&s, "offer 18 for 3: 3 x 1000 on west");
   struct reeve_task tasks[] = {task_named("a"), task_named("b"), task_named("c"), task_named("d"), task_named("e")};
   for (size_t i = 0; i < 5; i++) tasks[i].resources = (struct reeve_resources){.cpu_millis = 500, .memory = 16 << 20};
-  // Two go into each slice, and the second offer's last two are left.
+  // Each slice holds two tasks, so two slices of the second offer stay unused.
   uint64_t offers[] = {17, 18}, serial;
   CHECK(reeve_accept(s.r, offers, 2, "part-1", tasks, 5, &serial) == 0);
   hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_ACCEPT);
@@ -86,7 +86,7 @@ static void what_an_accept_of_several_offers_takes_is_taken_off_the_demand_for_e
   story_end(&s);
 }
 
-/// The stream breaks, and the next one begins with a demand for so many.
+/// Breaks the stream, and checks that the next one begins with a demand for `count` slices.
 static void expect_said_again(struct story *s, uint32_t count) {
   master_cut(&s->master);
   expect_away(s);
@@ -102,7 +102,7 @@ static void a_refused_demand_leaves_the_one_before_it(void) {
   expect(&s, "offer 17 for 7: 2 x 1000 on west");
   CHECK(demand(&s, 9) == 2);
   CHECK(hear_demand(&s) == 9);
-  // Whichever of the two the master has, this is taken off it.
+  // The accept is subtracted from both demands, because the master may have either.
   struct reeve_task tasks[] = {task_named("a"), task_named("b")};
   uint64_t offer = 17;
   CHECK(reeve_accept(s.r, &offer, 1, NULL, tasks, 2, NULL) == 0);
@@ -132,7 +132,7 @@ static void a_demand_without_a_reply_is_said_again_after_the_one_before_it(void)
   story_end(&s);
 }
 
-/// Demands 5, 9 and 4 at once; the reply to each is this problem, or none.
+/// Demands 5, 9 and 4 slices without waiting for replies. `problems` has the error code of each reply. NULL: success.
 static void demand_thrice(struct story *s, const char *problems[3]) {
   const uint32_t counts[] = {5, 9, 4};
   for (uint64_t i = 0; i < 3; i++) CHECK(demand(s, counts[i]) == i + 1);

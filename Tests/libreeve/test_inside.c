@@ -1,4 +1,4 @@
-// What a program says to its node when it runs as a task: a node of the test's own answers one request.
+// Tests of the requests that a task sends to its node. A fake node answers one request.
 #define _GNU_SOURCE
 #include <pthread.h>
 #include <stdio.h>
@@ -19,9 +19,9 @@ static struct {
   struct sockaddr_un address;
   int listener;
   pthread_t thread;
-  const uint8_t *reply;  // with its length before it
+  const uint8_t *reply;  // includes the length prefix
   size_t reply_bytes;
-  bool restarts;  // while it is asked, once
+  bool restarts;  // the node drops the first request, as if its agent restarted
   Reeve__Internal__V1__TaskRequest *heard;
 } node;
 

@@ -1,4 +1,4 @@
-// What no master should send.
+// Tests of invalid data from a master.
 #define _GNU_SOURCE
 #include <netinet/in.h>
 #include <openssl/ssl.h>
@@ -12,7 +12,7 @@
 #include "story.h"
 #include "tests.h"
 
-/// The framework leaves the stream with that reason, and comes again.
+/// Checks that the framework closes the stream with this reason, and then subscribes again.
 static void expect_left(struct story *s, const char *reason) {
   expect(s, reason);
   story_subscribe_again(s);
@@ -33,7 +33,7 @@ static void bytes_that_are_no_message_end_the_stream(void) {
   master_say_bytes(&s.master, bytes, length + 5);
   free(bytes);
   expect_left(&s, "away: the master has sent nonsense: it is blown up: 4000005 bytes");
-  // Nothing at all, and a kind of message that is not known, are passed over.
+  // An empty message and a message of an unknown kind are ignored.
   master_say_bytes(&s.master, "", 0);
   master_say_bytes(&s.master, "\xa2\x06\x01x", 4);
   say_rescind(&s, 4, "expired");
@@ -41,7 +41,7 @@ static void bytes_that_are_no_message_end_the_stream(void) {
   story_end(&s);
 }
 
-/// Updates with columns that are good but for what `spoil` does to them.
+/// Sends updates whose columns are valid until `spoil` changes them.
 static void say_spoilt(struct story *s, void (*spoil)(Reeve__Internal__V1__TaskUpdates *)) {
   uint64_t numbers[] = {1, 2};
   uint32_t states[] = {3, 3}, ends[] = {1, 2, 2};
@@ -115,7 +115,7 @@ static void offers_of_nothing_end_the_stream(void) {
   story_subscribe(&s);
   say_offer(&s, 17, 7, 0);
   expect_left(&s, "away: the master has sent nonsense: offer 17 is of nothing");
-  // An offer of which only the id is said.
+  // An offer that has only an ID.
   master_say_bytes(&s.master, "\x12\x04\x0a\x02\x08\x11", 6);
   expect_left(&s, "away: the master has sent nonsense: offer 17 has no shape");
   story_end(&s);
@@ -153,7 +153,7 @@ static void messages_up_to_64_MiB_are_taken(void) {
   story_subscribe(&s);
   size_t length = (64 << 20) + 1;
   char *bytes = calloc(1, length);
-  // One field of bytes that is not known, filling all of the message.
+  // One unknown bytes field fills the whole message.
   memcpy(bytes, "\xa2\x06\xf9\xff\xff\x1f", 6);
   master_say_bytes(&s.master, bytes, length - 2);
   say_rescind(&s, 4, "expired");
@@ -190,7 +190,7 @@ static SSL *accept_tls(int connection) {
   return tls;
 }
 
-/// A server that accepts one connection, reads some bytes, sends these, and hangs up.
+/// Accepts one connection, reads some bytes, sends `bytes`, and closes the connection.
 static void half_answer(int listener, const void *bytes, size_t length) {
   signal(SIGPIPE, SIG_IGN);
   int connection = accept(listener, NULL, NULL);
@@ -205,7 +205,7 @@ static void half_answer(int listener, const void *bytes, size_t length) {
   signal(SIGPIPE, SIG_DFL);
 }
 
-/// The framework goes on to the next address when the first has answered so.
+/// Checks that the framework tries the next address after the first one has sent `answer`.
 static void answer_and_expect_away(const void *answer, size_t answer_length) {
   struct story s;
   story_begin(&s);
@@ -233,14 +233,14 @@ static void answer_and_expect_away(const void *answer, size_t answer_length) {
 #define RESPONSE "\x88\x0f\x10\x10" "application/grpc"
 
 static void half_a_message_is_no_message(void) {
-  // DATA: a message of 100 bytes, of which 3 come.
+  // DATA: a message of 100 bytes, of which only 3 arrive.
   static const char answer[] =
       SETTINGS "\0\0\x14\1\4\0\0\0\1" RESPONSE "\0\0\x08\0\0\0\0\0\1" "\0\0\0\0\x64\x0a\x02\x08";
   answer_and_expect_away(answer, sizeof answer - 1);
 }
 
 static void compressed_messages_are_not_taken(void) {
-  // … grpc-encoding gzip; DATA: a message that is said to be compressed.
+  // HEADERS with grpc-encoding gzip; then DATA: a message that is flagged as compressed.
   static const char answer[] =
       SETTINGS "\0\0\x28\1\4\0\0\0\1" RESPONSE "\0\x0d" "grpc-encoding" "\4" "gzip"
       "\0\0\x0a\0\0\0\0\0\1" "\1\0\0\0\x05" "hello";

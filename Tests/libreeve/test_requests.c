@@ -1,4 +1,4 @@
-// What a framework asks for, and what it is told.
+// Tests of a framework's requests and callbacks.
 #define _GNU_SOURCE
 #include <stdio.h>
 #include <stdlib.h>
@@ -96,7 +96,7 @@ static void tasks_are_accepted_in_columns_and_like_ones_share_a_template(void) {
   CHECK(like->grace_micros == 5000000 && like->retry == NULL && like->resources->memory == 64 << 20);
   CHECK(other->retry->limit == 2 && other->time_limit_micros == 9 && other->grace_micros == 0 && other->priority == -4);
   CHECK(strcmp(other->directory, "/tmp") == 0 && other->on_node_loss == 1);
-  // Sorted by name; only the first '=' parts a name from its value.
+  // Variables are sorted by name. Only the first '=' separates a name from its value.
   CHECK(other->n_environment == 2);
   CHECK(strcmp(other->environment[0]->name, "A") == 0 && strcmp(other->environment[0]->value, "b=c") == 0);
   CHECK(strcmp(other->environment[1]->name, "MODE") == 0 && strcmp(other->environment[1]->value, "fast") == 0);
@@ -157,7 +157,7 @@ static void offers_can_be_declined_once_and_not_after_they_are_void(void) {
   CHECK(up->serial == 0 && up->decline->n_offers == 1 && up->decline->offers[0] == 2);
   heard_free(up);
   CHECK(reeve_decline(s.r, offers, 2) == 0);
-  // Nothing was left to be declined: the next that is heard is this.
+  // The second decline had no open offers and sent nothing, so the reconciliation is the next message.
   CHECK(reeve_reconcile(s.r, NULL, 0, NULL) == 0);
   hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_RECONCILE);
   story_end(&s);
@@ -238,7 +238,7 @@ static void a_framework_that_was_torn_down_is_done(void) {
   say_reply(&s, serial, NULL, 0);
   master_end(&s.master, GRPC_STATUS_ABORTED, "gone");
   expect(&s, "reply 1: 0 tasks");
-  // The stream ends a little after the reply; until then a request is taken and gets no reply.
+  // The stream ends shortly after the reply. Until then, requests return 0 but get no reply.
   const char *task = "a";
   while (reeve_kill(s.r, &task, 1, NULL) == 0) continue;
   CHECK(strcmp(reeve_error(s.r), "the session is over: the framework was torn down") == 0);

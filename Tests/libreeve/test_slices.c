@@ -1,4 +1,4 @@
-// Which slices an accept uses, as the master has it: its own tests have the same cases (`SlicePackingTests.swift`).
+// Tests that the library packs tasks into the same slices as the master. `SlicePackingTests.swift` has the same cases.
 #include <stdio.h>
 
 #include "master.h"
@@ -7,7 +7,7 @@
 
 enum { KINDS = 5 };
 
-/// So many of as many cores and GiB; those of none are left out.
+/// `count` slices or tasks with these CPUs and GiB of memory. Entries with a count of 0 have no effect.
 struct kind {
   int64_t cores, gib;
   uint32_t count;

@@ -1,4 +1,4 @@
-// Streams that break, masters that are away, and what is said again.
+// Tests of broken streams, unreachable masters and resent messages.
 #define _GNU_SOURCE
 #include <poll.h>
 #include <pthread.h>
@@ -64,7 +64,7 @@ static void a_master_that_is_away_is_called_again_until_it_is_back(void) {
   while (seconds() - before < 1) expect_no_more(&s);
   master_start(&s.master, port);
   story_subscribe_again(&s);
-  // 0.1 s, 0.2, 0.4 …, each less up to a half: long before a pause of 5 s.
+  // The backoff is 0.1 s, 0.2 s, 0.4 s …, minus up to half. It is still far below its maximum of 5 s.
   CHECK(seconds() - before < 5);
   story_end(&s);
 }
@@ -118,7 +118,7 @@ static void both_ends_beat_and_silence_breaks_the_stream(void) {
   hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
   say_subscribed(&s, 500000, false);
   double before = seconds();
-  // Nobody dispatches meanwhile.
+  // Heartbeats are sent although the test doesn't dispatch.
   for (int i = 0; i < 3; i++) {
     Reeve__Internal__V1__FrameworkUp *up = master_hear_any(&s.master);
     CHECK(up != NULL && up->message_case == REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_HEARTBEAT);
@@ -141,12 +141,12 @@ static void what_was_said_before_closing_arrives(void) {
   reeve_close(s.r);
   for (int i = 0; i < 100; i++) hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_KILL);
   CHECK(master_hear(&s.master) == NULL);
-  // For the end of the story.
+  // `story_end` needs an open handle.
   CHECK(reeve_open(&s.options, &s.r) == 0);
   story_end(&s);
 }
 
-// More bytes than may wait for the caller and are let under way by flow control.
+// These messages have more bytes than the news queue and the flow control window hold together.
 enum { MESSAGES = 64, TASKS = 50000 };
 static atomic_int said;
 

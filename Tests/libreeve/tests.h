@@ -1,6 +1,6 @@
 #pragma once
 
-/// Runs one test and says so: the name of each is the sentence that it shows.
+/// Prints the name of a test and runs it. Each name states the claim that the test checks.
 void run_test(const char *name, void (*test)(void));
 #define RUN(test) run_test(#test, test)
 
