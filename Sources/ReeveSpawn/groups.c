@@ -92,20 +92,26 @@ static bool set_processes(const struct hierarchy *of, const char *group, uint64_
   return most == 0 ? hierarchy_write(of, group, "pids.max", "max") : hierarchy_write_number(of, group, "pids.max", most);
 }
 
+/// Writes one limit, and records it in `*known` only if the kernel has accepted it.
+static bool set_limit(
+    const struct group *group, enum control control, bool set(const struct hierarchy *, const char *, uint64_t),
+    uint64_t *known, uint64_t wanted) {
+  const struct hierarchy *hierarchy = hierarchy_of(control);
+  if (hierarchy != NULL && wanted != *known && !set(hierarchy, group->name, wanted)) return false;
+  *known = wanted;
+  return true;
+}
+
 /// Writes the limits that have changed.
 static bool set_limits(struct group *group, const struct limits *new) {
-  const struct hierarchy *memory = hierarchy_of(CONTROL_MEMORY), *cpu = hierarchy_of(CONTROL_CPU);
-  const struct hierarchy *processes = hierarchy_of(CONTROL_PROCESSES);
-  const struct limits *old = &group->limits;
-  bool done = true;
-  if (memory != NULL && new->memory != old->memory) done &= set_memory(memory, group->name, new->memory);
-  if (cpu != NULL && new->cpu != old->cpu) done &= set_cpu(cpu, group->name, new->cpu);
-  if (cpu != NULL && new->cpu_most != old->cpu_most) done &= set_cpu_most(cpu, group->name, new->cpu_most);
-  if (processes != NULL && (new->processes != old->processes || group->is_closed)) {
-    done &= set_processes(processes, group->name, new->processes);
-  }
-  group->limits = *new;
+  struct limits *known = &group->limits;
+  // A closed group has a process limit of 0, which `struct limits` can't express. Force the write.
+  if (group->is_closed) known->processes = UINT64_MAX;
   group->is_closed = false;
+  bool done = set_limit(group, CONTROL_MEMORY, set_memory, &known->memory, new->memory);
+  done &= set_limit(group, CONTROL_CPU, set_cpu, &known->cpu, new->cpu);
+  done &= set_limit(group, CONTROL_CPU, set_cpu_most, &known->cpu_most, new->cpu_most);
+  done &= set_limit(group, CONTROL_PROCESSES, set_processes, &known->processes, new->processes);
   return done;
 }
 

@@ -39,6 +39,32 @@ import Testing
     }
   }
 
+  /// Version 1 of control groups refuses a limit below the usage. Version 2 kills the first task instead.
+  @Test func `after a refused memory limit, the next task in the same group gets its own limit`() async throws
+  {
+    try await TestNode.runWithLimits { node, supervisor, events in
+      var large = node.shell(1, "head -c 110000000 /dev/zero | tail -n 1 | (sleep 1000; cat)")
+      large.limits.memory = 300 << 20
+      supervisor.spawn([large])
+      try await waitUntil("it has its memory") {
+        supervisor.measure()
+        return events.all.contains { event in
+          guard case .measured(let uses) = event else { return false }
+          return uses.contains { $0.memoryBytes > 105_000_000 }
+        }
+      }
+      var limits = ProcessLimits()
+      limits.memory = 32 << 20
+      supervisor.change(1, limits, tag: [])
+      supervisor.signal(1, UInt8(SIGKILL))
+      _ = try await events.end(of: 1)
+      var next = node.shell(2, "head -c 110000000 /dev/zero | tail -n 1 | wc -c")
+      next.limits = limits
+      supervisor.spawn([next])
+      #expect(try await events.end(of: 2).reason == ProcessEnd.outOfMemory)
+    }
+  }
+
   @Test func `files in memory don't cause the end of a task`() async throws {
     try await run(memory: 48 << 20) { node, supervisor, events in
       var request = node.shell(1, "head -c 100000000 /dev/zero > file && cat file | wc -c")
