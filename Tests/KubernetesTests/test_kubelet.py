@@ -76,14 +76,19 @@ def task_of(job):
     return json.loads(reeve("ps", job, "--json").stdout)[0]
 
 
-def submit_until_it_prints(job, *arguments):
+def submit(job, *arguments):
     assert (ended := reeve("submit", "--id", job, *arguments)).returncode == 0, ended.stderr
+
+
+def submit_until_it_prints(job, *arguments):
+    submit(job, *arguments)
     wait_until(f"{job} runs", lambda: "ready" in reeve("logs", job).stdout)
 
 
 class TaskTests(unittest.TestCase):
     def setUp(self):
-        wait_until("the node has the driver", lambda: "kubernetes" in reeve("nodes", "-o", "wide").stdout)
+        # An agent that has started without the API server gets the driver at its next check.
+        wait_until("the node has the driver", lambda: "driver=kubernetes" in reeve("nodes", "-o", "wide").stdout)
 
     def tearDown(self):
         wait_until("no pod is left", lambda: not plane.pods())
@@ -109,7 +114,7 @@ class TaskTests(unittest.TestCase):
         self.assert_fails("time", "timed-out", "", "--time", "5s", "--", "sleep", "1000")
         pathlib.Path(SHARED, "input").write_text("text")
         self.assert_fails("upload", "driver-failed", "uploaded files", "--upload", ".", "--", "true")
-        reeve("submit", "--id", "stdin", *POD, "--stdin", "input", "--", "cat")
+        submit("stdin", *POD, "--stdin", "input", "--", "cat")
         reeve("wait", "stdin")
         self.assertIn("standard input", reeve("show", "stdin/cat").stdout)
 
@@ -144,7 +149,7 @@ class TaskTests(unittest.TestCase):
 
     def test_thirty_pods_run_at_once(self):
         script = 'touch "arrived-$REEVE_ARRAY_INDEX"; until [ "$(ls arrived-* | wc -l)" = 30 ]; do sleep 1; done'
-        reeve("submit", "--id", "many", *POD, "--array", "1-30", "--", "sh", "-c", script)
+        submit("many", *POD, "--array", "1-30", "--", "sh", "-c", script)
         self.assertEqual(reeve("wait", "many").returncode, 0, reeve("ps", "many").stdout)
 
 
