@@ -77,12 +77,8 @@ import Testing
       supervisor.spawn([
         request("below sh -c '\(sleepers); head -c 30000000 /dev/zero | tail -n 1 | sleep 1000'", node)
       ])
-      try await waitUntil("they are measured") {
-        supervisor.measure()
-        return events.all.contains { event in
-          guard case .measured(let uses) = event else { return false }
-          return uses.contains { $0.processes >= 8 && $0.memoryBytes > 29_000_000 }
-        }
+      try await events.measure(supervisor, until: "they are measured") {
+        $0.processes >= 8 && $0.memoryBytes > 29_000_000
       }
     }
   }

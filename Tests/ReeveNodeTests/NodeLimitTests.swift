@@ -24,13 +24,7 @@ import Testing
       large.limits.memory = 150 << 20
       large.limits.cpuMillis = 1_000
       supervisor.spawn([large])
-      try await waitUntil("it has its memory") {
-        supervisor.measure()
-        return events.all.contains { event in
-          guard case .measured(let uses) = event else { return false }
-          return uses.contains { $0.memoryBytes > 105_000_000 }
-        }
-      }
+      try await events.measure(supervisor, until: "it has its memory") { $0.memoryBytes > 105_000_000 }
       var free = node.shell(2, "sleep 0.1; head -c 400000000 /dev/zero | tail -n 1 | wc -c")
       free.limits.cpuMillis = 1_000
       supervisor.spawn([free])
@@ -46,13 +40,7 @@ import Testing
       var large = node.shell(1, "head -c 110000000 /dev/zero | tail -n 1 | (sleep 1000; cat)")
       large.limits.memory = 300 << 20
       supervisor.spawn([large])
-      try await waitUntil("it has its memory") {
-        supervisor.measure()
-        return events.all.contains { event in
-          guard case .measured(let uses) = event else { return false }
-          return uses.contains { $0.memoryBytes > 105_000_000 }
-        }
-      }
+      try await events.measure(supervisor, until: "it has its memory") { $0.memoryBytes > 105_000_000 }
       var limits = ProcessLimits()
       limits.memory = 32 << 20
       supervisor.change(1, limits, tag: [])

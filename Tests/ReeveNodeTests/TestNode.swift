@@ -164,6 +164,17 @@ final class Events: Sendable {
     return try #require(failures.first { $0.attempt == attempt })
   }
 
+  /// Requests measurements until the usage of one task meets the condition.
+  func measure(_ supervisor: Supervisor, until claim: String, _ isMet: (ProcessUse) -> Bool) async throws {
+    try await waitUntil(claim) {
+      supervisor.measure()
+      return all.contains { event in
+        guard case .measured(let uses) = event else { return false }
+        return uses.contains(where: isMet)
+      }
+    }
+  }
+
   func pid(of attempt: UInt64) async throws -> Int32 {
     var result: Int32 = 0
     try await waitUntil("attempt \(attempt) has started") {
