@@ -22,7 +22,8 @@ let hasArchives = ["x86_64", "aarch64"].contains { architecture in
 }
 let archives =
   hasArchives
-  ? ["-L", "\(Context.packageDirectory)/Sources/StaticLibraries", "-Xclang-linker", "-static-libgcc"] : []
+  ? ["-L", "\(Context.packageDirectory)/Sources/System/StaticLibraries", "-Xclang-linker", "-static-libgcc"]
+  : []
 
 // The standard library and Foundation are linked statically. A process then starts in 4 ms of CPU time instead of 7.
 // The order matters: each library comes before its dependencies.
@@ -38,25 +39,21 @@ let selfContained: [LinkerSetting] = [
   )
 ]
 
-let collections: [Target.Dependency] = [
-  .product(name: "DequeModule", package: "swift-collections"),
-  .product(name: "OrderedCollections", package: "swift-collections"),
-  .product(name: "HeapModule", package: "swift-collections"),
-]
-let grpc: [Target.Dependency] = [
-  .product(name: "GRPCCore", package: "grpc-swift-2"),
-  .product(name: "GRPCNIOTransportHTTP2", package: "grpc-swift-nio-transport"),
-]
-let nio: [Target.Dependency] = [
-  .product(name: "NIOCore", package: "swift-nio"), .product(name: "NIOPosix", package: "swift-nio"),
-]
-let protobuf: [Target.Dependency] = [
-  .product(name: "GRPCProtobuf", package: "grpc-swift-protobuf"),
-  .product(name: "SwiftProtobuf", package: "swift-protobuf"),
-]
+let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
+let orderedCollections: Target.Dependency = .product(name: "OrderedCollections", package: "swift-collections")
+let heap: Target.Dependency = .product(name: "HeapModule", package: "swift-collections")
+let collections = [deque, orderedCollections, heap]
+let grpcCore: Target.Dependency = .product(name: "GRPCCore", package: "grpc-swift-2")
+let grpc = [grpcCore, .product(name: "GRPCNIOTransportHTTP2", package: "grpc-swift-nio-transport")]
+let nioCore: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
+let nio = [nioCore, .product(name: "NIOPosix", package: "swift-nio")]
+let swiftProtobuf: Target.Dependency = .product(name: "SwiftProtobuf", package: "swift-protobuf")
+let protobuf = [.product(name: "GRPCProtobuf", package: "grpc-swift-protobuf"), swiftProtobuf]
+let crypto: Target.Dependency = .product(name: "Crypto", package: "swift-crypto")
+let nioSSL: Target.Dependency = .product(name: "NIOSSL", package: "swift-nio-ssl")
 let tls: [Target.Dependency] = [
-  .product(name: "Crypto", package: "swift-crypto"), .product(name: "SwiftASN1", package: "swift-asn1"),
-  .product(name: "X509", package: "swift-certificates"), .product(name: "NIOSSL", package: "swift-nio-ssl"),
+  crypto, .product(name: "SwiftASN1", package: "swift-asn1"),
+  .product(name: "X509", package: "swift-certificates"), nioSSL,
 ]
 let log: Target.Dependency = .product(name: "Logging", package: "swift-log")
 let metrics: Target.Dependency = .product(name: "Metrics", package: "swift-metrics")
@@ -124,23 +121,23 @@ let package = Package(
     .target(name: "ReeveProcess", dependencies: ["CGlibc"], swiftSettings: strict),
     .target(
       name: "ReeveWire",
-      dependencies: ["ReeveModel"] + protobuf + [grpc[0]],
+      dependencies: ["ReeveModel"] + protobuf + [grpcCore],
       swiftSettings: strict
     ),
-    .target(name: "ReeveAPI", dependencies: protobuf + [grpc[0]], swiftSettings: strict),
+    .target(name: "ReeveAPI", dependencies: protobuf + [grpcCore], swiftSettings: strict),
     .systemLibrary(name: "CZstd", providers: [.apt(["libzstd-dev"])]),
     .target(name: "ReeveReplication", dependencies: ["ReeveModel", "CZstd"], swiftSettings: strict),
     .target(
       name: "ReeveNode",
       dependencies: [
-        "ReeveModel", "ReeveProcess", "CGlibc", .product(name: "Crypto", package: "swift-crypto"),
+        "ReeveModel", "ReeveProcess", "CGlibc", crypto,
       ],
       swiftSettings: strict
     ),
     .target(
       name: "ReeveRuntime",
       dependencies: [
-        "ReeveModel", "ReeveCore", log, metrics, collections[1],
+        "ReeveModel", "ReeveCore", log, metrics, orderedCollections,
         .product(name: "NIOHTTP2", package: "swift-nio-http2"),
       ] + grpc + protobuf + nio + tls,
       swiftSettings: strict
@@ -151,14 +148,14 @@ let package = Package(
       name: "ReeveCloud",
       dependencies: [
         "CExpat", "ReeveProcess", .product(name: "AsyncHTTPClient", package: "async-http-client"),
-        .product(name: "NIOHTTP1", package: "swift-nio"), tls[0], tls[3],
+        .product(name: "NIOHTTP1", package: "swift-nio"), crypto, nioSSL,
       ] + nio,
       swiftSettings: strict
     ),
 
     .target(
       name: "ReeveStorage",
-      dependencies: ["ReeveModel", "ReeveCloud", "ReeveWire", protobuf[1], tls[0]],
+      dependencies: ["ReeveModel", "ReeveCloud", "ReeveWire", swiftProtobuf, crypto],
       swiftSettings: strict
     ),
 
@@ -179,10 +176,10 @@ let package = Package(
       dependencies: [
         "ReeveModel", "ReeveCore", "ReeveJobFile", "ReeveOutput", "ReeveRuntime", "CWeb", "CZstd", log,
         metrics,
-        "ReeveAPI", "CZlib", protobuf[1],
+        "ReeveAPI", "CZlib", swiftProtobuf,
         .product(name: "AsyncAlgorithms", package: "swift-async-algorithms"),
-        .product(name: "HummingbirdTLS", package: "hummingbird"), tls[3],
-        .product(name: "Crypto", package: "swift-crypto"),
+        .product(name: "HummingbirdTLS", package: "hummingbird"), nioSSL,
+        crypto,
       ] + nio + web,
       swiftSettings: strict
     ),
@@ -194,7 +191,7 @@ let package = Package(
         "ReeveJobFile",
         "ReeveModel", "ReeveCore", "ReeveRuntime", "ReeveWire", "ReeveReplication", "ReeveEtcd",
         "ReeveGateway", "ReeveAPI", "ReeveOutput", "ReeveProcess", "ReeveCloud", "ReeveStorage",
-        collections[0], log, metrics,
+        deque, log, metrics,
       ] + grpc + protobuf
         + nio,
       swiftSettings: strict
@@ -232,7 +229,7 @@ let package = Package(
     // Clients and the command line.
     .target(
       name: "ReeveClient",
-      dependencies: ["ReeveModel", "ReeveRuntime", "ReeveWire", "ReeveAPI", protobuf[1]] + grpc,
+      dependencies: ["ReeveModel", "ReeveRuntime", "ReeveWire", "ReeveAPI", swiftProtobuf] + grpc,
       swiftSettings: strict
     ),
     .target(
@@ -243,7 +240,6 @@ let package = Package(
     .executableTarget(
       name: "ReeveWords",
       dependencies: ["ReeveFramework", "CStartup"],
-      path: "Examples/framework-swift",
       exclude: ["run"],
       swiftSettings: strict,
       linkerSettings: selfContained
@@ -268,7 +264,7 @@ let package = Package(
     // The simulator and the benchmarks. `reeve simulate` and `reeve bench` start `reeve-lab`.
     .target(
       name: "ReeveSimulation",
-      dependencies: ["ReeveModel", "ReeveCore", "ReeveJobFile", collections[2]],
+      dependencies: ["ReeveModel", "ReeveCore", "ReeveJobFile", heap],
       swiftSettings: strict
     ),
     // Fault injection with real processes, for benchmarks and tests.
@@ -295,7 +291,6 @@ let package = Package(
     .target(
       name: "ReeveTestSupport",
       dependencies: ["ReeveModel", "ReeveCore"],
-      path: "Tests/ReeveTestSupport",
       swiftSettings: strict
     ),
     .testTarget(
@@ -323,7 +318,7 @@ let package = Package(
       dependencies: [
         "ReeveModel", "ReeveCore", "ReeveOutput", "ReeveRuntime", "ReeveGateway",
         "ReeveTestSupport",
-        log, metrics, nio[0],
+        log, metrics, nioCore,
       ],
       swiftSettings: tests
     ),
@@ -344,7 +339,7 @@ let package = Package(
     ),
     .testTarget(
       name: "ReeveWireTests",
-      dependencies: ["ReeveModel", "ReeveCore", "ReeveWire", "ReeveTestSupport", protobuf[1]],
+      dependencies: ["ReeveModel", "ReeveCore", "ReeveWire", "ReeveTestSupport", swiftProtobuf],
       swiftSettings: tests
     ),
     .testTarget(
@@ -390,6 +385,28 @@ let package = Package(
     ),
   ]
 )
+
+// The targets in each folder. Each has a subfolder with its name.
+let folders = [
+  "Sources/Scheduling": ["ReeveModel", "ReeveCore"],
+  "Sources/Master": ["ReeveMaster", "ReeveReplication", "ReeveEtcd", "ReeveGateway"],
+  "Sources/Rack": ["ReeveRack"],
+  "Sources/Node": ["ReeveAgent", "ReeveNode", "ReeveSpawn", "ReeveDriver"],
+  "Sources/Clients": ["ReeveAPI", "ReeveClient", "ReeveFramework"],
+  "Sources/CommandLine": ["ReeveCLI", "ReeveProgram"],
+  "Sources/Shared": [
+    "ReeveRuntime", "ReeveWire", "ReeveJobFile", "ReeveOutput", "ReeveProcess", "ReeveCloud", "ReeveStorage",
+  ],
+  "Sources/System": ["CExpat", "CGlibc", "CStartup", "CYaml", "CZlib", "CZstd"],
+  "Sources/Lab": ["ReeveSimulation", "ReeveBench", "ReeveFaults", "ReeveLab"],
+  "Tests": ["ClusterTests", "ChaosTests", "TidyTests"],
+  "Tests/Unit": package.targets.map(\.name).filter { $0.hasPrefix("Reeve") && $0.contains("Test") },
+]
+var paths = ["CWeb": "Sources/WebPage", "ReeveWords": "Examples/framework-swift"]
+for (folder, names) in folders {
+  for name in names { paths[name] = "\(folder)/\(name)" }
+}
+for target in package.targets { target.path = paths[target.name] }
 
 // `Scripts/test --quick` doesn't build tests that start processes.
 if Context.environment["REEVE_QUICK_TESTS"] != nil {

@@ -1,6 +1,6 @@
 # Builds the sweep and the program of its tasks with the libreeve of this repository.
 BUILD ?= ../../.build/framework-c
-LIBREEVE = ../../Sources/libreeve
+LIBREEVE = ../../Sources/Clients/libreeve
 LIBREEVE_BUILD = $(abspath ../../.build/libreeve)
 CFLAGS ?= -O2 -g
 WARNINGS = -Wall -Wextra $(WERROR)

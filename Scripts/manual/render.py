@@ -15,7 +15,7 @@ from html import unescape
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-MANUAL = ROOT / "Sources/ReeveCLI/Documentation.docc"
+MANUAL = ROOT / "Sources/Manual"
 RECORDED_HELP = ROOT / "Tests/TidyTests/Help"
 THEME = Path(__file__).resolve().parent / "theme"
 LUNR = Path("/usr/share/javascript/lunr/lunr.min.js")

@@ -10,7 +10,7 @@ extension ClusterTests.ParallelTests {
   )
   struct BucketTests {
     @Test func `nodes use a real bucket, and say why it fails`() async throws {
-      let script = URL(filePath: #filePath + "/../../ObjectStorage/test_nodes.py").standardized.path
+      let script = URL(filePath: #filePath + "/../../Integration/storage/test_nodes.py").standardized.path
       try await TemporaryCluster.prepare { cluster in
         let ended = try await cluster.shell("'\(script)'", within: .seconds(540))
         #expect(ended.status == 0, "\(ended.stderr.suffix(12_000))")

@@ -2,7 +2,7 @@ import Foundation
 import Testing
 
 extension ClusterTests.ParallelTests {
-  /// Runs `Tests/DriverTests/run`, which starts the real engine and a cluster in namespaces of their own.
+  /// Runs `Tests/Integration/drivers/run`, which starts the real engine and a cluster in namespaces of their own.
   @Suite("Drivers with real engines", .timeLimit(.minutes(15))) struct DriverConformanceTests {
     private static let root = URL(filePath: #filePath + "/../../..").standardized.path
     /// The exit code of the script if this machine can't run the engine.
@@ -10,7 +10,7 @@ extension ClusterTests.ParallelTests {
 
     private func run(_ arguments: String) async throws {
       try await TemporaryCluster.prepare { cluster in
-        let script = "'\(Self.root)/Tests/DriverTests/run' \(arguments)"
+        let script = "'\(Self.root)/Tests/Integration/drivers/run' \(arguments)"
         let ended = try await cluster.shell(script, within: .seconds(840))
         if ended.status == Self.notRun { return print(ended.stderr) }
         #expect(ended.status == 0, "\(ended.stderr.suffix(12_000))")
@@ -31,7 +31,7 @@ extension ClusterTests.ParallelTests {
 
     @Test func `the example driver has 30 lines, and the manual shows it unchanged`() throws {
       let program = try String(contentsOfFile: "\(Self.root)/Examples/driver/chroot", encoding: .utf8)
-      let page = "\(Self.root)/Sources/ReeveCLI/Documentation.docc/programs/drivers.md"
+      let page = "\(Self.root)/Sources/Manual/programs/drivers.md"
       let isShown = try String(contentsOfFile: page, encoding: .utf8).contains(program)
       #expect(isShown && program.count { $0 == "\n" } <= 30)
     }

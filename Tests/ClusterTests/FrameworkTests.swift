@@ -119,20 +119,23 @@ extension ClusterTests {
     @Test func `the C library passes its own tests under the address sanitizer`() async throws {
       let make = try await Example.command(
         "make",
-        ["-s", "-C", Example.root.appending(path: "Sources/libreeve").path, "check", "WERROR=-Werror"]
+        [
+          "-s", "-C", Example.root.appending(path: "Sources/Clients/libreeve").path, "check",
+          "WERROR=-Werror",
+        ]
       )
       #expect(make.status == 0, "\(make)")
     }
 
     @Test func `the C library survives arbitrary input`() async throws {
-      let folder = Example.root.appending(path: "Sources/libreeve").path
+      let folder = Example.root.appending(path: "Sources/Clients/libreeve").path
       let make = try await Example.command("make", ["-s", "-C", folder, "fuzz", "FUZZ_SECONDS=10"])
       #expect(make.status == 0, "\(make)")
     }
 
     @Test func `the Python package passes its own checks`() async throws {
       let check = try await Example.command(
-        Example.root.appending(path: "Sources/reeve-python/check").path,
+        Example.root.appending(path: "Sources/Clients/reeve-python/check").path,
         []
       )
       #expect(check.status == 0, "\(check)")

@@ -2,7 +2,7 @@ import Foundation
 import Testing
 
 extension ClusterTests.ParallelTests {
-  /// Runs the parts of `Tests/KubernetesTests/run`. `Scripts/test --all` installs Kubernetes and sets the variable.
+  /// Runs the parts of `Tests/Integration/kubernetes/run`. `Scripts/test --all` installs Kubernetes and sets the variable.
   @Suite(
     "Kubernetes",
     .timeLimit(.minutes(30)),
@@ -20,7 +20,7 @@ extension ClusterTests.ParallelTests {
     }
 
     private func expectSuccess(of part: String) async throws {
-      let script = URL(filePath: #filePath + "/../../KubernetesTests/run").standardized.path
+      let script = URL(filePath: #filePath + "/../../Integration/kubernetes/run").standardized.path
       let programs = try #require(ProcessInfo.processInfo.environment["REEVE_TEST_KUBERNETES"])
       try await TemporaryCluster.prepare { cluster in
         let command = "REEVE_TEST_KUBERNETES='\(programs)' '\(script)' \(part)"

@@ -6,7 +6,7 @@ import SwiftProtobuf
 import Synchronization
 import Testing
 
-private let pages = Example.root.appending(path: "Sources/ReeveCLI/Documentation.docc/programs")
+private let pages = Example.root.appending(path: "Sources/Manual/programs")
 
 extension ClusterTests.ParallelTests {
   @Suite("The client for Swift", .timeLimit(.minutes(3))) struct SwiftClientTests {
@@ -119,7 +119,7 @@ extension ClusterTests {
   /// This test builds in a directory that the examples also use.
   @Suite("The client for C", .timeLimit(.minutes(10))) struct CClientTests {
     @Test func `the example and the checks pass under the address sanitizer`() async throws {
-      let folder = Example.root.appending(path: "Sources/libreeve").path
+      let folder = Example.root.appending(path: "Sources/Clients/libreeve").path
       let make = try await Example.command("make", ["-s", "-j2", "-C", folder, "clients", "WERROR=-Werror"])
       try #require(make.status == 0, "\(make)")
       let build = Example.root.appending(path: ".build/libreeve").path

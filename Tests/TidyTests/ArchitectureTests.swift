@@ -17,7 +17,7 @@ import Testing
   }
 
   @Test func `in the cores, only the master's own files commit journal entries`() throws {
-    for file in try SourceTree.files(["swift"]) where file.target == "ReeveCore" {
+    for file in try SourceTree.files(ofTarget: "ReeveCore") {
       guard !file.name.hasPrefix("MasterCore") else { continue }
       for (number, line) in file.lines(with: ["commit("]) {
         Issue.record("\(file.path):\(number + 1): return a value that MasterCore commits: \(line)")

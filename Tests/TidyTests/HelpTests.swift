@@ -73,7 +73,7 @@ import Testing
 
   @Test func `the topic exit-codes has the codes of the manual`() throws {
     let manual = Self.folder.appending(
-      path: "../../../Sources/ReeveCLI/Documentation.docc/reference/exit-codes.md"
+      path: "../../../Sources/Manual/reference/exit-codes.md"
     )
     let listed = try String(contentsOf: manual, encoding: .utf8).matches(of: /\n\| `?(\d+)`?\s/).map(\.1)
     let help = try Program.run(["help", "exit-codes"]).output

@@ -11,13 +11,13 @@ import Testing
   }
 
   @Test func `the clients for Swift, Python and C and the manual have the same list`() throws {
-    let swift = try names(in: "ReeveClient/InheritedVariables.swift", from: "usualNames", to: "\n}")
+    let swift = try names(in: "Clients/ReeveClient/InheritedVariables.swift", from: "usualNames", to: "\n}")
     #expect(swift.isSuperset(of: ["PATH", "LC_"]))
-    let python = "reeve-python/src/reeve_scheduler/client/spec.py"
+    let python = "Clients/reeve-python/src/reeve_scheduler/client/spec.py"
     let listed = try names(in: python, from: "_INHERITED =", to: "\n\n")
     #expect(listed.union(try names(in: python, from: "def inherited_environment", to: "\n\n\n")) == swift)
-    #expect(try names(in: "libreeve/job_calls.c", from: "bool is_inherited", to: "\n}") == swift)
-    let manual = "ReeveCLI/Documentation.docc/reference/task-environment.md"
+    #expect(try names(in: "Clients/libreeve/job_calls.c", from: "bool is_inherited", to: "\n}") == swift)
+    let manual = "Manual/reference/task-environment.md"
     #expect(try names(in: manual, from: "| Variable | Value |\n|---|---|\n| `PATH`", to: "| `HOME`") == swift)
   }
 }

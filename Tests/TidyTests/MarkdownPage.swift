@@ -2,7 +2,7 @@ import Foundation
 
 /// A Markdown file of the project.
 struct MarkdownPage {
-  static let manualFolder = "Sources/ReeveCLI/Documentation.docc/"
+  static let manualFolder = "Sources/Manual/"
 
   /// Relative to the package's directory.
   var path: String

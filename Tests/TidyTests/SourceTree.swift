@@ -8,9 +8,12 @@ enum SourceTree {
     var lines: [Substring]
 
     var isTest: Bool { path.hasPrefix("Tests/") }
-    /// `ReeveCore` for `Sources/ReeveCore/Core.swift`.
-    var target: String { path.split(separator: "/").dropFirst().first.map(String.init) ?? "" }
-    /// `Core.swift` for `Sources/ReeveCore/Core.swift`.
+    /// `ReeveCore` for `Sources/Scheduling/ReeveCore/Core.swift`.
+    var target: String {
+      path.hasPrefix("Sources/WebPage/")
+        ? "CWeb" : String(path.split(separator: "/").dropFirst(2).first ?? "")
+    }
+    /// `Core.swift` for `Sources/Scheduling/ReeveCore/Core.swift`.
     var name: String { path.split(separator: "/").last.map(String.init) ?? "" }
 
     /// The lines that contain one of these texts, with their indices.
@@ -49,6 +52,13 @@ enum SourceTree {
   /// Finds all handwritten files with these extensions.
   static func files(_ extensions: Set<String> = allExtensions) throws -> [File] {
     try all.get().filter { file in extensions.contains { file.path.hasSuffix(".\($0)") } }
+  }
+
+  /// Finds the Swift files of a target in `Sources`. Throws if it has none, because a rule would pass unchecked.
+  static func files(ofTarget target: String) throws -> [File] {
+    let found = try files(["swift"]).filter { !$0.isTest && $0.target == target }
+    guard !found.isEmpty else { throw Missing(what: "the files of \(target)") }
+    return found
   }
 
   private static let all = Result { try read() }

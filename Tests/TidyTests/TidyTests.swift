@@ -6,8 +6,8 @@ import Testing
     let allowed: [String: Set<String>] = [
       "ReeveModel": [], "ReeveCore": ["ReeveModel", "DequeModule", "OrderedCollections", "HeapModule"],
     ]
-    for file in try SourceTree.files(["swift"]) {
-      guard !file.isTest, let allowed = allowed[file.target] else { continue }
+    for file in try allowed.keys.flatMap(SourceTree.files(ofTarget:)) {
+      let allowed = allowed[file.target, default: []]
       for (_, line) in file.lines(with: ["import "]) {
         guard let module = line.firstMatch(of: /^\s*(?:@\w+ |\w+ )?import (?:\w+ )?(\w+)/)?.output.1 else {
           continue
@@ -19,7 +19,7 @@ import Testing
 
   /// The client then needn't be rebuilt when the model changes.
   @Test func `the cloud client imports no other target than that for processes`() throws {
-    for file in try SourceTree.files(["swift"]) where file.target == "ReeveCloud" {
+    for file in try SourceTree.files(ofTarget: "ReeveCloud") {
       for (_, line) in file.lines(with: ["import Reeve"]) {
         #expect(line.hasSuffix("import ReeveProcess"), "\(file.path): \(line)")
       }

@@ -2,7 +2,7 @@ import Foundation
 import Testing
 
 extension ClusterTests.ParallelTests {
-  /// Runs the parts of `Tests/APITests/run` whose client finds the methods by server reflection.
+  /// Runs the parts of `Tests/Integration/api/run` whose client finds the methods by server reflection.
   @Suite("Public services", .timeLimit(.minutes(10))) struct PublicServiceTests {
     @Test func `each public method admits exactly the right callers`() async throws {
       try await TemporaryCluster.run(nodes: 1) { try await $0.expectSuccess(ofAPITests: "access") }
@@ -37,7 +37,7 @@ extension ClusterTests.ParallelTests {
 
 extension TemporaryCluster {
   fileprivate func expectSuccess(ofAPITests part: String) async throws {
-    let script = URL(filePath: #filePath + "/../../../APITests/run").standardized.path
+    let script = URL(filePath: #filePath + "/../../../Integration/api/run").standardized.path
     let ended = try await shell("'\(script)' \(part)", within: .seconds(500))
     #expect(ended.status == 0, "\(part): \(ended.stderr.suffix(8_000))")
   }

@@ -2,13 +2,16 @@ import Foundation
 import Testing
 
 extension ClusterTests.ParallelTests {
-  /// Runs the parts of `Tests/APITests/run`, which use the public API as other people's programs do.
+  /// Runs the parts of `Tests/Integration/api/run`, which use the public API as other people's programs do.
   @Suite("Public API from outside", .timeLimit(.minutes(10))) struct GeneratedClientTests {
     private static let root = URL(filePath: #filePath + "/../../../..").standardized.path
 
     /// - Returns: The output of the part's example.
     private func run(_ part: String, on cluster: TemporaryCluster) async throws -> String {
-      let ended = try await cluster.shell("'\(Self.root)/Tests/APITests/run' \(part)", within: .seconds(500))
+      let ended = try await cluster.shell(
+        "'\(Self.root)/Tests/Integration/api/run' \(part)",
+        within: .seconds(500)
+      )
       #expect(ended.status == 0, "\(part): \(ended.stderr.suffix(8_000))")
       return ended.stdout
     }
@@ -43,7 +46,7 @@ extension ClusterTests.ParallelTests {
       throws
     {
       let program = try String(contentsOfFile: "\(Self.root)/Examples/api/\(file)", encoding: .utf8)
-      let folder = "\(Self.root)/Sources/ReeveCLI/Documentation.docc/programs"
+      let folder = "\(Self.root)/Sources/Manual/programs"
       let isShown = try String(contentsOfFile: "\(folder)/\(page)", encoding: .utf8).contains(program)
       #expect(isShown, "\(page) doesn't show \(file)")
       #expect(program.count { $0 == "\n" } <= linesMax)

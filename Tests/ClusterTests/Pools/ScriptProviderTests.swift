@@ -91,7 +91,7 @@ extension ClusterTests.ParallelTests {
 
     @Test func `the examples for clouds handle the recorded answers of their tools`() async throws {
       try await TemporaryCluster.prepare { files in
-        let tests = Example.root.appending(path: "Tests/PoolExampleTests/test_providers.py").path
+        let tests = Example.root.appending(path: "Tests/Integration/providers/test_providers.py").path
         let ended = try await files.shell("python3 '\(tests)'", within: .seconds(240))
         #expect(ended.status == 0 && ended.stderr.contains("Ran 18 tests"), "\(ended.stderr)")
       }

@@ -11,7 +11,8 @@ extension ClusterTests.ParallelTests {
     ])
     func `an interrupted node passes its tasks on`(test: String) async throws {
       try await TemporaryCluster.prepare { files in
-        let script = Example.root.appending(path: "Tests/InterruptionTests/test_interruptions.py").path
+        let script = Example.root.appending(path: "Tests/Integration/interruptions/test_interruptions.py")
+          .path
         let ended = try await files.shell(
           "python3 -B '\(script)' InterruptionTests.test_\(test)",
           within: .seconds(480)

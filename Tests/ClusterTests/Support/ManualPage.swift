@@ -22,7 +22,7 @@ struct ManualPage: Sendable, CustomTestStringConvertible {
   var testDescription: String { name }
 
   private static let root = URL(filePath: #filePath + "/../../../..").standardized
-  private static let catalog = root.appending(path: "Sources/ReeveCLI/Documentation.docc")
+  private static let catalog = root.appending(path: "Sources/Manual")
 
   /// All pages, or those whose name contains one of the comma-separated texts in `REEVE_PAGES`.
   static let all: [ManualPage] = {

@@ -1,0 +1,134 @@
+# libreeve, the library for clients and frameworks in C.
+#
+#   make             libreeve.a and libreeve.so
+#   make check       the tests, under the address and undefined-behaviour sanitizers
+#   make bench       how many offers a second a framework answers
+#   make fuzz        FUZZ_SECONDS (20) of libFuzzer over what a master may send
+#   make install     PREFIX (/usr/local), DESTDIR
+#
+# Wants Debian's libgrpc-dev, libprotobuf-dev, libprotobuf-c-dev and protobuf-c-compiler, or as much from elsewhere. The tests also need
+# openssl and libssl-dev.
+
+BUILD ?= ../../../.build/libreeve
+PREFIX ?= /usr/local
+FUZZ_SECONDS ?= 20
+VERSION = 1.1.0
+MAJOR = 1
+
+WARNINGS = -Wall -Wextra $(WERROR) -Wconversion -Wshadow -Wstrict-prototypes
+CFLAGS ?= -O2 -g
+COMMON = -std=c11 -fPIC -fvisibility=hidden -I. -I$(GENERATED) -MMD -MP
+LIBRARIES = $(shell pkg-config --libs libprotobuf-c) -lgrpc -lgpr -pthread
+
+# Made from ../../../proto at each build: what protoc-c makes goes with the version of protobuf-c that it is compiled against,
+# and refuses others.
+GENERATED = $(BUILD)/generated
+PROTO = ../../../proto
+PROTOS = $(addprefix reeve/internal/v1/,framework_session job pool rack_session columns scheduler task)
+PB_C = $(PROTOS:%=$(GENERATED)/%.pb-c.c)
+API = $(addprefix reeve/api/v1/,common job job_service task task_service)
+API_PROTOS = $(API) google/protobuf/duration google/protobuf/timestamp
+API_C = $(API_PROTOS:%=$(GENERATED)/%.pb-c.c)
+PB_H = $(PB_C:.c=.h) $(API_C:.c=.h)
+
+SOURCES = client cluster configuration connection incoming inside job_calls login news offers outbox requests session slices stream tasks unix_socket
+
+all: $(BUILD)/libreeve.a $(BUILD)/libreeve.so
+
+# objects(VARIANT, COMPILER, FLAGS): builds everything one way, into a folder of its own.
+define objects
+$(1)_OBJECTS = $(SOURCES:%=$(BUILD)/$(1)/%.o) $(PROTOS:%=$(BUILD)/$(1)/%.pb-c.o) $(API_PROTOS:%=$(BUILD)/$(1)/%.pb-c.o)
+$(BUILD)/$(1)/%.pb-c.o: $(GENERATED)/%.pb-c.c
+	@mkdir -p $$(@D)
+	$(2) $(COMMON) $(3) -c -o $$@ $$<
+$(BUILD)/$(1)/%.o: %.c $(PB_H)
+	@mkdir -p $$(@D)
+	$(2) $(COMMON) $(WARNINGS) $(3) -c -o $$@ $$<
+-include $$($(1)_OBJECTS:.o=.d)
+endef
+SANITIZE = -O1 -g -fno-omit-frame-pointer -fsanitize=address,undefined -fno-sanitize-recover=all
+$(eval $(call objects,release,$(CC),$(CFLAGS)))
+# The tests must not find a service on this machine, so they use a socket in their own directory.
+$(eval $(call objects,checked,$(CC),$(SANITIZE) -DSERVICE_SOCKET='"service.sock"'))
+
+$(PB_C) &: $(PROTOS:%=$(BUILD)/proto/%.proto)
+	@mkdir -p $(GENERATED)
+	protoc-c -I $(BUILD)/proto --c_out=$(GENERATED) $^
+
+# protoc-c 1.4 rejects `optional` in proto3. A oneof with one field has the same encoding. The HTTP paths aren't needed.
+$(BUILD)/proto/%.proto: $(PROTO)/%.proto
+	@mkdir -p $(@D)
+	sed -E -e 's/^ *optional ([a-z0-9]+ ([a-z_]+) = [0-9]+;)/oneof has_\2 { \1 }/' -e '/option \(http\)|\/http.proto"/d' $< >$@
+
+$(API_C) &: $(API:%=$(BUILD)/proto/%.proto)
+	@mkdir -p $(GENERATED)
+	protoc-c -I $(BUILD)/proto -I $(shell pkg-config --variable=includedir protobuf) --c_out=$(GENERATED) $(API_PROTOS:%=%.proto)
+$(PB_H): $(PB_C) $(API_C)
+
+$(BUILD)/libreeve.a: $(release_OBJECTS)
+	rm -f $@
+	$(AR) rcs $@ $^
+
+$(BUILD)/libreeve.so: $(release_OBJECTS)
+	$(CC) -shared -Wl,-soname,libreeve.so.$(MAJOR) -Wl,-z,defs -o $@ $^ $(LIBRARIES)
+
+# MARK: Tests
+
+TESTS = ../../../Tests/Unit/libreeve
+TEST_SOURCES = certificates main master story test_demands test_inside test_logins test_nonsense test_requests test_slices test_streams
+TEST_OBJECTS = $(TEST_SOURCES:%=$(BUILD)/checked/tests/%.o)
+-include $(TEST_OBJECTS:.o=.d)
+
+$(BUILD)/checked/tests/%.o: $(TESTS)/%.c $(PB_H)
+	@mkdir -p $(@D)
+	$(CC) $(COMMON) $(WARNINGS) $(SANITIZE) -c -o $@ $<
+
+$(BUILD)/check: $(TEST_OBJECTS) $(checked_OBJECTS)
+	$(CC) $(SANITIZE) -o $@ $^ $(LIBRARIES) -lssl -lcrypto
+
+check: $(BUILD)/check
+	$<
+
+# These two need a cluster, so ClusterTests runs them.
+$(BUILD)/check-client: $(TESTS)/client.c $(checked_OBJECTS)
+	$(CC) $(COMMON) $(WARNINGS) $(SANITIZE) -o $@ $(filter %.c %.o,$^) $(LIBRARIES)
+
+$(BUILD)/example-client: ../../../Examples/api/with_libreeve.c $(checked_OBJECTS)
+	$(CC) $(COMMON) $(WARNINGS) $(SANITIZE) -o $@ $(filter %.c %.o,$^) $(LIBRARIES)
+
+clients: $(BUILD)/check-client $(BUILD)/example-client
+
+$(BUILD)/bench: $(addprefix $(TESTS)/,bench.c certificates.c master.c story.c) $(TESTS)/story.h $(TESTS)/master.h $(BUILD)/libreeve.a
+	$(CC) $(COMMON) $(WARNINGS) $(CFLAGS) -o $@ $(filter %.c %.a,$^) $(LIBRARIES)
+
+bench: $(BUILD)/bench
+	$<
+
+# Swift's toolchain brings a clang with libFuzzer, which Debian's gcc lacks.
+CLANG ?= $(shell command -v clang || dirname "$$(readlink -f "$$(command -v swift)")" | sed 's|$$|/clang|')
+FUZZED = $(TESTS)/fuzz.c incoming.c $(PB_C)
+
+$(BUILD)/fuzz: $(FUZZED) incoming.h reeve.h
+	$(CLANG) $(COMMON) -O1 -g -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all -fuse-ld=lld -o $@ $(FUZZED) $(LIBRARIES)
+
+# One message of each kind; what is found beside them stays in the build folder.
+SEEDS = $(patsubst $(TESTS)/seeds/%.txt,$(BUILD)/seeds/%,$(wildcard $(TESTS)/seeds/*.txt))
+$(BUILD)/seeds/%: $(TESTS)/seeds/%.txt
+	@mkdir -p $(@D) $(BUILD)/corpus
+	protoc -I $(PROTO) --encode=reeve.internal.v1.FrameworkDown reeve/internal/v1/framework_session.proto <$< >$@
+
+fuzz: $(BUILD)/fuzz $(SEEDS)
+	$< -max_total_time=$(FUZZ_SECONDS) -max_len=4096 -timeout=5 -rss_limit_mb=1024 -artifact_prefix=$(BUILD)/ \
+	  $(BUILD)/corpus $(BUILD)/seeds
+
+install: all
+	install -D -m 644 -t $(DESTDIR)$(PREFIX)/include reeve.h reeve_client.h
+	install -D -m 644 $(BUILD)/libreeve.a $(DESTDIR)$(PREFIX)/lib/libreeve.a
+	install -D -m 755 $(BUILD)/libreeve.so $(DESTDIR)$(PREFIX)/lib/libreeve.so.$(VERSION)
+	ln -sf libreeve.so.$(VERSION) $(DESTDIR)$(PREFIX)/lib/libreeve.so.$(MAJOR)
+	ln -sf libreeve.so.$(MAJOR) $(DESTDIR)$(PREFIX)/lib/libreeve.so
+	mkdir -p $(DESTDIR)$(PREFIX)/lib/pkgconfig
+	sed -e 's|@PREFIX@|$(PREFIX)|' -e 's|@VERSION@|$(VERSION)|' reeve.pc.in >$(DESTDIR)$(PREFIX)/lib/pkgconfig/reeve.pc
+
+.PHONY: all bench check clients fuzz install
+.SECONDARY:

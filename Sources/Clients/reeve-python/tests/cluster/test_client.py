@@ -1,0 +1,237 @@
+"""Tests with a real cluster of two nodes and two masters. `PythonClientTests.swift` starts it."""
+
+import asyncio
+import json
+import os
+import signal
+import subprocess
+import sys
+import threading
+import time
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from reeve_scheduler import (
+    After,
+    AsyncClient,
+    Checkpoint,
+    Client,
+    Constraint,
+    FailureReason,
+    JobState,
+    ReeveError,
+    Retry,
+    Signal,
+    TaskSpec,
+)
+
+GATE = "until [ -e gate ]; do sleep 0.05; done"
+
+
+@pytest.fixture
+def client(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Client]:
+    monkeypatch.chdir(tmp_path)
+    with Client(connect_timeout="2m") as client:
+        yield client
+
+
+def wait_until(condition: Callable[[], object]) -> None:
+    end = time.monotonic() + 120
+    while not condition():
+        assert time.monotonic() < end
+        time.sleep(0.05)
+
+
+def masters() -> Any:
+    return json.loads(subprocess.run(["reeve", "masters", "--json"], capture_output=True).stdout or "[]")
+
+
+def test_the_example_prints_the_output_of_the_failed_task() -> None:
+    example = Path(__file__).parents[5] / "Examples/api/with_client.py"
+    output = subprocess.check_output([sys.executable, example], text=True)
+    assert output.endswith("10 of 10 tasks have ended\necho.3 failed with exit code 1:\npart 3\n")
+    assert len(example.read_text().splitlines()) <= 25
+
+
+def test_a_task_inherits_directory_and_variables(client: Client, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("PYTHONPATH", "%{kept}")
+    monkeypatch.setenv("SECRET", "private")
+    Path("sub").mkdir()
+    show = 'echo "$(pwd -P) $PYTHONPATH $SECRET$OWN"'
+    Path("job.json").write_text(json.dumps({"tasks": [{"id": "a", "command": ["sh", "-c", show]}]}))
+    from_file = client.submit_file("job.json")
+    tasks = [
+        TaskSpec("here", show),
+        TaskSpec("sub", show, directory="sub", env={"OWN": 1}),
+        TaskSpec("sandbox", show, sandbox=True),
+        TaskSpec("files", f"touch out; {show}", outputs=["out"]),
+    ]
+    job = client.wait(client.submit_graph(tasks))
+    assert job.state is JobState.COMPLETED
+    assert client.logs(f"{job}/here") == client.logs(client.wait(from_file)) == f"{Path.cwd()} %{{kept}} \n"
+    assert client.logs(f"{job}/sub") == f"{Path.cwd()}/sub %{{kept}} 1\n"
+    for name in ("sandbox", "files"):
+        assert not client.logs(f"{job}/{name}").startswith(f"{Path.cwd()} ")
+
+
+def test_the_master_accepts_every_setting(client: Client) -> None:
+    node = next(client.nodes(state="up"))
+    assert (node.cpus, node.memory) == (4, 4 << 30)
+    job = client.submit(
+        r"cat; printf '\377' >&2",
+        cpus="500m",
+        memory="100MiB",
+        max_memory="200MiB",
+        disk="10MB",
+        time_limit=timedelta(minutes=5),
+        warning=Signal("USR1", before=10),
+        grace_period="1s",
+        deadline="1h",
+        begin_time=datetime.now() - timedelta(minutes=1),
+        priority=3,
+        retries=Retry(2, exit_codes=[75], reasons=[FailureReason.NODE_LOST]),
+        on_node_loss="fail",
+        stdin="one\ntwo\n",
+        checkpoint=Checkpoint("state"),
+        constraints=[Constraint("node", [node.name])],
+        placement="spread",
+        apart="alone",
+        apart_by="rack",
+        name="everything",
+        labels={"test": "settings"},
+    )
+    assert client.wait(job).name == "everything"
+    task = client.task(job)
+    assert (task.state, task.exit_code, task.reason, task.node) == ("completed", 0, None, node.name)
+    assert (task.cpus, task.memory, task.priority) == (0.5, 100 << 20, 3)
+    assert task.end_time and job.create_time <= task.end_time <= datetime.now(UTC)
+    assert client.raw_logs(job) == b"one\ntwo\n\xff"
+    assert client.logs(job, stream="stdout", tail=1) == "two\n"
+    assert [each.id for each in client.jobs(label="test=settings", since=job.create_time - timedelta(seconds=1))] == [
+        job.id
+    ]
+    assert not list(client.jobs(label="test=settings", state="failed"))
+
+
+def test_the_master_gets_the_container(client: Client) -> None:
+    with pytest.raises(ReeveError, match='no node has the driver "absent"'):
+        client.submit("true", driver="absent")
+    with pytest.raises(ReeveError, match="two mounts have the target"):
+        client.submit("true", driver="absent", mounts=["/a:/in:ro", "b:/in"])
+    with pytest.raises(ReeveError, match="invalid mount"):
+        client.submit("true", driver="absent", mounts=["/a:/b:/c"])
+    job = client.submit([], image="tools.sif", driver="absent", network="none", pull="never", allow_pending=True)
+    details = client.task(job).details
+    assert details and (details.command, details.redacted) == ([], False)
+    assert details.image == str(Path("tools.sif").absolute())
+    client.cancel(job)
+
+
+def test_a_graph_passes_results_on(client: Client) -> None:
+    job = client.submit_graph(
+        [
+            TaskSpec("square", "reeve task output n=$((%{value} * %{value}))", values=[3, 4]),
+            TaskSpec("one", "reeve task output n=1"),
+            TaskSpec("sum", ["echo", "%{one.n}", 2], after=["square", "one"]),
+            TaskSpec("alarm", ["true"], after=After("one", "failed")),
+        ]
+    )
+    later = client.submit(["echo", "%{index}"], array=range(10, 15, 2), max_parallel=1, after=After(job.id, "ended"))
+    assert [task.index for task in client.events(later, state="completed")] == [10, 12, 14]
+    assert client.results(f"{job}/square") == {"square.0": {"n": "9"}, "square.1": {"n": "16"}}
+    assert client.logs(f"{job}/sum") == "1 2\n"
+    assert [task.id for task in client.tasks(job, reason="not-needed")] == ["alarm"]
+
+
+def test_a_large_job_is_streamed_and_listed_in_pages(client: Client) -> None:
+    job = client.submit_graph((TaskSpec(f"t{n}", ["echo", n]) for n in range(2_500)), hold=True)
+    assert [task.id for task in client.tasks(job)] == [f"t{n}" for n in range(2_500)]
+    assert client.cancel(job) == 2_500
+    assert client.wait(job).state == "cancelled"
+
+
+def test_commands_control_a_job(client: Client) -> None:
+    job = client.submit_graph([], open=True)
+    client.add_tasks(job, [TaskSpec("first", GATE), TaskSpec("check", "echo checked; test -e fixed", after="first")])
+    assert not client.close_job(job).open
+    check = f"{job}/check"
+    assert client.hold(check) == client.set_priority(check, priority=7) == 1
+    assert (client.task(check).held, client.task(check).priority) == (True, 7)
+    assert client.explain(check)
+    with pytest.raises(TimeoutError):
+        client.wait(job, timeout=0.1)
+    assert client.release(check) == 1
+    Path("gate").touch()
+    assert client.wait(job).counts.failed == 1
+    Path("fixed").touch()
+    assert client.retry(*client.tasks(job, state="failed")) == 1
+    assert client.wait(job).state == client.job(job.id).state == "completed"
+    client.delete(job)
+    assert client.cancel() == 0
+
+
+def test_errors_have_code_field_and_hint(client: Client) -> None:
+    with pytest.raises(ReeveError) as missing:
+        client.wait("nightly")
+    assert missing.value.code == "not-found" and "nightly" in missing.value.message
+    assert missing.value.hint and missing.value.hint not in missing.value.message
+    with pytest.raises(ReeveError) as invalid:
+        client.submit(["true"], priority=10**7)
+    assert invalid.value.code == "invalid" and invalid.value.field.endswith("priority")
+    job = client.submit(["true"], array=2, id="twice")
+    assert client.submit(["true"], array=2, id="twice").create_time == job.create_time
+    with pytest.raises(ReeveError, match="has several tasks"):
+        client.logs(job)
+
+
+def test_the_async_client_follows_and_can_be_cancelled(client: Client) -> None:
+    async def main() -> None:
+        async with AsyncClient() as other:
+            job = await other.submit(f"echo begun; {GATE}; printf done")
+            with pytest.raises(TimeoutError):
+                await asyncio.wait_for(other.wait(job), 0.2)
+            # The cancelled call doesn't keep its thread until the job ends.
+            wait_until(lambda: all(thread.name != "reeve-client" for thread in threading.enumerate()))
+            lines = []
+            async for line in other.follow(job):
+                lines.append(line)
+                Path("gate").touch()
+            assert lines == ["begun", "done"]
+            with pytest.raises(ReeveError, match="nightly"):
+                await other.job("nightly")
+
+    asyncio.run(main())
+
+
+def test_calls_survive_the_death_of_the_leader(client: Client) -> None:
+    wait_until(lambda: len(masters()) == 2)
+    job = client.submit_graph([TaskSpec("early", ["true"]), TaskSpec("long", f"seq 3; {GATE}; seq 4 6")])
+    wait_until(lambda: client.job(job).counts.completed == 1)
+    lines, events, progress = client.follow(f"{job}/long"), client.events(job, state="completed"), client.watch(job)
+    assert [next(lines) for _ in range(3)] == ["1", "2", "3"]
+    assert next(events).id == "early" and not next(progress).ended
+    submitted: list[str] = []
+
+    def submit_until_the_gate_opens() -> None:
+        while not Path("gate").exists():
+            submitted.append(client.submit(["true"], hold=True, labels={"test": "fail-over"}).id)
+
+    with ThreadPoolExecutor() as threads:
+        submitting = threads.submit(submit_until_the_gate_opens)
+        try:
+            wait_until(lambda: submitted or submitting.done())
+            os.kill(masters()[0]["pid"], signal.SIGKILL)
+            before = len(submitted)
+            wait_until(lambda: len(submitted) > before + 2 or submitting.done())
+        finally:
+            Path("gate").touch()
+        submitting.result()
+    assert list(lines) == ["4", "5", "6"]
+    assert [task.id for task in events] == ["long"]
+    assert list(progress)[-1].state == "completed"
+    assert [each.id for each in client.jobs(label="test=fail-over", order_by="create_time")] == submitted

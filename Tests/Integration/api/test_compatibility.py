@@ -1,0 +1,109 @@
+"""Shows that the comparison with the last release finds each kind of breaking change."""
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+import compatibility
+
+PROTOS = Path(__file__).parents[3] / "proto"
+RELEASED = """
+syntax = "proto3";
+package reeve.api.v1;
+import "reeve/api/v1/http.proto";
+option go_package = "old";
+service Shop {
+  rpc Buy(Order) returns (Bill) { option (http) = { post: "/v1/orders" body: "*" }; }
+  rpc Ask(Order) returns (Bill);
+}
+message Order {
+  reserved 7;
+  reserved "gift";
+  string item = 1;
+  int32 count = 2;
+  optional bool urgent = 3;
+  map<string, string> notes = 4;
+  Size size = 5;
+}
+message Bill { oneof payment { string card = 1; string bank = 2; } }
+message Unused {}
+enum Size { reserved 9; SIZE_UNSPECIFIED = 0; SIZE_SMALL = 1; }
+"""
+
+# The released text, its replacement, and the element that must be reported.
+BREAKING = {
+    "removed field": ("int32 count = 2;", "", "field Order 2"),
+    "removed and reserved field": ("int32 count = 2;", "reserved 2;", "field Order 2"),
+    "renamed field": ("int32 count", "int32 amount", "field Order 2"),
+    "other JSON name": ("count = 2", 'count = 2 [json_name = "n"]', "field Order 2"),
+    "other number": ("count = 2", "count = 6", "field Order 2"),
+    "reused number": ("int32 count = 2;", "int32 count = 6; int32 price = 2;", "field Order 2"),
+    "reused reserved number": ("reserved 7;", "bool wrapped = 7;", "reserved Order 7"),
+    "reused reserved name": ('reserved "gift";', "bool gift = 8;", "reserved Order gift"),
+    "other type": ("int32 count", "int64 count", "field Order 2"),
+    "repeated field": ("string item", "repeated string item", "field Order 1"),
+    "lost presence": ("optional bool", "bool", "field Order 3"),
+    "other values of a map": ("string, string", "string, bytes", "field Order.NotesEntry 2"),
+    "field leaves a oneof": ("string bank = 2; }", "} string bank = 2;", "field Bill 2"),
+    "removed message": ("message Unused {}", "", "message Unused"),
+    "removed enum value": ("SIZE_SMALL = 1;", "", "value Size 1"),
+    "renamed enum value": ("SIZE_SMALL", "SIZE_TINY", "value Size 1"),
+    "reused enum number": ("reserved 9; SIZE_UNSPECIFIED = 0;", "SIZE_UNSPECIFIED = 0; SIZE_X = 9;", "reserved Size 9"),
+    "renamed service": ("service Shop", "service Store", "service Shop"),
+    "removed method": ("rpc Ask(Order) returns (Bill);", "", "method Shop.Ask"),
+    "other request": ("Ask(Order)", "Ask(Bill)", "method Shop.Ask"),
+    "streamed response": ("returns (Bill);", "returns (stream Bill);", "method Shop.Ask"),
+    "other path": ("/v1/orders", "/v1/purchases", "http Shop.Buy"),
+    "other HTTP method": ("post:", "patch:", "http Shop.Buy"),
+    "other body": ('body: "*"', 'body: "item"', "http Shop.Buy"),
+    "other Go package": ('"old"', '"new"', "option reeve/api/v1/shop.proto go_package"),
+    "other package": ("package reeve.api.v1;", "package reeve.api.v1.shop;", "file reeve/api/v1/shop.proto"),
+}
+
+COMPATIBLE = {
+    "new field": ("Size size = 5;", "Size size = 5; string colour = 6;"),
+    "new enum value": ("SIZE_SMALL = 1;", "SIZE_SMALL = 1; SIZE_LARGE = 2;"),
+    "new method": ("rpc Ask", "rpc Return(Order) returns (Bill); rpc Ask"),
+    "new path": ("returns (Bill);", 'returns (Bill) { option (http) = { get: "/v1/price" }; }'),
+    "deprecated field": ("count = 2", "count = 2 [deprecated = true]"),
+    "new comment": ("message Order", "// An order.\nmessage Order"),
+}
+
+
+class CompatibilityTests(unittest.TestCase):
+    def setUp(self):
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.folder = self.root / "reeve/api/v1"
+        self.folder.mkdir(parents=True)
+        shutil.copy(PROTOS / "reeve/api/v1/http.proto", self.folder)
+        self.released = self.describe("", "")
+
+    def describe(self, old, new):
+        self.assertIn(old, RELEASED)
+        (self.folder / "shop.proto").write_text(RELEASED.replace(old, new, 1))
+        return compatibility.describe(self.root)
+
+    def test_each_breaking_change_is_reported(self):
+        for name, (old, new, element) in BREAKING.items():
+            with self.subTest(name):
+                changes = compatibility.breaking_changes(self.released, self.describe(old, new))
+                self.assertTrue(any(change.startswith(f"{element} was") for change in changes), changes)
+
+    def test_additions_are_compatible(self):
+        for name, (old, new) in COMPATIBLE.items():
+            with self.subTest(name):
+                self.assertEqual(compatibility.breaking_changes(self.released, self.describe(old, new)), [])
+
+    def test_a_breaking_change_fails_and_cannot_be_released(self):
+        record = self.root / "released.txt"
+        record.touch()
+        command = [sys.executable, compatibility.__file__, "--release", self.root, record]
+        subprocess.run(command, check=True)
+        self.assertEqual(compatibility.read(record), self.released)
+        self.describe("int32 count = 2;", "")
+        result = subprocess.run(command, capture_output=True, text=True)
+        self.assertEqual(result.returncode, 1)
+        self.assertIn("field Order 2 was removed", result.stderr)
+        self.assertEqual(compatibility.read(record), self.released)
