@@ -56,10 +56,9 @@ extension ClusterTests.ParallelTests {
             .stdout
           return shown.firstMatch(of: /user +(\w+)/).map { String($0.1) } ?? ""
         }
-        // Earlier versions kept a single login in this file.
-        let old = "\(cluster.directory)/.config/reeve"
-        try FileManager.default.createDirectory(atPath: old, withIntermediateDirectories: true)
-        try writeWhole(try await login("old"), to: "\(old)/login")
+        // Without a name, a login is named after its first master.
+        let unnamed = try cluster.write(try await login("old"), to: "old")
+        #expect(try await remote(cluster, "login", unnamed).status == 0)
         #expect(try await owner(["submit"]) == "old")
         for user in ["ada", "bob"] {
           let file = try cluster.write(try await login(user), to: user)

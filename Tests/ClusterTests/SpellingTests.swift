@@ -11,7 +11,7 @@ extension ClusterTests.ParallelTests {
         }
         for (words, job, priority) in [
           (["1", "20"], "1", 20), (["1", "named", "-5"], "named", -5), (["1", "--set=-6"], "1", -6),
-          (["7", "named"], "named", 7), (["--", "-8", "1"], "1", -8),
+          (["--", "1", "-8"], "1", -8),
         ] {
           let changed = try await cluster.reeve(["priority"] + words)
           let shown = try await cluster.reeve("status", job).stdout

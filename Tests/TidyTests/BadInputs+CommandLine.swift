@@ -58,6 +58,7 @@ extension BadInput {
     BadInput(["kill"], 2, "missing argument <tasks>", "reeve cancel"),
     BadInput(["priority", "a"], 2, "missing job or priority", "reeve priority JOB 20"),
     BadInput(["priority", "a", "high"], 2, "invalid priority \"high\""),
+    BadInput(["priority", "20", "a"], 2, "invalid priority \"a\"", "reeve priority JOB 20"),
     BadInput(["priority", "a", "-1", "-2"], 2, "more than one priority"),
     BadInput(["login", "x", "--name", "../y"], 2, "invalid cluster name \"../y\""),
     BadInput(["login", "x", "--name", "local"], 2, "reserved"),

@@ -46,7 +46,7 @@ import Testing
 
   @Test(arguments: [
     ["cancel"], ["wait", "-q"], ["hold"], ["close"], ["delete"],
-    ["priority", "5"], ["nodes", "drain"], ["retry", "--"],
+    ["priority", "--set=5"], ["nodes", "drain"], ["retry", "--"],
   ])
   func `long lists of jobs and nodes are parsed within 2 s, and each name is checked`(verb: [String]) throws {
     let start = ContinuousClock.now

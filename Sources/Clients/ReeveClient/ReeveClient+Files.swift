@@ -26,7 +26,7 @@ extension ReeveClient {
       try await stub.logs(request, options: callOptions) { response -> Result<[TaskFile], Refusal> in
         var files: [TaskFile] = []
         for try await message in response.messages {
-          if let refusal = try message.refusalOfFiles { return .failure(refusal) }
+          if message.hasProblem { return .failure(try Refusal(wire: message.problem)) }
           for file in message.files.files { files.append(try TaskFile(wire: file)) }
         }
         return .success(files)
@@ -61,7 +61,7 @@ extension ReeveClient {
           try await stub.logs(request, options: callOptions) { response -> Result<Void, Refusal> in
             position.restartFile()
             for try await message in response.messages {
-              if let refusal = try message.refusalOfFiles { return .failure(refusal) }
+              if message.hasProblem { return .failure(try Refusal(wire: message.problem)) }
               guard position.files < paths.count else { break }
               try onPart(position.take(message.files, of: paths[position.files]))
             }
@@ -114,16 +114,5 @@ extension Reeve_V1_LogsRequest {
     self.init()
     (job, task, attempt) = (sandbox.job.text, sandbox.task, sandbox.attempt.rawValue)
     (files.node, files.paths, files.content) = (sandbox.node, paths, content)
-  }
-}
-
-extension Reeve_V1_LogsReply {
-  /// `nil`: the reply contains files.
-  fileprivate var refusalOfFiles: Refusal? {
-    get throws {
-      if hasProblem { return try Refusal(wire: problem) }
-      guard !hasFiles else { return nil }
-      return Refusal(.conflict, "the master is too old to send files", hint: "restart it with this version")
-    }
   }
 }

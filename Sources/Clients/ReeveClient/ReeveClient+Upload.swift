@@ -27,7 +27,7 @@ extension ReeveClient {
       request.data = Data(read(part))
       let next = request
       let reply = try await call { try await $0.writeInput(next, options: callOptions) }
-      if reply.hasProblem { throw try Refusal(wire: reply.problem).ofUpload }
+      if reply.hasProblem { throw try Refusal(wire: reply.problem) }
       if reply.stored { return }
       let taken = min(Int64(clamping: reply.taken), archive.size)
       idleAnswers = taken > part.lowerBound ? 0 : idleAnswers + 1
@@ -36,17 +36,5 @@ extension ReeveClient {
       }
       part = taken..<min(taken + Self.uploadPartBytes, archive.size)
     }
-  }
-}
-
-extension Refusal {
-  /// Masters of older versions look for a task that gets the data as its standard input.
-  fileprivate var ofUpload: Refusal {
-    guard field == "job" else { return self }
-    return Refusal(
-      .conflict,
-      "the master is too old to store uploaded files",
-      hint: "restart it with this version"
-    )
   }
 }

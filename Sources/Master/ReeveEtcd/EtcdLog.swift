@@ -305,7 +305,7 @@ package final class EtcdLog: Sendable {
   /// - Returns: The position of the snapshot. `nil`: there is none.
   /// - Throws: `JournalError`, or the error of `body`.
   package func readSnapshot(
-    upToContent known: UInt32,
+    content known: UInt32,
     _ body: ([UInt8]) throws -> Void
   ) async throws -> UInt64? {
     let answer = try await store.transact([.range(store.key("snapshot"))])
@@ -313,11 +313,11 @@ package final class EtcdLog: Sendable {
     guard words.count == 3, let position = UInt64(words[0]), let count = Int(words[1]),
       let content = UInt32(words[2])
     else { return nil }
-    guard content <= known else {
+    guard content == known else {
       throw JournalError(
-        .newerFormat,
+        content > known ? .newerFormat : .olderFormat,
         "the snapshot in etcd has version \(content), but this version of Reeve reads \(known)",
-        hint: "start the version that wrote it, or a later one"
+        hint: "start the version that wrote it"
       )
     }
     for number in 1...max(1, count) where count > 0 {

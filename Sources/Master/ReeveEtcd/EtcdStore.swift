@@ -57,7 +57,7 @@ package struct EtcdStore: Sendable {
     return try await client.transact(request, within: time)
   }
 
-  private static let version = 1
+  private static let version = 2
 
   /// Reads the ID of the cluster, or stores a new one if there is none.
   /// - Parameters:
@@ -127,12 +127,12 @@ package struct EtcdStore: Sendable {
     guard words.count >= 3, let cluster = UInt128(words[0], radix: 16), let version = Int(words[1]) else {
       throw JournalError(.damaged, "the etcd key \(prefix)cluster has the invalid cluster ID \"\(text)\"")
     }
-    guard version <= Self.version else {
+    guard version == Self.version else {
       throw JournalError(
-        .newerFormat,
+        version > Self.version ? .newerFormat : .olderFormat,
         "the etcd keys \(prefix)… have version \(version), but this version of Reeve reads "
           + "\(Self.version)",
-        hint: "start the version that wrote them, or a later one"
+        hint: "start the version that wrote them"
       )
     }
     return (cluster, words[2])

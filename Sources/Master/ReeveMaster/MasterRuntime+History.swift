@@ -59,7 +59,7 @@ extension MasterRuntime {
     name.isEmpty ? "" : await nodeAddresses()[name] ?? ""
   }
 
-  /// The owner of a job. Empty: the job doesn't exist, or an older version has accepted it.
+  /// The owner of a job. Empty: the job doesn't exist.
   func owner(ofJob job: JobID) async -> String {
     let query = Query.jobs(Query.JobFilter(job: job))
     guard case .jobs(let jobs, _) = await look(answers, { .asked($0, query) }).value else { return "" }

@@ -1,3 +1,5 @@
+import ReeveModel
+import ReeveWire
 import Glibc
 import ReeveNode
 

@@ -37,8 +37,7 @@ extension NodeFilesService {
   ) async throws {
     guard var listing = try sandbox?.list(paths) else {
       if let path = paths.first { throw DataError(.missing, "\(path.quoted) not found") }
-      // Without any reply, the reader would take this for an agent of an older version.
-      return try await response.write(Reeve_V1_LogChunk(Reeve_V1_FilesReply()))
+      return
     }
     repeat {
       var reply = Reeve_V1_FilesReply()

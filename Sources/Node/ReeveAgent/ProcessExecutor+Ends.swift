@@ -1,3 +1,4 @@
+import ReeveWire
 import Foundation
 import ReeveCore
 import ReeveModel

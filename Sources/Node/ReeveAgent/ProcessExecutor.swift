@@ -1,3 +1,4 @@
+import ReeveWire
 import Foundation
 import Logging
 import ReeveCore
@@ -88,7 +89,6 @@ final class ProcessExecutor: Executor {
   /// - Returns: `nil` if inputs are missing. The core then prepares the attempt again.
   /// - Throws: The reason why the attempt can't be started.
   private func prepare(_ spawn: AgentEffect.Spawn, on node: NodeNumber) throws -> SpawnRequest? {
-    try live.supervision.validate(spawn.template.outputFiles)
     let account = try sandboxes.accounts.account(of: spawn.shared.user)
     let hasFiles = TaskData.concerns(spawn.template) || spawn.template.checkpoint != nil
     let slot = try sandboxes.take(for: spawn.attempt, of: account, isOwn: hasFiles && account != nil)

@@ -1,3 +1,4 @@
+import ReeveWire
 import Foundation
 import GRPCCore
 import GRPCNIOTransportHTTP2
@@ -111,7 +112,7 @@ private struct OpenedNode {
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) throws {
-    let accounts = try options.rights.accounts(in: options.data, with: found.controls)
+    let accounts = options.rights.accounts(in: options.data)
     let archive = try AttemptArchive(directory: options.data) { WallTime(Date()) }
     recovered = Recovered(found, archive, missingLimits: options.missingLimits(found, log))
     let store = try DataStore(directory: options.data)

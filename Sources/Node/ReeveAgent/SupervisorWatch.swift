@@ -23,8 +23,9 @@ final class SupervisorWatch: Sendable {
   }
 
   private let supervisor: Supervisor
-  /// The features of the supervisor and its host. An older version lacks some.
-  private let controls: HostControls
+  private let isOutdated: Bool
+  /// Whether the kernel can limit the memory of tasks.
+  let limitsMemory: Bool
   private let state = Mutex(SupervisorWatchState())
   private let log: Logger
   private let post: @Sendable (AgentEvent) -> Void
@@ -43,33 +44,21 @@ final class SupervisorWatch: Sendable {
     post: @escaping @Sendable (AgentEvent) -> Void
   ) {
     self.supervisor = supervisor
-    controls = found.controls
+    isOutdated = found.isOutdated
+    limitsMemory = found.controls.contains(.memory)
     self.log = log
     self.post = post
   }
 
-  /// Whether the kernel can limit the memory of tasks.
-  var limitsMemory: Bool { controls.contains(.memory) }
-
-  /// Rejects files for output if the supervisor would ignore them.
-  func validate(_ files: OutputFiles) throws(Refusal) {
-    guard files != .none, !controls.contains(.outputFiles) else { return }
-    throw Refusal(
-      .unavailable,
-      "an older reeve-spawn on the node can't write output to files",
-      hint: "drain the node, so that it is replaced"
-    )
-  }
-
   /// Checks the supervisor until cancelled. Restarts the agent when an outdated supervisor can be replaced.
   @concurrent func keep(_ running: LockedDictionary<AttemptID, AttemptMetadata>) async {
-    let isKeptForTasks = controls.areOutdated && !running.isEmpty
+    let isKeptForTasks = isOutdated && !running.isEmpty
     while !Task.isCancelled {
       if isKeptForTasks, running.isEmpty, !state.withLock({ $0.isLeaving }) {
         log.notice("replacing older supervisor")
         restartProgram()
       }
-      if controls.contains(.answers) { look() }
+      look()
       do { try await Task.sleep(for: Self.interval) } catch { return }
     }
   }

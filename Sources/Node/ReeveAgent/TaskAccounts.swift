@@ -19,7 +19,6 @@ final class TaskAccounts: Sendable {
 
   private let rights: TaskRights
   private let directory: String
-  private let canChangeUser: Bool
   private let isRoot = geteuid() == 0
   /// The results by user name. A lookup may need the network, and a node starts thousands of tasks per second.
   private let entries = Mutex<[String: CachedLookup]>([:])
@@ -32,24 +31,22 @@ final class TaskAccounts: Sendable {
   /// - Parameters:
   ///   - rights: The operator's settings.
   ///   - directory: The node's directory.
-  ///   - canChangeUser: Whether the supervisor can start tasks as another user.
-  init(_ rights: TaskRights, in directory: String, canChangeUser: Bool) {
-    (self.rights, self.directory, self.canChangeUser) = (rights, directory, canChangeUser)
+  init(_ rights: TaskRights, in directory: String) {
+    (self.rights, self.directory) = (rights, directory)
   }
 
   /// The account for the tasks of a job's owner. `nil`: that of the agent.
   func account(of owner: String) throws(Unusable) -> Account? {
     guard isRoot else { return nil }
     if let name = rights.runAs { return try account(named: name) }
-    // Jobs of older versions have no owner. Their tasks ran as root.
-    if !owner.isEmpty, owner != "root", let account = try account(named: owner), account.user != 0 {
+    if owner != "root", let account = try account(named: owner), account.user != 0 {
       return account
     }
     guard rights.allowsRoot else {
       throw Unusable(
         description:
-          "The node doesn't run tasks \(owner.isEmpty ? "without an owner" : "of root"). Submit the "
-          + "job as another user, or start the agent with --allow-root."
+          "The node doesn't run tasks of root. Submit the job as another user, "
+          + "or start the agent with --allow-root."
       )
     }
     return nil
@@ -62,9 +59,7 @@ final class TaskAccounts: Sendable {
 
   /// The account with this name. Empty: that of the agent.
   func account(startedAs user: String) throws(Unusable) -> Account? {
-    // Older versions didn't store the name.
-    guard isRoot, let name = user.isEmpty ? rights.runAs : user else { return nil }
-    return try account(named: name)
+    isRoot && !user.isEmpty ? try account(named: user) : nil
   }
 
   private func account(named name: String) throws(Unusable) -> Account? {
@@ -85,12 +80,6 @@ final class TaskAccounts: Sendable {
       throw Unusable(
         description: "The user \(name.quoted) has no account on the node. Create the account there, or start "
           + "the agent with --run-as USER."
-      )
-    }
-    guard canChangeUser else {
-      throw Unusable(
-        description: "An older reeve-spawn on the node can't change the user. Drain the node, so that it is "
-          + "replaced."
       )
     }
     do { try NodeDirectory(directory).openToTasks() } catch {

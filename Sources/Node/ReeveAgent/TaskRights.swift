@@ -52,26 +52,13 @@ package struct TaskRights: Sendable {
     )
   }
 
-  /// Checks that the running supervisor supports the settings. It may be older than this agent.
-  ///
-  /// An agent of root also lets all users pass through the data directory.
-  /// - Parameters:
-  ///   - directory: The node's directory, two levels below the data directory.
-  ///   - supervisor: The features of the supervisor.
-  /// - Returns: The accounts for the node's tasks.
-  /// - Throws: `Refusal` with a solution.
-  func accounts(in directory: String, with supervisor: HostControls) throws(Refusal) -> TaskAccounts {
-    guard supervisor.contains(.rights) || runAs == nil && !hasOwnTmp else {
-      throw Refusal(
-        .unavailable,
-        field: runAs == nil ? "--private-tmp" : "--run-as",
-        "an older reeve-spawn is still running and doesn't support this option",
-        hint: "leave the option out until its tasks have ended"
-      )
-    }
+  /// The accounts for the node's tasks. An agent of root also lets all users pass through the data directory.
+  /// - Parameter directory: The node's directory, two levels below the data directory.
+  /// - Returns: The accounts, which are looked up on first use.
+  func accounts(in directory: String) -> TaskAccounts {
     // Local users need the data directory for `login.sock`, before their first task. That task reports a failure.
     if geteuid() == 0 { try? NodeDirectory(directory).openToTasks() }
-    return TaskAccounts(self, in: directory, canChangeUser: supervisor.contains(.rights))
+    return TaskAccounts(self, in: directory)
   }
 
   private func checkOwnTmp(beside directory: String) throws(Refusal) {

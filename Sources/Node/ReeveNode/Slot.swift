@@ -93,10 +93,6 @@ enum KeptAttempt {
   /// File names have at most 255 bytes. The difference leaves room for a suffix.
   static let longestName = 200
 
-  static func path(task: String, attempt: String) -> String {
-    "\(directoryName(task))/\(directoryName(attempt))"
-  }
-
   /// Encodes a name as one directory name.
   ///
   /// Special characters are percent-encoded. If the result is too long, its end is replaced with a hash of

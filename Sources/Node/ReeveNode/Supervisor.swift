@@ -46,7 +46,7 @@ package final class Supervisor: Sendable {
         if let (connection, state) = try SupervisorConnection.greet(file, until: deadline, onEvents: onEvents)
         {
           let supervisor = Supervisor(connection)
-          if hasReplaced || !state.running.isEmpty || !state.controls.areOutdated {
+          if hasReplaced || !state.running.isEmpty || !state.isOutdated {
             connection.startReading()
             return (supervisor, state)
           }
@@ -110,7 +110,6 @@ package final class Supervisor: Sendable {
         frame.put(request.environment)
         frame.put(request.tag)
         frame.put(request.allLimits)
-        guard request.outputFiles != .none else { return }
         frame.put(request.outputFiles.stdout ?? "")
         frame.put(request.outputFiles.stderr ?? "")
         frame.put(UInt8(request.outputFiles.appends ? 1 : 0))

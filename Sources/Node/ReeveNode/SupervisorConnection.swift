@@ -80,6 +80,7 @@ private struct Welcome {
       toCome = try frame.take()
       for _ in 0..<(try frame.take(UInt32.self)) { state.running.append(try RunningProcess(from: &frame)) }
       state.controls = HostControls(rawValue: try frame.take())
+      state.isOutdated = try frame.take(UInt32.self) < supervisorRevision
     case (.ended, .some(let left)):
       state.ended.append(try ProcessEnd(from: &frame))
       toCome = left - 1

@@ -13,7 +13,9 @@ enum LimitKey: UInt8 {
   case pin = 40
 }
 
-let supervisorProtocolVersion: UInt32 = 1
+let supervisorProtocolVersion: UInt32 = 2
+/// The `SUPERVISOR_REVISION` of `protocol.h`.
+let supervisorRevision: UInt32 = 1
 let longestFrame = 4 << 20
 
 /// Encodes frames for the supervisor.
@@ -57,8 +59,6 @@ struct FrameReader {
   private var rest: ArraySlice<UInt8>
 
   init(_ body: ArraySlice<UInt8>) { rest = body }
-
-  var isEmpty: Bool { rest.isEmpty }
 
   mutating func take<Number: FixedWidthInteger>(_: Number.Type = Number.self) throws(MalformedFrame) -> Number
   {
@@ -110,8 +110,7 @@ extension ProcessEnd {
     workTouched = try frame.take(UInt8.self) != 0
     tag = try frame.takeBytes()
     slot = try frame.takeString()
-    // Older supervisors don't send this field.
-    killed = frame.isEmpty ? "" : try frame.takeString()
+    killed = try frame.takeString()
   }
 }
 

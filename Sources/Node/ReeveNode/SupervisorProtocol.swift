@@ -241,11 +241,13 @@ package struct SupervisorState: Equatable, Sendable {
   package var failed: [ProcessFailure] = []
   /// The controls that the host supports.
   package var controls: HostControls = []
+  /// Whether the supervisor belongs to an older release, so that it is replaced when it is idle.
+  package var isOutdated = false
 
   package init() {}
 }
 
-/// Controls that a supervisor can apply to tasks on its host. Most of them need cgroups.
+/// Controls that a supervisor can apply to tasks on its host. They need cgroups.
 package struct HostControls: OptionSet, Sendable {
   package let rawValue: UInt8
   package init(rawValue: UInt8) { self.rawValue = rawValue }
@@ -254,17 +256,6 @@ package struct HostControls: OptionSet, Sendable {
   package static let cpu = HostControls(rawValue: 2)
   package static let cpuTime = HostControls(rawValue: 4)
   package static let processes = HostControls(rawValue: 8)
-  /// Supports `ProcessRights`. Supervisors that an older agent has started don't.
-  package static let rights = HostControls(rawValue: 16)
-  /// Answers `ping`.
-  package static let answers = HostControls(rawValue: 32)
-  /// Supports `SpawnRequest.input`.
-  package static let input = HostControls(rawValue: 64)
-  /// Opens files for the output of tasks.
-  package static let outputFiles = HostControls(rawValue: 128)
-
-  /// Whether a supervisor of an older version has sent them. The features of the host don't matter.
-  package var areOutdated: Bool { !isSuperset(of: [.rights, .answers, .input, .outputFiles]) }
 }
 
 /// The resource usage of an attempt's processes.

@@ -89,9 +89,7 @@ static void take_limits(struct reader *r, struct command *command) {
   }
 }
 
-/// Reads the optional output files. An older agent sends none.
 static void take_output_files(struct reader *r, struct command *command) {
-  if (r->bad || r->at == r->end) return;
   command->output_file = take_name(r, PATH_BYTES_MAX);
   command->error_file = take_name(r, PATH_BYTES_MAX);
   command->appends = take_u8(r) != 0;

@@ -29,7 +29,7 @@ typedef void (*record_visitor)(uint8_t kind, const unsigned char *body, size_t l
 /// Opens or creates the file, passes every complete record to `visit`, and truncates a torn tail.
 void exits_open(record_visitor visit);
 
-#define EXITS_VERSION 1u
+#define EXITS_VERSION 2u
 
 /// Buffers a record for the next flush.
 void exits_append(uint8_t kind, const void *body, size_t length);

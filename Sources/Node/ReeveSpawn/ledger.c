@@ -23,8 +23,6 @@
 #define START_EARLY_MS 20
 #define START_LATE_MS 2000
 #define GONE_TRIES 200
-// The default grace, because older versions didn't record the grace of a kill command.
-#define GRACE_UNKNOWN_MS 5000
 
 static char boot[80];
 static bool loaded_boot;
@@ -133,10 +131,10 @@ static void load_order(struct reader *r) {
   struct task *task = table_find(take_u64(r));
   uint8_t reason = take_u8(r);
   take_u64(r);
-  if (task == NULL || task->state == TASK_ENDED || r->bad) return;
   uint32_t grace_ms = take_u32(r);
+  if (task == NULL || task->state == TASK_ENDED || r->bad) return;
   task->reason = reason;
-  task->grace_ms = r->bad ? GRACE_UNKNOWN_MS : grace_ms;
+  task->grace_ms = grace_ms;
 }
 
 static void load_acknowledged(struct reader *r) {
@@ -232,7 +230,7 @@ static void end_leftovers(void) {
   }
 }
 
-/// Restores a task from its RECORD_TASK. Older versions wrote none, and such a task gets no slot.
+/// Restores a task from its RECORD_TASK. If the record is invalid, the task gets no slot.
 static void restore(struct task *task) {
   struct buffer record = task->end;
   task->end = (struct buffer){0};

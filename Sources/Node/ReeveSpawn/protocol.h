@@ -11,7 +11,7 @@
 //             list of string argv, list of string env ("A=B", the complete environment),
 //             string tag (opaque, returned in WELCOME, ENDED and FAILED), list of limits: u8 key, u64 value.
 //             Limits that this host can't enforce are ignored. See `enum limit`, which also selects the task's user.
-//             Optional rest: string file for standard output, string file for standard error (empty: the slot's),
+//             Then string file for standard output, string file for standard error (empty: the slot's),
 //             u8 whether to append to them. Their paths are relative to the working directory.
 //             The files are opened with the task's rights. Missing directories are created.
 //             A known attempt is not started again. The supervisor repeats its STARTED, ENDED or FAILED instead.
@@ -31,9 +31,8 @@
 // Supervisor to agent
 //   WELCOME   u32 version, u32 number of ENDED and FAILED frames that follow at once (the unacknowledged results),
 //             list of running attempts: u64 attempt, u32 pid, u64 started, u8 reason, string tag, string slot;
-//             u8 capability bits. From control groups: memory limit (1), CPU shares (2), CPU time accounting (4),
-//             process limit (8). Others: rights as in LIMIT_USER and the following keys (16), PING is answered (32),
-//             standard input as in LIMIT_INPUT (64), output files (128).
+//             u8 bits of the control groups: memory limit (1), CPU shares (2), CPU time accounting (4), process limit (8);
+//             u32 SUPERVISOR_REVISION.
 //   STARTED   u64 attempt, u32 pid, u64 started. The process exists. FAILED may still follow if the kernel refuses the
 //             program. A missing program fails without STARTED, unless the task has a LIMIT_USER.
 //   ENDED     u64 attempt, i32 status as of wait(2), u8 reason (0: it ended by itself), u64 started, u64 ended,
@@ -54,7 +53,9 @@
 // A slot is a directory holding work/, stdout and stderr. A relative slot path starts at DIR.
 #pragma once
 
-#define PROTOCOL_VERSION 1u
+#define PROTOCOL_VERSION 2u
+// Rises with each release that changes the supervisor. An agent replaces an idle supervisor with a lower revision.
+#define SUPERVISOR_REVISION 1u
 
 enum frame_kind {
   FRAME_HELLO = 1,
@@ -107,7 +108,3 @@ enum failed_step { STEP_SLOT = 1, STEP_DIRECTORY = 2, STEP_EXEC = 3, STEP_FORK =
 #define PATH_BYTES_MAX 4000u
 #define STRINGS_MAX 65536u
 #define GROUPS_MAX 256u
-#define CAN_GIVE_RIGHTS 16u
-#define CAN_ANSWER 32u
-#define CAN_GIVE_INPUT 64u
-#define CAN_OPEN_OUTPUT 128u

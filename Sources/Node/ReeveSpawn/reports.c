@@ -38,7 +38,8 @@ void report_all(struct buffer *out) {
     put_string(out, task->tag, task->tag_length);
     put_string(out, task->slot->path, strlen(task->slot->path));
   }
-  put_u8(out, hierarchies_controls() | CAN_GIVE_RIGHTS | CAN_ANSWER | CAN_GIVE_INPUT | CAN_OPEN_OUTPUT);
+  put_u8(out, hierarchies_controls());
+  put_u32(out, SUPERVISOR_REVISION);
   frame_end(out, frame);
   for (struct task *task = ended.first; task != NULL; task = task->next) report(task, out);
 }

@@ -75,7 +75,7 @@ import Testing
     expectRefusal("up to position 6", "term 4", "--keep")
   }
 
-  @Test func `a missing journal is refused even if an earlier version kept no term`() throws {
+  @Test func `a missing journal is refused even if the term files are missing too`() throws {
     try write()
     var lease: FileLease? = try FileLease(taking: master)
     lease?.listens(at: "127.0.0.1:7070", http: "127.0.0.1:7071")

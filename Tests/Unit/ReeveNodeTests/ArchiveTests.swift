@@ -210,16 +210,4 @@ import Testing
       #expect(fixture.files.count { $0.contains("trash/") } == 0)
     }
   }
-
-  @Test func `files of an earlier version stay readable`() async throws {
-    try await run { fixture in
-      let path = "\(fixture.node.directory)/tasks/job%2Ft/0.1"
-      try FileManager.default.createDirectory(atPath: "\(path)/work", withIntermediateDirectories: true)
-      try Data("before".utf8).write(to: URL(filePath: "\(path)/stdout"))
-      _ = try fixture.open()
-      let archive = try fixture.open()
-      #expect(try output(1, archive, fixture) == "before")
-      #expect(archive.workDirectory(task: "job/t", attempt: AttemptID(1)) != nil)
-    }
-  }
 }

@@ -30,8 +30,7 @@ import Testing
     try await TestNode.run { node in
       try node.makeSlots()
       let events = Events()
-      let (supervisor, state) = try node.connect(events)
-      #expect(state.controls.contains(.input))
+      let (supervisor, _) = try node.connect(events)
       let inputs = try inputs(node)
       try inputs.create(Array("one\ntwo\n".utf8), for: 1, owner: nil)
       var reader = node.shell(1, "wc -l; wc -c < /dev/stdin")

@@ -3,7 +3,7 @@ import ReeveNode
 import Testing
 
 @Suite struct `A supervisor does not mind nonsense` {
-  static let hello: [UInt8] = [5, 0, 0, 0, 1, 1, 0, 0, 0]
+  static let hello: [UInt8] = [5, 0, 0, 0, 1, 2, 0, 0, 0]
 
   static let nonsense: [[UInt8]] = [
     [0, 0, 0, 0, 0],
@@ -15,8 +15,8 @@ import Testing
     hello + [5, 0, 0, 0, 4, 255, 255, 255, 255],  // a list longer than its frame
     hello + [13, 0, 0, 0, 2, 1, 0, 0, 0, 0, 0, 0, 0, 255, 255, 255, 127],  // a string longer than its frame
     // Requests without arguments, and with a NUL in the slot's name.
-    hello + [26, 0, 0, 0, 2] + spawnHead + [1, 0, 0, 0, 65] + [UInt8](repeating: 0, count: 12),
-    hello + [26, 0, 0, 0, 2] + spawnHead + [1, 0, 0, 0, 0] + [UInt8](repeating: 0, count: 12),
+    hello + [43, 0, 0, 0, 2] + spawnHead + [1, 0, 0, 0, 65] + [UInt8](repeating: 0, count: 29),
+    hello + [43, 0, 0, 0, 2] + spawnHead + [1, 0, 0, 0, 0] + [UInt8](repeating: 0, count: 29),
   ]
   static let spawnHead: [UInt8] = [9, 0, 0, 0, 0, 0, 0, 0]
 
@@ -50,7 +50,7 @@ import Testing
         Self.hello + [2, 0, 0, 0, 50, 1] + [6, 0, 0, 0, 4, 0, 0, 0, 0, 7] + [1, 0, 0, 0, 7]
       #expect(send(file, newer, newer.count, Int32(MSG_NOSIGNAL)) == newer.count)
       var answer: [UInt8] = []
-      while answer.count < 18 + 9 {
+      while answer.count < 22 + 9 {
         var room = [UInt8](repeating: 0, count: 64)
         let count = read(file, &room, 64)
         guard count > 0 else { throw TestFailure("the connection ended") }
@@ -71,8 +71,8 @@ import Testing
         try await Task.sleep(for: .milliseconds(2))
       }
       var answer = [UInt8](repeating: 0, count: 64)
-      #expect(read(file, &answer, 64) == 18)
-      #expect(answer.prefix(9) == [14, 0, 0, 0, 65, 1, 0, 0, 0])
+      #expect(read(file, &answer, 64) == 22)
+      #expect(answer.prefix(9) == [18, 0, 0, 0, 65, 2, 0, 0, 0])
       withExtendedLifetime(supervisor) {}
     }
   }

@@ -28,8 +28,8 @@ import Testing
         let file = accept(listener, nil, nil)
         var room = [UInt8](repeating: 0, count: 64)
         _ = read(file, &room, room.count)
-        // The answer to HELLO: no task runs, and nothing is supported.
-        let welcome = [14, 0, 0, 0, 65, 1, 0, 0, 0] + [UInt8](repeating: 0, count: 9)
+        // The answer to HELLO: no task runs, and the revision is 0.
+        let welcome = [18, 0, 0, 0, 65, 2, 0, 0, 0] + [UInt8](repeating: 0, count: 13)
         _ = write(file, welcome, welcome.count)
         let count = read(file, &room, room.count)
         order.withLock { $0 = Array(room.prefix(max(0, count))) }
@@ -38,7 +38,7 @@ import Testing
         close(listener)
       }
       let (supervisor, state) = try node.connect(Events())
-      #expect(!state.controls.areOutdated)
+      #expect(!state.isOutdated)
       // SHUTDOWN without a grace period.
       #expect(order.withLock { $0 } == [5, 0, 0, 0, 5, 0, 0, 0, 0])
       withExtendedLifetime(supervisor) {}

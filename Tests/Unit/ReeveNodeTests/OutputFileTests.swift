@@ -14,8 +14,7 @@ import Testing
   ) async throws -> Events {
     try node.makeSlots()
     let events = Events()
-    let (supervisor, state) = try node.connect(events)
-    #expect(state.controls.contains(.outputFiles))
+    let (supervisor, _) = try node.connect(events)
     for (i, script) in scripts.enumerated() {
       var request = node.shell(UInt64(i + 1), script, slot: 1)
       (request.outputFiles, request.directory, request.rights.account) = (files, directory, account)

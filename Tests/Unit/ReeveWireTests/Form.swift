@@ -169,7 +169,7 @@ extension Form {
 }
 
 /// Returns the paths of fields that are zero, empty or absent. A list needs one complete element.
-private func unsetFields(of value: Any, at path: String = "") -> [String] {
+func unsetFields(of value: Any, at path: String = "") -> [String] {
   let mirror = Mirror(reflecting: value)
   switch mirror.displayStyle {
   case .optional:

@@ -25,6 +25,31 @@ extension RandomValues {
     return past
   }
 
+  mutating func attemptMetadata() -> AttemptMetadata {
+    let template = template()
+    var metadata = AttemptMetadata(
+      task: task(),
+      node: node(),
+      resources: template.resources,
+      memoryMax: some { $0.amount() },
+      units: list { $0.units() },
+      isExclusive: bool(),
+      antiAffinity: word(),
+      timeLimit: template.timeLimit,
+      grace: template.grace,
+      warning: template.warning,
+      hasData: bool(),
+      checkpoint: template.checkpoint,
+      outputFiles: template.outputFiles,
+      name: name()
+    )
+    metadata.hasMemoryLimit = bool()
+    metadata.user = word()
+    metadata.image = pastAttempt().image
+    metadata.engineUser = some { $0.u32() }
+    return metadata
+  }
+
   mutating func attemptView() -> AttemptView {
     var view = AttemptView(pastAttempt(), node: word(), rack: word())
     view.isOver = bool()

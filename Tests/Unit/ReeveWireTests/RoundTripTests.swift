@@ -27,6 +27,18 @@ struct RoundTripTests {
     }
   }
 
+  @Test func `the metadata of an attempt survives, except the fields that aren't stored`() {
+    for seed in 1...300 as ClosedRange<UInt64> {
+      var random = RandomValues(seed: seed, isFull: seed <= 20)
+      let metadata = random.attemptMetadata()
+      #expect(AttemptMetadata(bytes: metadata.bytes) == metadata)
+      guard random.isFull else { continue }
+      let unset = unsetFields(of: metadata).compactMap { $0.split(separator: ".").last }
+      #expect(unset == ["directory", "pid", "processors"])
+    }
+    #expect(AttemptMetadata(bytes: []) == nil && AttemptMetadata(bytes: [7, 1, 2]) == nil)
+  }
+
   @Test func `a journal group keeps its time and the order of its entries`() throws {
     for seed in 1...50 as ClosedRange<UInt64> {
       var random = RandomValues(seed: seed)

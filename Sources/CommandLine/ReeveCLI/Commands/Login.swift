@@ -45,7 +45,7 @@ struct InstallLogin: Verb {
     _ = try await ReeveClient.with(cluster, outagePolicy: try connection.outagePolicy) {
       try await $0.racks()
     }
-    let (store, name) = (try LoginStore(), name ?? LoginStore.usualName(of: login))
+    let (store, name) = (LoginStore(), name ?? LoginStore.usualName(of: login))
     let hasLocal = DataDirectory.isHeld(ClusterAddress.dataDirectory())
     let previous = store.defaultName ?? (hasLocal ? ClusterAddress.localName : name)
     try store.store(login, as: name)
@@ -124,7 +124,7 @@ struct RemoveLogin: Verb {
   @OptionGroup var output: JSONOption
 
   @concurrent func perform() async throws -> Int32 {
-    let store = try LoginStore()
+    let store = LoginStore()
     let name = cluster ?? store.defaultName
     if let name { try store.remove(name) }
     output.report(
@@ -170,7 +170,7 @@ struct ListClusters: Verb {
   @OptionGroup var list: ListOptions
 
   @concurrent func perform() async throws -> Int32 {
-    let store = try LoginStore()
+    let store = LoginStore()
     let chosen = store.defaultName
     var rows = [ClusterRow(name: ClusterAddress.localName, isDefault: chosen == nil)]
     for name in store.names {

@@ -47,13 +47,10 @@ struct Priority: Verb {
     }
     if let priority = set.first { return (priority, all) }
     guard all.count > 1, let last = all.last else { throw UsageError("missing job or priority", hint: usage) }
-    let first = Int32(all[0].text)
-    // Earlier versions took the priority first. A job ID is never negative.
-    if let first, first < 0 || Int64(last.text) == nil { return (first, Array(all.dropFirst())) }
     guard let priority = Int32(last.text) else {
       throw UsageError(
         "invalid priority \(last.text.quoted)",
-        hint: "use a whole number from -1000000 to 1000000"
+        hint: "put a whole number from -1000000 to 1000000 last, as in `reeve priority JOB 20`"
       )
     }
     return (priority, all.dropLast())

@@ -11,18 +11,6 @@ struct LoginStore {
   private let link = ClusterAddress.loginFile()
   private let directory = ClusterAddress.clustersDirectory()
 
-  /// Opens the store. A login that an earlier version has installed gets a name.
-  init() throws {
-    var info = stat()
-    guard lstat(link, &info) == 0, info.st_mode & S_IFMT == S_IFREG else { return }
-    let base = (try? Self.read(link)).map(Self.usualName) ?? "login"
-    let name =
-      (1...).lazy.map { $0 == 1 ? base : "\(base)-\($0)" }.first { [names] in !names.contains($0) } ?? base
-    try makeDirectory(directory)
-    guard Foundation.link(link, path(of: name)) == 0 else { throw Self.unchangeable(path(of: name)) }
-    try setDefault(name)
-  }
-
   /// The name of a cluster if the user chooses none: the host of its first master.
   static func usualName(of login: ClusterLogin) -> String {
     let host = login.addresses[0].host

@@ -208,19 +208,19 @@ extension TermFile {
     try self.init(in: lease.directory, of: cluster.value)
     guard record == nil else { return }
     // A new cluster gets the file at once, because a master may end before its first entry.
-    let known = lease.hadLeader ? Self.earlier : Self.none
+    let known = lease.hadLeader ? Self.lost : Self.none
     try accept(known.term, at: known.position)
   }
 
   private static let none = Record(highest: 0, term: 0, position: 0)
 
-  /// The record for a cluster of an earlier version, which stored no term. At least one master has led it.
-  private static let earlier = Record(highest: 1, term: 1, position: 1)
+  /// The record for a cluster that has lost its term files. At least one master has led it.
+  private static let lost = Record(highest: 1, term: 1, position: 1)
 
   /// The record that a master would find at its start. Nothing is changed.
   static func known(in directory: String, of cluster: ClusterID) throws -> Record? {
     if let record = try read(in: directory, of: cluster.value) { return record }
-    return FileLease.holder(of: directory).flatMap { $0.address.isEmpty ? nil : earlier }
+    return FileLease.holder(of: directory).flatMap { $0.address.isEmpty ? nil : lost }
   }
 }
 

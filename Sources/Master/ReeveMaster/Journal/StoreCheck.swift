@@ -49,7 +49,7 @@ package struct StoreCheck: Sendable {
     self.cluster = cluster
     var parts: [[UInt8]] = []
     var state = RestoredState()
-    if let at = try await journal.readSnapshot(upToContent: snapshotContentVersion, { parts.append($0) }) {
+    if let at = try await journal.readSnapshot(content: snapshotContentVersion, { parts.append($0) }) {
       state = try RestoredState(from: parts, at: at)
       snapshots = [at]
     }

@@ -245,7 +245,7 @@ private struct JournalCopy {
   /// Replaces the copy by the newest snapshot in etcd.
   static func replace(_ lease: FileLease, with journal: EtcdLog, of cluster: ClusterID) async throws {
     var parts: [[UInt8]] = []
-    let position = try await journal.readSnapshot(upToContent: snapshotContentVersion) { parts.append($0) }
+    let position = try await journal.readSnapshot(content: snapshotContentVersion) { parts.append($0) }
     if let position {
       let registry = try RestoredState(from: parts, at: position).state.registry
       try await noteEnds(through: position, of: journal, registry, lease)

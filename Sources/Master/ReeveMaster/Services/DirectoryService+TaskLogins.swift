@@ -26,7 +26,7 @@ extension DirectoryService {
     }
     let owner = await runtime.owner(ofJob: task.job)
     guard !owner.isEmpty else {
-      throw Refusal(.denied, "job \(task.job) has no owner", hint: "set REEVE_TOKEN_FILE for its tasks")
+      throw Refusal(.notFound, "job \(task.job) not found")
     }
     let token = UserToken(caller: Caller(user: owner, access: .user), for: Self.taskLoginLifetime)
     var reply = Reeve_V1_LoginTaskReply()

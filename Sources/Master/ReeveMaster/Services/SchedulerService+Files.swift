@@ -58,8 +58,6 @@ extension UserCall {
     read.files = request.files
     do {
       try await runtime.readLog(read, on: node, at: await runtime.address(ofNode: node)) { chunk in
-        // Agents of older versions send output instead.
-        guard chunk.hasFiles else { return }
         var reply = Reeve_V1_LogsReply()
         reply.files = chunk.files
         try await response.write(reply)
@@ -73,9 +71,6 @@ extension UserCall {
       }
       // An unknown address is a `Refusal`, but another try may help.
       throw RPCError(code: .unavailable, message: "\(error)")
-    }
-    if replies.value == nil {
-      throw request.unreachable("has an agent of an older version", hint: "restart the agent")
     }
   }
 

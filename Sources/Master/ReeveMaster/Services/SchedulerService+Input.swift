@@ -36,13 +36,6 @@ extension SchedulerService {
       return Reeve_V1_WriteInputReply(problem: refusal)
     } catch let error as WireError {
       return Reeve_V1_WriteInputReply(problem: Refusal(ofRequest: error))
-    } catch let error as RPCError where error.code == .unimplemented {
-      let refusal = Refusal(
-        .unavailable,
-        "the agent on the task's node is too old to forward standard input",
-        hint: "restart the agent, or use --no-stdin"
-      )
-      return Reeve_V1_WriteInputReply(problem: refusal)
     } catch {
       // The node doesn't answer. Without a pause, the client would send the same piece again at once.
       try await Task.sleep(for: .milliseconds(200))

@@ -40,14 +40,9 @@ package struct MasterRecord: Equatable, Sendable {
     else { return nil }
     process = ProcessIdentity(pid: pid, started: started)
     self.count = count
-    address = fields[3] == "-" ? "" : fields[3]
-    successor = fields[4] == "-" ? "" : fields[4]
-    // Masters of older versions don't write this field.
-    http = fields.count == 5 || fields[5] == "-" ? "" : fields[5]
-    guard fields.count > 6 else { return }
-    machine = fields[6] == "-" ? "" : fields[6]
     // The end of a long line may be cut off.
-    host = fields.count > 7 ? fields[7] : ""
+    func text(_ index: Int) -> String { index < fields.count && fields[index] != "-" ? fields[index] : "" }
+    (address, successor, http, machine, host) = (text(3), text(4), text(5), text(6), text(7))
   }
 
   package var encoded: [UInt8] {

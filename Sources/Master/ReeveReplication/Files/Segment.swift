@@ -12,10 +12,8 @@
 /// All numbers are little-endian, and unused bytes are zero. The offsets are the same in all versions of the
 /// format. An older Reeve can therefore distinguish a newer header from a damaged one.
 struct SegmentHeader: Equatable {
-  /// The version of the format. Version 1 stored the states of tasks one by one, and version 2 had no open
-  /// jobs.
-  static let version: UInt32 = 3
-  private static let oldestVersion: UInt32 = 3
+  /// The version of the format and of the entries in it. Other versions are rejected.
+  static let version: UInt32 = 4
   /// The size of the header's block in bytes. Frames begin after it, so that writing the first one doesn't
   /// rewrite the header.
   static let blockBytes = 4096
@@ -62,7 +60,7 @@ struct SegmentHeader: Equatable {
     let seed = CRC32C.checksum(UnsafeRawBufferPointer(rebasing: segment[..<60]))
     guard field(60, UInt32.self) == seed else { throw .damaged }
     guard field(8, UInt32.self) <= version else { throw .newer(field(8, UInt32.self)) }
-    guard field(8, UInt32.self) >= oldestVersion else { throw .older(field(8, UInt32.self)) }
+    guard field(8, UInt32.self) == version else { throw .older(field(8, UInt32.self)) }
     guard let capacity = Int(exactly: field(40, UInt64.self)) else { throw .damaged }
     let header = SegmentHeader(
       cluster: field(16, UInt128.self),

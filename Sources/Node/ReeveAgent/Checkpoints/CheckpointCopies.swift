@@ -209,9 +209,6 @@ final class CheckpointCopies: Sendable {
         guard all.tried else { return Found() }
         let found = await ask(all.holders, for: task)
         if found.silent.isEmpty || ContinuousClock.now - start > Self.timeout { return found }
-      } catch let error as RPCError where error.code == .unimplemented {
-        // The master has an older version, in which nodes keep no copies for others.
-        return Found()
       } catch { log.info("checkpoint locations unavailable", metadata: ["reason": "\(Self.words(error))"]) }
       try await Task.sleep(for: Self.pause)
     }
@@ -230,8 +227,7 @@ final class CheckpointCopies: Sendable {
             }
             return (holder, reply.checkpoints.map { Checkpoint($0) })
           } catch {
-            // Agents without this service have no checkpoints.
-            return (holder, (error as? RPCError)?.code == .unimplemented ? [] : nil)
+            return (holder, nil)
           }
         }
       }

@@ -14,8 +14,6 @@ package enum UploadedInput {
 struct TaskInputs: Sendable {
   private let directory: InputDirectory
   private let supervisor: Supervisor
-  /// Whether the supervisor supports standard input. One that an older agent has started doesn't.
-  private let isSupported: Bool
 
   /// The maximum time that a client waits for a task that doesn't read.
   private static let patience = Duration.seconds(1)
@@ -24,7 +22,6 @@ struct TaskInputs: Sendable {
   /// - Throws: an error if the directory for inputs can't be created.
   init(_ supervisor: Supervisor, _ found: SupervisorState, in node: String) throws {
     directory = try InputDirectory(node: node, running: Set(found.running.map(\.attempt)))
-    isSupported = found.controls.contains(.input)
     self.supervisor = supervisor
   }
 
@@ -33,13 +30,6 @@ struct TaskInputs: Sendable {
     -> SpawnRequest.InputKind
   {
     guard input != .empty else { return .none }
-    guard isSupported else {
-      throw Refusal(
-        .unavailable,
-        "an older reeve-spawn on the node can't forward standard input",
-        hint: "drain the node, so that it is replaced"
-      )
-    }
     if case .bytes(let bytes) = input {
       try directory.create(bytes, for: attempt.rawValue, owner: account)
       return .file

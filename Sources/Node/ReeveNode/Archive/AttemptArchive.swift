@@ -29,8 +29,6 @@ package final class AttemptArchive: Sendable {
   }
 
   let root: String
-  /// The files of an earlier version, as `TASK/ATTEMPT`. `nil`: there are none.
-  private let earlier: String?
   let state: Mutex<AttemptArchiveState>
   private let clock: @Sendable () -> WallTime
 
@@ -54,15 +52,7 @@ package final class AttemptArchive: Sendable {
     for i in state.groups.indices where state.groups[i].isOpen {
       state.groups[i] = Self.closed(state.groups[i], at: now, in: root)
     }
-    if access("\(directory)/tasks", F_OK) == 0 {
-      let group = FileGroup(start: now, end: now)
-      try Files.makeDirectory("\(root)/\(group.directoryName)")
-      if rename("\(directory)/tasks", "\(root)/\(group.directoryName)/tasks") == 0 {
-        state.groups.append(group)
-      }
-    }
     state.groups.sort()
-    earlier = state.groups.lazy.map { "\(root)/\($0.directoryName)/tasks" }.first { access($0, F_OK) == 0 }
     self.state = Mutex(state)
   }
 
@@ -148,7 +138,7 @@ package final class AttemptArchive: Sendable {
           return .pack(pack, extents[stream == .stdout ? 0 : 1])
         }
       }
-      return earlier(task, attempt).map { .file(directory: $0, name: stream.rawValue) }
+      return nil
     }
   }
 
@@ -160,18 +150,12 @@ package final class AttemptArchive: Sendable {
         let path = "\(group)/files/\(job)/\(attempt)"
         for path in [path, "\(path).slot/work"] where access(path, F_OK) == 0 { return path }
       }
-      return earlier(task, attempt).map { "\($0)/work" }
+      return nil
     }
   }
 
   static func job(of task: String) -> String {
     KeptAttempt.directoryName(String(task.prefix { $0 != "/" }))
-  }
-
-  private func earlier(_ task: String, _ attempt: AttemptID) -> String? {
-    guard let earlier else { return nil }
-    let path = "\(earlier)/\(KeptAttempt.path(task: task, attempt: "\(attempt)"))"
-    return access(path, F_OK) == 0 ? path : nil
   }
 
   /// The paths of all groups that may contain files of a job, the newest first.

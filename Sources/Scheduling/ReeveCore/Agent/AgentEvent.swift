@@ -152,7 +152,7 @@ package enum AgentEffect: Equatable, Sendable {
 /// them.
 package final class SharedTemplate: Hashable, Sendable {
   package let job: JobID
-  /// The owner of the job. Empty: an older version has accepted the job.
+  /// The owner of the job.
   package let user: String
   package let template: TaskTemplate
 

@@ -220,7 +220,7 @@ package struct NumberedTemplate: Hashable, Sendable {
   package var job: JobID
   /// The role whose share the tasks count towards.
   package var role: RoleNumber
-  /// The owner of the job. Empty: an older version has accepted the job.
+  /// The owner of the job.
   package var user: String
   package var template: TaskTemplate
 

@@ -48,8 +48,6 @@ package struct PolicySetting: Hashable, Sendable {
   }
 
   /// The policy of a new cluster: priorities count, and small tasks never delay a large one.
-  ///
-  /// The policy is journaled. A journal without one comes from an older version and keeps using `fcfs`.
   package static let ofNewCluster = PolicySetting(.priority, backfills: true)
 
   /// Whether a higher priority set by a user moves a task forward.

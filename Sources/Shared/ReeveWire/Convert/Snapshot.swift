@@ -1,9 +1,9 @@
 package import ReeveModel
 import SwiftProtobuf
 
-/// The format version of snapshot parts. The manifest contains it, so that older versions of Reeve reject the
+/// The format version of snapshot parts. The manifest contains it, so that other versions of Reeve reject the
 /// snapshot.
-package let snapshotContentVersion: UInt32 = 7
+package let snapshotContentVersion: UInt32 = 8
 
 /// Encodes a part of a snapshot for its file.
 package func encodeSnapshotPart(_ part: SnapshotPart) throws -> [UInt8] {
@@ -104,7 +104,7 @@ extension SnapshotHead {
       nextAttempt: wire.nextAttempt,
       lastGeneration: try Generation("last_generation", wire: wire.lastGeneration),
       policy: try part("policy") { () throws(WireError) in
-        try PolicySetting(wire: wire.hasPolicy ? wire.policy : .with { $0.order = wire.order })
+        try PolicySetting(wire: wire.policy)
       },
       runTimes: try part("run_times") { () throws(WireError) in try ObservedRunTimes(wire: wire.runTimes) },
       racks: try parts("racks", wire.racks, RackOwnership.init(wire:)),

@@ -85,15 +85,21 @@ extension Reeve_V1_TaskTemplate {
     if template.retry != RetryRule() { retry = Reeve_V1_RetryRule(template.retry) }
     if let warning = template.warning { self.warning = Reeve_V1_TimeWarning(warning) }
     if let container = template.container { self.container = Reeve_V1_ContainerSpec(container) }
-    guard let checkpoint = template.checkpoint else { return }
-    self.checkpoint.directory = checkpoint.directory
-    self.checkpoint.intervalMicros = checkpoint.interval.microseconds
-    if let warning = checkpoint.warning { self.checkpoint.warning = Reeve_V1_TimeWarning(warning) }
+    if let rule = template.checkpoint { checkpoint = Reeve_V1_CheckpointRule(rule) }
+  }
+}
+
+extension Reeve_V1_CheckpointRule {
+  init(_ rule: CheckpointRule) {
+    self.init()
+    directory = rule.directory
+    intervalMicros = rule.interval.microseconds
+    if let warning = rule.warning { self.warning = Reeve_V1_TimeWarning(warning) }
   }
 }
 
 extension Reeve_V1_TimeWarning {
-  fileprivate init(_ warning: TimeWarning) {
+  init(_ warning: TimeWarning) {
     self.init()
     signal = warning.signal
     beforeMicros = warning.before.microseconds
@@ -101,13 +107,13 @@ extension Reeve_V1_TimeWarning {
 }
 
 extension TimeWarning {
-  fileprivate init(wire: Reeve_V1_TimeWarning) throws(WireError) {
+  init(wire: Reeve_V1_TimeWarning) throws(WireError) {
     self.init(signal: wire.signal, before: try TimeSpan("before_micros", wire: wire.beforeMicros))
   }
 }
 
 extension CheckpointRule {
-  fileprivate init(wire: Reeve_V1_CheckpointRule) throws(WireError) {
+  init(wire: Reeve_V1_CheckpointRule) throws(WireError) {
     self.init(
       directory: wire.directory,
       interval: try TimeSpan("interval_micros", wire: wire.intervalMicros),

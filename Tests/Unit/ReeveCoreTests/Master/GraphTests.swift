@@ -206,19 +206,6 @@ import Testing
     #expect(master.core.violations().isEmpty && master.replayed == master.core.state)
   }
 
-  @Test mutating func `an old journal that skips the dependent of a completed job is replayed`() {
-    begin(Self.withHandler(), room: 1)
-    var next = Self.job("next", after: "first")
-    next.isHeld = true
-    master.submit(next)
-    end(1)
-    #expect(master.state(3) == .queued)
-    let time = WallTime(microseconds: 1_700_000_001_000_000)
-    let old = JournalEntry.calledOff([TaskRange(first: TaskNumber(3), count: 1)], .notNeeded, at: time)
-    master = MasterStory(after: master.entries + [old])
-    #expect(master.state(3) == .skipped && master.core.violations().isEmpty)
-  }
-
   @Test mutating func `a skipped task can run in the next round`() {
     var spec = JobSpec.of(1)
     spec.append(name: "alarm", template: 0, arguments: [], after: [])

@@ -94,14 +94,6 @@ import Testing
     #expect(try restoration.finish().state.jobs.ids.next == "3")
   }
 
-  @Test mutating func `numbers that users chose under older versions are skipped`() throws {
-    // The core trusts the service, which rejects such IDs today.
-    for old in ["2", "3", "20240131"] { #expect(id(old) == JobID(old)) }
-    #expect(id() == "1")
-    #expect(id() == "4")
-    #expect(try restored() == master.core.state)
-  }
-
   @Test mutating func `a job can't wait for its own number`() {
     var spec = JobSpec.of(1, id: "")
     spec.externalDependencies = [ExternalDependency(entry: 0, job: "1", task: "t0")]

@@ -16,14 +16,12 @@ import Testing
   }
 
   @Test
-  mutating func `a new cluster uses priorities and backfilling, an older journal keeps fcfs`() {
+  mutating func `a new cluster uses priorities and backfilling`() {
     #expect(master.core.state.policy == .ofNewCluster)
     #expect(master.core.state.policy == PolicySetting(.priority, backfills: true))
     #expect(master.newEntries == [.termBegan(1), .policySet(.ofNewCluster)])
     let next = MasterStory(after: master.entries)
     #expect(next.newEntries == [.termBegan(2)] && next.core.state.policy == .ofNewCluster)
-    // This journal was written by a version without this default.
-    #expect(MasterStory(after: [.termBegan(1)]).core.state.policy == PolicySetting(.fcfs))
   }
 
   private static func job(_ id: String, named name: String, count: Int = 1, limit: TimeSpan? = nil) -> JobSpec

@@ -154,7 +154,7 @@ import Testing
     for position in 1...6 as ClosedRange<UInt64> {
       try await log.append([UInt8(position)], at: position, under: lease)
     }
-    #expect(try await log.readSnapshot(upToContent: 3) { _ in } == nil)
+    #expect(try await log.readSnapshot(content: 3) { _ in } == nil)
     let parts = [payload(2 << 20, seed: 1), payload(10, seed: 2)]
     let snapshots = try FileSnapshots(directory: etcd.directory, cluster: 7, content: 3)
     let made = try snapshots.write(position: 5) { add in for part in parts { try add(part) } }
@@ -169,13 +169,13 @@ import Testing
     try await log.readDigests { digests.append($0) }
     #expect(digests == [[1, 2, 3, 4]])
     var found: [[UInt8]] = []
-    #expect(try await log.readSnapshot(upToContent: 3) { found.append($0) } == 5)
+    #expect(try await log.readSnapshot(content: 3) { found.append($0) } == 5)
     #expect(found == parts)
     #expect(try await Self.all(log, after: 4) == [[5], [6]])
     let trimmed = await #expect(throws: JournalError.self) { _ = try await Self.all(log) }
     #expect(trimmed?.code == .segmentMissing)
     let newer = await #expect(throws: JournalError.self) {
-      _ = try await log.readSnapshot(upToContent: 2) { _ in }
+      _ = try await log.readSnapshot(content: 2) { _ in }
     }
     #expect(newer?.code == .newerFormat)
   }

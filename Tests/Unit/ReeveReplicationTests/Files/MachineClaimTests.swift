@@ -74,20 +74,17 @@ private final class Beat: Sendable {
     #expect(look(foreign()) == .isFree)
     watch = MachineWatch(silence: .seconds(20))
     #expect(look(foreign()) == .isUnclear && look(foreign(count: 2)) == .isTaken)
-    // Records of an earlier version name no machine.
+    // A record names no machine if its master sees the directory on a local disk.
     watch = MachineWatch(silence: .seconds(20))
     #expect(look(MasterRecord(address: "10.0.0.9:7070")) == .isUnclear)
   }
 
-  @Test func `a record contains the machine, and an earlier record is read without it`() throws {
+  @Test func `a record contains the machine, also if its addresses are long`() throws {
     #expect(MasterRecord(foreign().encoded) == foreign())
     var long = foreign()
     long.address = String(repeating: "a", count: 90) + ":1"
     long.http = String(repeating: "b", count: 90) + ":2"
     #expect(MasterRecord(long.encoded)?.machine == long.machine)
-    let line = "12 34 5 h:1 - h:2"
-    let earlier = Array((line + String(repeating: " ", count: 255 - line.utf8.count) + "\n").utf8)
-    #expect(MasterRecord(earlier)?.machine == "" && MasterRecord(earlier)?.http == "h:2")
   }
 
   @Test func `a second master is refused with advice, and a dead one is replaced`() throws {

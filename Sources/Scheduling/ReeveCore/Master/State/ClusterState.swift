@@ -354,7 +354,6 @@ extension ClusterState {
     jobs[job].lastEnd = LastEnd(reason: end.reason)
     for places in ranges {
       for place in places {
-        if end.reason == .notNeeded { jobs[job].blockIfQueued(place) }
         jobs[job].move(place, to: end.reason.outcome)
         if !retryStates.isEmpty { retryStates[jobs[job].task(place)] = nil }
         if jobs[job].framework != .batch {

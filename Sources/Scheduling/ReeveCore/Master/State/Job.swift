@@ -132,16 +132,6 @@ extension Job {
     return state
   }
 
-  /// Takes a task out of the queue before it is skipped. Only the journals of earlier versions need this.
-  ///
-  /// They skipped the dependents of a completed job if it had a skipped task. Now such dependents are queued.
-  mutating func blockIfQueued(_ place: Int) {
-    guard states[place] == .queued else { return }
-    states[place] = .blocked
-    counts[.queued] -= 1
-    counts[.blocked] += 1
-  }
-
   mutating func setHeld(_ isHeld: Bool, _ places: Range<Int>) { states.setHeld(isHeld, at: places) }
 
   /// Compresses the states of an ended job, if all its tasks ended the same way.

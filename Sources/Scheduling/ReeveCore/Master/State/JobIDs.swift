@@ -23,9 +23,7 @@ package struct JobIDs: Equatable, Sendable {
   mutating func append(_ spec: JobSpec, _ number: JobNumber) -> Bool {
     let isNew = numbers.updateValue(number, forKey: spec.id) == nil
     if !spec.key.isEmpty { keyed[spec.key] = number }
-    guard spec.id.isNumber else { return isNew }
-    // Older versions let users choose such IDs, so the next numbers may be taken.
-    if spec.id == next { repeat { last += 1 } while numbers[next] != nil }
+    if spec.id.isNumber, spec.id == next { last += 1 }
     return isNew
   }
 

@@ -28,11 +28,9 @@ def _make_private(directory: Path) -> Path:
     if status.st_uid not in (0, os.geteuid()) or status.st_mode & 0o002:
         raise ReeveError("denied", f'other users can write to "{directory}"', "state", "use a directory of your own")
     path = directory / "pool.db"
+    # SQLite gives its other files the mode of the database.
     if not path.exists():
         path.touch(mode=0o600)
-    # Earlier versions made readable files. SQLite gives new files the mode of the database.
-    for file in directory.glob("pool.db*"):
-        file.chmod(0o600)
     return path
 
 
