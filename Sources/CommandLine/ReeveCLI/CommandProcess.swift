@@ -33,7 +33,18 @@ package enum CommandProcess {
     if let status = SyntheticTask.perform(words) { exit(status) }
     try LabProgram.start(for: words)
     words = CommandAliases.expanded(words)
+    if let command = words.first, roleCommands.contains(command) { setProcessName("reeve-\(command)") }
     EarlyConnection.begin(for: words)
+  }
+
+  private static let roleCommands = ["up", "server", "master", "rack", "agent"]
+
+  /// Sets the name that `top` shows. Otherwise a role that was started through `/proc/self/exe` is called `exe`.
+  private static func setProcessName(_ name: String) {
+    let file = open("/proc/self/comm", O_WRONLY | O_CLOEXEC)
+    guard file >= 0 else { return }
+    _ = write(file, name, name.utf8.count)
+    close(file)
   }
 
   /// Runs a command to its end.
