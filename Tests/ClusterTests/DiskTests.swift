@@ -4,7 +4,11 @@ import Testing
 
 extension ClusterTests.ParallelTests {
   /// Puts the master's files on a small file system in memory. Only root can mount it.
-  @Suite("Nearly full disk of a master", .timeLimit(.minutes(2)), .enabled(if: geteuid() == 0))
+  @Suite(
+    "Nearly full disk of a master",
+    .timeLimit(.minutes(2)),
+    .enabled(if: geteuid() == 0, "only root can mount a tmpfs")
+  )
   struct DiskTests {
     /// The first segment takes 4 MiB. The rest is too small for another one.
     private static let (small, large) = ("size=7m", "size=64m")
@@ -14,8 +18,7 @@ extension ClusterTests.ParallelTests {
         let directory = "\(cluster.data)/master"
         try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
         guard mount("reeve", directory, "tmpfs", 0, Self.small) == 0 else {
-          print("skipped: this machine lets nobody mount a tmpfs")
-          return
+          try Test.cancel("this user can't mount a tmpfs")
         }
         defer { umount2(directory, Int32(MNT_DETACH)) }
         try await cluster.start()

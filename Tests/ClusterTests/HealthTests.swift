@@ -82,15 +82,15 @@ extension ClusterTests.ParallelTests {
       }
     }
 
-    @Test(.enabled(if: geteuid() == 0)) func `a full disk or an unwritable directory makes a node unhealthy`()
+    @Test(.enabled(if: geteuid() == 0, "only root can mount a tmpfs"))
+    func `a full disk or an unwritable directory makes a node unhealthy`()
       async throws
     {
       try await TemporaryCluster.prepare(nodes: 1) { cluster in
         let directory = "\(cluster.data)/agent/node-0"
         try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
         guard mount("reeve", directory, "tmpfs", 0, "size=64m") == 0 else {
-          print("skipped: this machine lets nobody mount a tmpfs")
-          return
+          try Test.cancel("this user can't mount a tmpfs")
         }
         defer { umount2(directory, Int32(MNT_DETACH)) }
         try await cluster.start("--health-interval", "100ms", "--min-free-disk", "16MiB")

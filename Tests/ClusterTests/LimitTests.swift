@@ -15,8 +15,7 @@ extension ClusterTests.ParallelTests {
         let free = try await cluster.reeve("run", "--", "bash", "-c", script)
         #expect(free.status == 0 && free.stdout == "200000000\n", "\(free)")
         guard !cluster.log("node-0").contains("task limits not enforced") else {
-          print("skipped: no control groups can be made here")
-          return
+          try Test.cancel("this user can't create control groups")
         }
         let ended = try await cluster.reeve(
           "run",

@@ -20,7 +20,7 @@ extension ClusterTests.ParallelTests {
         ])
         #expect(jumped.status == 0 && jumped.stdout.hasSuffix("100000000\n"), "\(jumped)")
         guard !cluster.log("node-0").contains("task limits not enforced") else {
-          return print("skipped: no control groups can be made here")
+          try Test.cancel("this user can't create control groups")
         }
         #expect(
           try await cluster.reeve("show", "jump/bash", "-o", "wide").stdout.contains(/memory +(128|256)MiB/)

@@ -141,7 +141,7 @@ extension ClusterTests.ParallelTests {
           line
         )
         guard !cluster.log("node-0").contains("task limits not enforced") else {
-          return print("skipped: no control groups can be made here")
+          try Test.cancel("this user can't create control groups")
         }
         let task = try await cluster.task("pipe/sh")
         #expect(ended.status != 0 && task.state == "failed" && task.reason == "out-of-memory", "\(task)")

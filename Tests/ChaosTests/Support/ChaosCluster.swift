@@ -24,7 +24,7 @@ final class ChaosCluster: Sendable {
 
   /// Runs `body` with a cluster. Removes all its files and processes afterwards, even after an error.
   static func run(_ store: Store = .files, _ body: (ChaosCluster) async throws -> Void) async throws {
-    var template = Array("/tmp/reeve-chaos-XXXXXX".utf8CString)
+    var template = Array("\(FileManager.default.temporaryDirectory.path)/reeve-chaos-XXXXXX".utf8CString)
     guard mkdtemp(&template) != nil else { throw ChaosError("cannot make a temporary directory") }
     let directory = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
     let cluster = try ChaosCluster(store, directory: directory)

@@ -62,7 +62,7 @@ final class TemporaryCluster: Sendable {
     virtual: [String]? = nil,
     _ body: (TemporaryCluster) async throws -> Void
   ) async throws {
-    var template = Array("/tmp/reeve-cluster-XXXXXX".utf8CString)
+    var template = Array("\(FileManager.default.temporaryDirectory.path)/reeve-cluster-XXXXXX".utf8CString)
     guard mkdtemp(&template) != nil else { throw TestFailure("cannot make a temporary directory") }
     let directory = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
     let options =

@@ -29,7 +29,7 @@ import Testing
   }
 
   @Test func `the file is private, has lines of JSON, and is rotated`() throws {
-    let directory = "/tmp/reeve-audit-\(UUID())"
+    let directory = "\(FileManager.default.temporaryDirectory.path)/reeve-audit-\(UUID())"
     defer { try? FileManager.default.removeItem(atPath: directory) }
     let audit = AuditLog(directory: directory, fileBytes: 10, log: Logger(label: "test"))
     for _ in 0..<7 {

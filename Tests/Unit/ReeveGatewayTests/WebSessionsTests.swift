@@ -5,7 +5,7 @@ import ReeveRuntime
 import Testing
 
 @Suite("Sessions of the web page") final class WebSessionsTests {
-  private let path = "/tmp/reeve-sessions-\(UUID())"
+  private let path = "\(FileManager.default.temporaryDirectory.path)/reeve-sessions-\(UUID())"
   private let active = ActiveCredentials()
   private let ann = UserToken(id: 7, caller: Caller(user: "ann b", access: .user), expires: 10_000)
 

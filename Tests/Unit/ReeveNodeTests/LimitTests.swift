@@ -47,8 +47,7 @@ import Testing
       let groups = node.text("groups").split(separator: "\n").map(String.init)
       // Only version 1 allows a limit on the supervisor's own group, which simulates a container.
       guard let memory = groups.first(where: { access("\($0)/memory.limit_in_bytes", W_OK) == 0 }) else {
-        print("skipped: the memory of a group above can't be limited here")
-        return
+        try Test.cancel("the test needs version 1 of control groups")
       }
       try "100000000".write(toFile: "\(memory)/memory.limit_in_bytes", atomically: false, encoding: .utf8)
       var request = node.shell(1, "head -c 200000000 /dev/zero | tail -n 1 | cat; exit 0")

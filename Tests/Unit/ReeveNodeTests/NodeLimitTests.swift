@@ -80,7 +80,7 @@ import Testing
   @Test func `a pinned task runs on its processors, also after a change`() async throws {
     let processors = Machine.processors(of: "self")
     guard let first = processors.first, let last = processors.last, first != last else {
-      return print("skipped: there is only one processor")
+      try Test.cancel("the test needs two CPUs")
     }
     try await TestNode.run { node in
       try node.makeSlots()

@@ -17,8 +17,7 @@ import Testing
       supervisor.spawn([request])
       let end = try await events.end(of: 1)
       if node.text("slots/1/stdout").isEmpty, end.exit != .code(0) {
-        print("skipped: nothing can be mounted here")
-        return
+        try Test.cancel("this user can't mount a tmpfs")
       }
       let groups = nobody.groups.map { "\($0)" }.joined(separator: " ")
       #expect(

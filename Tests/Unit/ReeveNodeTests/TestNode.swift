@@ -13,7 +13,7 @@ struct TestNode {
 
   /// Runs a test in a new directory. Removes its files and processes afterwards.
   static func run(_ body: (TestNode) async throws -> Void) async throws {
-    var template = Array("/tmp/reeve-node-XXXXXX".utf8CString)
+    var template = Array("\(FileManager.default.temporaryDirectory.path)/reeve-node-XXXXXX".utf8CString)
     guard mkdtemp(&template) != nil else { throw TestFailure("cannot make a temporary directory") }
     let directory = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
     let executable = try ProcessInfo.processInfo.environment["REEVE_SPAWN"] ?? builtProgram("reeve-spawn")
@@ -42,8 +42,7 @@ struct TestNode {
       let events = Events()
       let (supervisor, state) = try node.connect(events)
       guard state.controls.isSuperset(of: needed) else {
-        print("skipped: no control groups can be made here: \(node.text("spawn.log"))")
-        return
+        try Test.cancel("this user can't create control groups")
       }
       try await body(node, supervisor, events)
     }

@@ -118,7 +118,8 @@ import Testing
   }
 
   /// Tests the checkers, because a checker without findings may check nothing.
-  @Test(.enabled(if: !isQuick), arguments: PlantedBug.allCases) func `a planted bug is found`(
+  @Test(.enabled(if: !isQuick, "a quick run has too few seeds"), arguments: PlantedBug.allCases)
+  func `a planted bug is found`(
     _ bug: PlantedBug
   ) {
     #expect(seedsUntilFound(bug, from: 1, atMost: 1_000) != nil)

@@ -8,8 +8,12 @@ import Testing
   import Glibc
 #endif
 
-/// Measured by hand, on an idle machine: `REEVE_MEASURE=1 swift test -c release --filter costs`.
-@Suite("Wire: costs of columns", .enabled(if: getenv("REEVE_MEASURE") != nil), .serialized)
+/// Measured by hand, on an idle machine: `REEVE_MEASURE=1 Scripts/test --filter ColumnCosts`.
+@Suite(
+  "Wire: costs of columns",
+  .enabled(if: getenv("REEVE_MEASURE") != nil, "a benchmark, which needs REEVE_MEASURE=1"),
+  .serialized
+)
 struct ColumnCosts {
   private static let count = 500
 

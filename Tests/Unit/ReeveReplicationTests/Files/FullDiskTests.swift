@@ -27,7 +27,8 @@ private final class SmallDisk {
   static let canBeMade = (try? SmallDisk("size=64k")) != nil
 }
 
-@Suite("File journal: full disk", .enabled(if: SmallDisk.canBeMade)) struct FullDiskTests {
+@Suite("File journal: full disk", .enabled(if: SmallDisk.canBeMade, "this user can't mount a tmpfs"))
+struct FullDiskTests {
   private func open(_ disk: SmallDisk, segmentBytes: Int = 64 << 10) throws -> FileJournal {
     try FileJournal(
       under: FileLease(taking: disk.path),
