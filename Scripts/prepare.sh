@@ -1,32 +1,37 @@
-# The other scripts source this file. It installs the Debian packages that Reeve needs beside Swift.
+# The other scripts source this file. It checks the machine, installs Debian packages, and builds Reeve.
 
-# need COMMAND-OR-FILE PACKAGE...: installs the packages if the command or file is missing.
-reeve_missing=()
+reeve_missing=() reeve_problems=()
+
+# need COMMAND-OR-FILE PACKAGE...: marks the packages for `install_missing` if the command or file is missing.
 need() {
   command -v "$1" >/dev/null 2>&1 || [ -e "$1" ] || reeve_missing+=("${@:2}")
 }
 
-install_missing() {
-  [ ${#reeve_missing[@]} -gt 0 ] || return 0
-  local sudo=
-  [ "$(id -u)" = 0 ] || sudo=sudo
-  echo "installing: ${reeve_missing[*]}"
-  $sudo apt-get update -qq
-  (
-    # The tests start their own etcd and Docker. This file keeps the packages from starting them as services.
-    if [ ! -e /usr/sbin/policy-rc.d ]; then
-      trap '$sudo rm -f /usr/sbin/policy-rc.d' EXIT
-      printf '#!/bin/sh\nexit 101\n' | $sudo install /dev/stdin /usr/sbin/policy-rc.d
-    fi
-    DEBIAN_FRONTEND=noninteractive $sudo apt-get install -y -qq --no-install-recommends "${reeve_missing[@]}" >/dev/null
-  )
+need_swift() {
+  local hint="Install Swift 6.3 or later: https://www.swift.org/install/linux"
+  if ! command -v swift >/dev/null; then
+    reeve_problems+=("swift isn't in your PATH. $hint")
+  elif ! [[ $(swift --version 2>&1) =~ Swift\ version\ ([0-9]+)\.([0-9]+) ]]; then
+    reeve_problems+=("\`swift --version\` fails. $hint")
+  elif ((BASH_REMATCH[1] * 100 + BASH_REMATCH[2] < 603)); then
+    reeve_problems+=("Swift ${BASH_REMATCH[1]}.${BASH_REMATCH[2]} is too old. $hint")
+  fi
 }
 
-prepare_build() {
-  if ! command -v swift >/dev/null; then
-    echo "Swift 6.3 or later is missing: see https://www.swift.org/install/linux" >&2
-    exit 2
-  fi
+# need_space GIB: checks that .build can grow to this size. Another GiB must stay free, or nodes get no tasks.
+need_space() {
+  local directory=. free used=0 needed
+  if [ -d .build ]; then directory=.build/; fi
+  read -r _ _ _ free _ < <(df -Pm "$directory" | tail -n 1)
+  ((free < ($1 + 1) * 1024)) || return 0
+  if [ -d .build ]; then read -r used _ < <(du -sm .build/ 2>/dev/null); fi
+  needed=$((1024 + (used < $1 * 1024 ? $1 * 1024 - used : 0)))
+  ((free >= needed)) || reeve_problems+=("$PWD has $free MiB of free disk space, but needs $needed MiB. Free some space.")
+}
+
+need_build_tools() {
+  need_swift
+  need git git
   need pkg-config pkg-config
   need /usr/include/zstd.h libzstd-dev
   need /usr/include/zlib.h zlib1g-dev
@@ -35,7 +40,51 @@ prepare_build() {
   need /usr/include/jansson.h libjansson-dev
   # Agents pack checkpoints with it.
   need zstd zstd
+}
+
+# Installs the marked packages. If the machine has a problem, lists all problems and exits with 2 before any change.
+install_missing() {
+  local sudo= problem
+  [ "$(id -u)" = 0 ] || sudo=sudo
+  if [ ${#reeve_missing[@]} -gt 0 ]; then
+    mapfile -t reeve_missing < <(printf '%s\n' "${reeve_missing[@]}" | sort -u)
+    if ! command -v apt-get >/dev/null; then
+      reeve_problems+=("apt-get is missing. Install the equivalents of the Debian packages below, and try again.")
+    elif [ -n "$sudo" ] && ! sudo -p "Password of %p, to install ${reeve_missing[*]}: " true 2>/dev/null; then
+      reeve_problems+=("you can't use sudo. Ask root to install the packages below, and try again.")
+    fi
+  fi
+  if [ ${#reeve_problems[@]} -gt 0 ]; then
+    for problem in "${reeve_problems[@]}"; do echo "${0##*/}: $problem"; done
+    [ ${#reeve_missing[@]} = 0 ] || echo "Packages to install: apt-get install ${reeve_missing[*]}"
+    exit 2
+  fi >&2
+  [ ${#reeve_missing[@]} -gt 0 ] || return 0
+  echo "installing: ${reeve_missing[*]}"
+  $sudo apt-get update -qq
+  (
+    # The tests start their own etcd and Docker. This file keeps the packages from starting them as services.
+    if [ ! -e /usr/sbin/policy-rc.d ]; then
+      trap '$sudo rm -f /usr/sbin/policy-rc.d' EXIT
+      printf '#!/bin/sh\nexit 101\n' | $sudo install /dev/stdin /usr/sbin/policy-rc.d
+    fi
+    $sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${reeve_missing[@]}" >/dev/null
+  )
+}
+
+prepare_build() {
+  need_build_tools
+  need_space 4
   install_missing
+}
+
+build_directory=$PWD/.build build_options=()
+
+# Lets later builds skip optimisation and debug information. They get their own directory, and keep the release build valid.
+# Release mode compiles each module in one piece, which takes less time than the single files of debug mode.
+use_unoptimised_build() {
+  build_directory=$PWD/.build/unoptimised
+  build_options=(--scratch-path "$build_directory" -Xswiftc -Onone -Xcc -O0 -debug-info-format none)
 }
 
 # build PRODUCT...: builds products of Reeve or of a dependency in release mode. All scripts use the same options, so they
@@ -45,43 +94,44 @@ build() {
   for product; do
     # A check that a plain build does not make: imports of targets that are not declared as dependencies.
     # With random hashing, SwiftPM passes the traits of swift-protobuf in any order, and then compiles it again.
-    SWIFT_DETERMINISTIC_HASHING=1 swift build -c release --explicit-target-dependency-import-check error --product "$product"
+    SWIFT_DETERMINISTIC_HASHING=1 swift build -c release --explicit-target-dependency-import-check error \
+      "${build_options[@]}" --product "$product" || return
   done
 }
 
-# Builds programs of Reeve, and shows only the progress. Does nothing if no source file has changed since the last time.
+# Builds products of Reeve, and shows only the progress. Skips a program if no source file has changed since its last build.
 build_programs() { # PRODUCT...
-  local product log=.build/build.log stamp
-  mkdir -p .build
+  local product log=$build_directory/build.log stamp start=$SECONDS
+  mkdir -p "$build_directory"
   for product; do
-    stamp=.build/$product.built
-    if [ -e ".build/release/$product" ] && [ -e "$stamp" ] \
-      && [ -z "$(find Package.swift Sources -newer "$stamp" -print -quit)" ]; then continue; fi
+    stamp=$build_directory/$product.built
+    if [ -e "$build_directory/release/$product" ] && [ -e "$stamp" ] \
+      && [ -z "$(find Package.swift Sources Examples -newer "$stamp" -print -quit)" ]; then continue; fi
     touch "$stamp.next"
-    if ! build "$product" 2>&1 | tee "$log" | show_progress "building $product"; then
+    if ! build "$product" 2>&1 | tee "$log" | show_progress "building $product" "$start"; then
       grep -m 20 error: "$log" >&2 || tail -n 20 "$log" >&2
-      echo "$product can't be built. All messages of the build are in $PWD/$log" >&2
+      echo "$product can't be built. All messages of the build are in $log" >&2
       return 1
     fi
     mv "$stamp.next" "$stamp"
   done
 }
 
-# Reads the output of `swift build`. A terminal shows one line, and a log gets a line for every ten per cent.
-show_progress() { # LABEL
-  local line percent shown=0
-  echo "$1"
-  while IFS= read -r line; do
-    [[ $line =~ ^\[([0-9]+)/([1-9][0-9]*)\] ]] || continue
-    percent=$((100 * BASH_REMATCH[1] / BASH_REMATCH[2]))
-    if [ -t 1 ] && ((percent > shown)); then
-      printf '\r%s: %d %%' "$1" "$percent"
-    elif ((percent >= shown + 10)); then
-      echo "$1: $percent %"
-    else
-      continue
-    fi
-    shown=$percent
+# Prints the modules whose compilers run now. The output of `swift build` names a module only after its end.
+current_modules() {
+  grep -lsF -- "$build_directory/" /proc/[0-9]*/cmdline | xargs -r cat 2>/dev/null | tr '\0' '\n' |
+    sed -nE '/^-module-name$/{n;p}; s,.*/([^/]+)\.build/.*\.(c|cc|S)\.o$,\1,p' | sort -u | head -n 2 | paste -sd ' ' || true
+}
+
+# Shows the elapsed time and the current modules until its input ends. A terminal has one line, and a log one per minute.
+show_progress() { # LABEL START
+  local interval=60 format='%s  %d:%02d  %s\n' next=$SECONDS elapsed
+  if [ -t 1 ]; then interval=1 format='\r\033[K%s  %d:%02d  %s'; fi
+  # A timeout of `read` has a status above 128.
+  while read -r -t 1 _ || (($? > 128)); do
+    ((SECONDS >= next)) || continue
+    next=$((SECONDS + interval)) elapsed=$((SECONDS - $2))
+    printf "$format" "$1" $((elapsed / 60)) $((elapsed % 60)) "$(current_modules)"
   done
-  if [ -t 1 ]; then echo; fi
+  if [ -t 1 ]; then printf '\r\033[K'; fi
 }

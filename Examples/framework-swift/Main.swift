@@ -20,7 +20,7 @@ import ReeveFramework
     var options = FrameworkOptions(id: arguments.id)
     options.name = "words"
     options.role = arguments.role
-    let count = WordCount(directory: arguments.state, options: options)
+    let count = WordCount(directory: arguments.state, options: options, pauseSeconds: arguments.pauseSeconds)
     let start = ContinuousClock.now
     let outcome = try await count.run(over: text)
     let seconds = ContinuousClock.now - start
@@ -59,6 +59,7 @@ struct Arguments {
   var state = FileManager.default.temporaryDirectory.appending(
     path: "reeve-words-\(UInt32.random(in: 0 ... .max))"
   )
+  var pauseSeconds = 0.0
   var files: [URL] = []
 
   struct Usage: Error, CustomStringConvertible {
@@ -69,11 +70,16 @@ struct Arguments {
     var rest = arguments[...]
     while let first = rest.popFirst() {
       switch first {
-      case "--id", "--role", "--state":
+      case "--id", "--role", "--state", "--pause":
         guard let value = rest.popFirst() else { throw Usage(description: "\(first) wants a value") }
         switch first {
         case "--id": id = value
         case "--role": role = value
+        case "--pause":
+          guard let seconds = Double(value), (0...3_600).contains(seconds) else {
+            throw Usage(description: "invalid pause \"\(value)\". Use seconds from 0 to 3600.")
+          }
+          pauseSeconds = seconds
         default: state = URL(fileURLWithPath: value)
         }
       case _ where first.hasPrefix("-"): throw Usage(description: "\(first) is no option. See --help.")

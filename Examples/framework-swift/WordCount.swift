@@ -8,6 +8,8 @@ import ReeveFramework
 struct WordCount: Sendable {
   let directory: URL
   let options: FrameworkOptions
+  /// The time that each task waits before its work, so that you can watch the run.
+  let pauseSeconds: Double
   /// The resources of each task. They are small, so that tasks fit on nearly full nodes.
   let shape = Resources(cpus: 1, memory: 32 << 20)
 
@@ -82,7 +84,7 @@ struct WordCount: Sendable {
   /// Writes to a temporary file and renames it, so that a killed task leaves no partial output.
   private func shell(_ script: String, into output: String) -> [String] {
     let whole = "set -e; part=\"$0/\(output).$$\"; { \(script); } >\"$part\"; mv \"$part\" \"$0/\(output)\""
-    return ["sh", "-c", whole, directory.path]
+    return ["sh", "-c", "sleep \(pauseSeconds); \(whole)", directory.path]
   }
 
   private func readCounts(_ files: [URL]) throws -> [String: Int] {

@@ -23,16 +23,19 @@ struct TestNode {
     if FileManager.default.fileExists(atPath: "\(directory)/spawn.sock") {
       let (supervisor, _) = try node.connect(Events())
       supervisor.shutdown(grace: .zero)
-      try await waitUntil("the supervisor is gone") {
-        !FileManager.default.fileExists(atPath: "\(directory)/spawn.sock")
-      }
+      // The task of a skipped test is cancelled, and can't wait.
+      try await Task {
+        try await waitUntil("the supervisor is gone") {
+          !FileManager.default.fileExists(atPath: "\(directory)/spawn.sock")
+        }
+      }.value
     }
     removeControlGroups(below: directory)
     try FileManager.default.removeItem(atPath: directory)
     if let failure { throw failure }
   }
 
-  /// Runs a test with a supervisor if the node's control groups support it. Otherwise prints that it is skipped.
+  /// Runs a test with a supervisor if the node's control groups support it. Otherwise skips the test.
   static func runWithLimits(
     _ needed: HostControls = .memory,
     _ body: (TestNode, Supervisor, Events) async throws -> Void

@@ -1,0 +1,172 @@
+"""The steps of `Scripts/demo`. Each printed figure comes from an answer of the cluster."""
+
+import json
+import os
+import shlex
+import signal
+import subprocess
+import sys
+import time
+from statistics import mean
+
+from workspace import ROOT, Workspace, descendants, remove_control_groups, send_signal
+
+# Each task waits before its work. Otherwise a fast machine would finish before the failures.
+PAUSE_SECONDS = "0.6"
+NODE = ["--cpus", "2", "--memory", "1GiB"]
+VICTIM = "node-3"
+
+
+class Failure(Exception):
+    pass
+
+
+def reeve(*arguments):
+    """Runs a command, and returns its output."""
+    ended = subprocess.run(["reeve", *arguments], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=120)
+    if ended.returncode != 0:
+        raise Failure(f"`reeve {' '.join(arguments)}` failed: {ended.stderr.strip()}")
+    return ended.stdout
+
+
+def rows(*arguments, **fields):
+    """Lists the rows of a command that have these values."""
+    return [row for row in json.loads(reeve(*arguments, "--json")) if fields.items() <= row.items()]
+
+
+class Demo:
+    def __init__(self, directory):
+        self.directory = directory
+        self.data = directory / "data"
+        self.start = time.monotonic()
+
+    def show(self, line):
+        print(f"{time.monotonic() - self.start:4.0f} s  {line}", flush=True)
+
+    def spawn(self, name, *command):
+        with open(self.directory / f"{name}.log", "w") as log:
+            return subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+    def log(self, name):
+        return (self.directory / f"{name}.log").read_text()
+
+    def wait_for(self, subject, condition):
+        """Returns the first true result of `condition`."""
+        deadline = time.monotonic() + 60
+        while not (result := condition()):
+            if self.up.poll() is not None:
+                raise Failure(f"the cluster has stopped: {self.log('up')}")
+            if time.monotonic() > deadline:
+                raise Failure(f"waited 60 s for {subject}")
+            time.sleep(0.05)
+        return result
+
+    def start_cluster(self):
+        os.environ["REEVE_DATA"] = str(self.data)
+        layout = ["--masters", "3", "--racks", "2", "--nodes", "3", "--node-timeout", "5s", "--stop-tasks"]
+        self.up = self.spawn("up", "reeve", "up", *layout, *NODE)
+        self.wait_for("the cluster", lambda: "export REEVE_TOKEN_FILE" in self.log("up"))
+        # This node runs by itself, because `reeve up` would restart it after the kill.
+        self.victim = self.spawn(VICTIM, "reeve", "agent", "--name", VICTIM, "--rack", "rack-1", "--allow-root", *NODE)
+        self.wait_for("all processes", lambda: len(rows("nodes", state="up")) == 4 and len(rows("masters")) == 3)
+        nodes = rows("nodes")
+        self.show(
+            f"Started {len(rows('masters'))} masters, {len(rows('racks'))} racks, "
+            f"and {len(nodes)} nodes with {sum(node['cpus'] for node in nodes)} CPUs in total."
+        )
+
+    def submit_picture(self):
+        (self.directory / "picture").mkdir()
+        job = subprocess.check_output([ROOT / "Examples/mandelbrot/make-job", self.directory / "picture", PAUSE_SECONDS])
+        (self.directory / "picture.json").write_bytes(job)
+        reeve("submit", "--id", "picture", "-f", "picture.json")
+        self.show(f"Submitted a job that computes a picture. Its {len(rows('ps', 'picture'))} tasks wait in the queue.")
+
+    def start_framework(self):
+        texts = sorted((ROOT / "Sources").rglob("*.swift"))
+        options = ["--id", "words", "--role", "words", "--state", "words", "--pause", PAUSE_SECONDS]
+        self.framework = self.spawn("words", "reeve-words", *options, *texts)
+        self.wait_for("the framework", lambda: any(row["running"] for row in rows("frameworks", id="words")))
+        self.show("Started a framework that counts words. It has accepted its first offers.")
+
+    def measure_shares(self):
+        """Averages the shares of both roles for three seconds, because they change with each task."""
+        samples, end = [], time.monotonic() + 3
+        while time.monotonic() < end:
+            time.sleep(0.2)
+            samples += rows("roles")
+        queue, framework = (mean(row["share"] for row in samples if row["name"] == role) for role in ("batch", "words"))
+        self.shares = f"the queue has {queue:.0%} of the CPUs, and the framework {framework:.0%}".replace("%", " %")
+        self.show(f"The master shares the cluster: {self.shares}.")
+
+    def kill_leader(self):
+        (old,) = rows("masters", state="leading")
+        os.kill(old["pid"], signal.SIGKILL)
+        killed = time.monotonic()
+        self.show(f"Killed the leader at {old['address']}.")
+        (new,) = self.wait_for("a leader", lambda: [row for row in rows("masters", state="leading") if row["pid"] != old["pid"]])
+        self.failover_seconds = time.monotonic() - killed
+        self.show(f"The master at {new['address']} leads now. The job and the framework continue.")
+
+    def kill_node(self):
+        self.wait_for(f"a task on {VICTIM}", lambda: any(row["cpusFree"] == 0 for row in rows("nodes", name=VICTIM)))
+        directory = self.data / "agent" / VICTIM
+        # The parent of the supervisor is its guard, which would start another one.
+        with open(f"/proc/{int((directory / 'spawn.pid').read_text())}/stat") as status:
+            guard = int(status.read().split()[3])
+        for number in signal.SIGSTOP, signal.SIGKILL:
+            send_signal([self.victim.pid, guard, *descendants(guard)], number)
+        self.show(f"Killed {VICTIM} with all its processes.")
+        self.wait_for(f"the loss of {VICTIM}", lambda: rows("nodes", name=VICTIM, state="lost"))
+        remove_control_groups(directory)
+        self.show(f"Its rack scheduler reports {VICTIM} as lost. The master requeues its tasks.")
+
+    def check_results(self):
+        reeve("wait", "picture")
+        if self.framework.wait(120) != 0:
+            raise Failure(f"the framework failed: {self.log('words')}")
+        picture, words = rows("ps", "picture"), rows("ps", "words")
+        self.show("The job and the framework have finished.\n")
+        *drawing, points = reeve("logs", "picture/check").splitlines()
+        print(*(line.rstrip() for line in drawing if line.strip()), sep="\n")
+        completed = [f"{sum(task['state'] == 'completed' for task in job)} of {len(job)}" for job in (picture, words)]
+        print(f"""
+Picture    {completed[0]} tasks completed. {points.partition(":")[0]}, as expected.
+Words      {completed[1]} tasks completed. A count without Reeve has the same result.
+Shares     While both want more, {self.shares}.
+Fail-over  The new leader answered {self.failover_seconds:.2f} s after the kill.
+Requeued   {sum(task["attempts"] > 1 for task in picture + words)} of the tasks needed another attempt.
+""")
+
+    def run(self):
+        self.start_cluster()
+        self.submit_picture()
+        self.start_framework()
+        self.measure_shares()
+        self.kill_leader()
+        self.kill_node()
+        self.check_results()
+
+
+def main(programs, *options):
+    for name in [name for name in os.environ if name.startswith("REEVE_")]:
+        del os.environ[name]
+    os.environ["PATH"] = f"{programs}:{os.environ['PATH']}"
+    export = f"export PATH={shlex.quote(programs)}:$PATH"
+    with Workspace() as workspace:
+        os.chdir(workspace.path)
+        demo = Demo(workspace.path)
+        try:
+            demo.run()
+            if "--keep" in options:
+                print(f"The cluster keeps running. Its web page: {reeve('ui', '--print').strip()}")
+                print(f"Use it:   {export} REEVE_DATA={demo.data}")
+                print(f"Stop it:  kill {demo.up.pid}\nIts files and the picture stay in {workspace.path}.", flush=True)
+                workspace.is_kept = True
+            else:
+                print(f"Next, follow the quickstart in README.md with these programs:\n\n    {export}")
+        except (Failure, subprocess.SubprocessError) as failure:
+            sys.exit(f"demo: {failure}")
+
+
+main(*sys.argv[1:])
