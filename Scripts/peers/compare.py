@@ -23,7 +23,7 @@ NAMES = {
 # The unit and the table row of each figure, in the order of the table.
 FIGURES = {
     "true_per_second": ("tasks/s", "`/bin/true` as a process, thousands at once: tasks/s"),
-    "limited_true_per_second": ("tasks/s", "the same, each in a control group"),
+    "unlimited_true_per_second": ("tasks/s", "the same, with `--limits none`"),
     "latency_p50": ("ms", "one `/bin/true`, from submission to known end: ms, median"),
     "latency_p99": ("ms", "the same, 99th percentile"),
     "chain_hop": ("ms", "`/bin/true` after `/bin/true`: ms a hop"),
@@ -106,7 +106,7 @@ def compared(figures, peers):
     for who in ["floor", *peers]:
         for what, (unit, _) in FIGURES.items():
             # The other schedulers don't limit their tasks here.
-            other = figures.get((who, what.removeprefix("limited_")))
+            other = figures.get((who, what.removeprefix("unlimited_")))
             if other and ("reeve", what) in figures:
                 reeve = figures["reeve", what]
                 better = reeve / other if unit == "tasks/s" else other / reeve

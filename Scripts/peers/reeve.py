@@ -20,8 +20,8 @@ FIGURES = {
     },
     "spawn": {
         "spawn.floor": ("floor", "true_per_second"),
-        "spawn.unlimited.tasks_per_second": ("reeve", "true_per_second"),
-        "spawn.tasks_per_second": ("reeve", "limited_true_per_second"),
+        "spawn.unlimited.tasks_per_second": ("reeve", "unlimited_true_per_second"),
+        "spawn.tasks_per_second": ("reeve", "true_per_second"),
     },
 }
 
