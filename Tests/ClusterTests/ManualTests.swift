@@ -15,15 +15,28 @@ extension ClusterTests.ParallelTests {
       Manual.Command(line: 1, text: "true", expected: expected)
     }
 
-    @Test func `commands, their input and their output are separated`() throws {
-      let page =
-        "Words.\n\n```sh\n$ cat <<'END'\n$ no command\nEND\n$ no command\n$ true\n```\n\n    $ no block\n"
+    @Test func `commands and their output are separated`() throws {
+      let page = "Words.\n\n```sh\n$ echo a\na\n$ true\n```\n\n    $ no block\n\n```text\n$ no session\n```\n"
       let commands = try Manual(page).commands
-      #expect(commands.map(\.text) == ["cat <<'END'\n$ no command\nEND", "no command", "true"])
-      #expect(commands.map(\.line) == [4, 7, 8])
-      #expect(throws: TestFailure.self) { try Manual("```sh\nno command\n```\n") }
-      #expect(throws: TestFailure.self) { try Manual("```sh\n$ cat <<'END'\n```\n") }
-      #expect(throws: TestFailure.self) { try Manual("no block\n") }
+      #expect(commands.map(\.text) == ["echo a", "true"])
+      #expect(commands.map(\.expected) == [["a"], []])
+      #expect(commands.map(\.line) == [4, 6])
+    }
+
+    @Test func `a block with a title is written to that file, between the commands around it`() throws {
+      let file = "Save `a.py`:\n\n```python title=\"a.py\"\n$ no command\n\n```\n"
+      let commands = try Manual("```sh\n$ cd b\n```\n\(file)```sh\n$ true\n```\n").commands
+      let write = "cat >a.py <<'END_OF_FILE'\n$ no command\n\nEND_OF_FILE"
+      #expect(commands.map(\.text) == ["cd b", write, "true"])
+      #expect(commands.map(\.line) == [2, 6, 11])
+    }
+
+    @Test(arguments: [
+      "no block\n", "```sh\nno command\n```\n", "```sh\n$ not closed\n", "```sh\n$ cat <<'END'\nEND\n```\n",
+      "`a.py` is named too early.\n\nSave this:\n\n```python title=\"a.py\"\npass\n```\n",
+    ])
+    func `a page that breaks the notation is rejected`(page: String) {
+      #expect(throws: TestFailure.self) { try Manual(page) }
     }
 
     @Test func `an ellipsis matches any text, and the number of blanks doesn't matter`() {

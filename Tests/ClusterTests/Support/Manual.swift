@@ -1,9 +1,12 @@
 import Foundation
 
-/// The examples of a page of the manual: its blocks that are marked `sh`.
+/// The examples of a page of the manual: its sessions and its files.
 ///
-/// A line that begins with `$ ` is a command, and so is the text of a `<<'WORD'` in it. The lines after it
-/// are its expected output, including errors.
+/// A block that is marked `sh` is a session. A line that begins with `$ ` is a command. The lines after it are
+/// its expected output, including errors.
+///
+/// A block with a title, such as `python title="job.py"`, is a file. The shell writes it at that point, relative
+/// to its current directory. The paragraph before it must name the file, because GitHub shows no titles.
 ///
 /// `…` matches any text within a line. Alone on a line, it matches any number of lines. The number of blanks
 /// between words doesn't matter.
@@ -20,47 +23,50 @@ struct Manual {
   /// - Throws: If the page breaks these rules or has no example.
   init(_ page: String) throws {
     var commands: [Command] = []
-    var block: Block?
-    for (number, line) in page.split(separator: "\n", omittingEmptySubsequences: false).enumerated() {
-      if block == nil {
-        if line == "```sh" { block = Block() }
-      } else if line == "```" {
-        commands += try block.take()?.ended(at: number + 1) ?? []
-      } else {
-        try block?.add(String(line), number + 1)
+    let lines = page.split(separator: "\n", omittingEmptySubsequences: false)
+    var rest = lines[...]
+    while let start = rest.firstIndex(where: { $0.hasPrefix("```") }) {
+      guard let end = lines[(start + 1)...].firstIndex(of: "```") else {
+        throw TestFailure("line \(start + 1): the block is not closed")
       }
+      let block = lines[(start + 1)..<end]
+      if lines[start] == "```sh" {
+        commands += try Self.session(block)
+      } else if let path = lines[start].firstMatch(of: /title="(.+)"/)?.output.1 {
+        let paragraph = rest[..<start].split(whereSeparator: \.isEmpty).last ?? []
+        guard paragraph.contains(where: { $0.contains("`\(path)`") }) else {
+          throw TestFailure("line \(start + 1): the paragraph before the block doesn't name `\(path)`")
+        }
+        commands.append(Self.command(writing: block, to: path))
+      }
+      rest = lines[(end + 1)...]
     }
-    guard block == nil, !commands.isEmpty else {
-      throw TestFailure("a block is not closed, or there is none to be run")
-    }
+    guard !commands.isEmpty else { throw TestFailure("the page has no example") }
     self.commands = commands
   }
 
-  /// A block that is being read.
-  private struct Block {
-    private var commands: [Command] = []
-    /// The word that ends the text of the latest command.
-    private var word: Substring?
-
-    mutating func add(_ line: String, _ number: Int) throws {
-      if let word {
-        commands[commands.count - 1].text += "\n" + line
-        if line == word { self.word = nil }
-      } else if line.hasPrefix("$ ") {
-        commands.append(Command(line: number, text: String(line.dropFirst(2)), expected: []))
-        word = line.firstMatch(of: /<<'(\w+)'/)?.output.1
+  /// The block must be a slice of the page's lines, so that its indices give the line numbers.
+  private static func session(_ block: ArraySlice<Substring>) throws -> [Command] {
+    guard block.first?.hasPrefix("$ ") == true else {
+      throw TestFailure("line \(block.startIndex + 1): a session must begin with a command")
+    }
+    var commands: [Command] = []
+    for (index, line) in zip(block.indices, block) {
+      if !line.hasPrefix("$ ") {
+        commands[commands.count - 1].expected.append(String(line))
+      } else if line.contains(/\s<<-?\s?['"]?[A-Z]/) {
+        throw TestFailure("line \(index + 1): use a block with a title instead of a here-document")
       } else {
-        guard !commands.isEmpty else { throw TestFailure("line \(number) is the output of no command") }
-        commands[commands.count - 1].expected.append(line)
+        commands.append(Command(line: index + 1, text: String(line.dropFirst(2)), expected: []))
       }
     }
+    return commands
+  }
 
-    func ended(at number: Int) throws -> [Command] {
-      guard word == nil, !commands.isEmpty else {
-        throw TestFailure("line \(number): the block ends within a command, or has none")
-      }
-      return commands
-    }
+  /// The path isn't quoted, so that the shell expands `~`.
+  private static func command(writing block: ArraySlice<Substring>, to path: Substring) -> Command {
+    let text = "cat >\(path) <<'END_OF_FILE'\n\(block.joined(separator: "\n"))\nEND_OF_FILE"
+    return Command(line: block.startIndex, text: text, expected: [])
   }
 }
 
