@@ -29,5 +29,6 @@ import Testing
     try FileManager.default.copyItem(at: Program.directory.appending(path: "reeve"), to: alone)
     let run = try Program.run(alone, ["simulate"])
     #expect(run.status == 125 && run.errors.contains("--product reeve-lab"), "\(run)")
+    #expect(run.errors.contains("install the package or archive reeve-lab"), "\(run)")
   }
 }

@@ -34,6 +34,6 @@ struct MissingProgram: HintedError {
   }
 
   var hint: String {
-    "build it with `swift build -c release --product reeve-lab`, and put it next to `reeve`"
+    "install the package or archive reeve-lab, or run `swift build -c release --product reeve-lab`"
   }
 }
