@@ -1,29 +1,29 @@
-"""Renders the manual with MkDocs into the directory in the first argument. Scripts/docs calls this.
-
-The pages are written to be read in the repository. This program copies them, and adds the parts that only the rendered
-manual has: the navigation, a page for each command, and the pages of the repository that the manual links.
-"""
+"""Hooks for MkDocs. The pages are written to be read in the repository, and these hooks adapt them for a browser."""
 
 import json
 import os
 import re
 import shutil
-import subprocess
-import sys
-import tempfile
-from html import unescape
+from html import escape
+from importlib.metadata import distribution
 from pathlib import Path
+
+from mkdocs.exceptions import PluginError
+from mkdocs.structure.files import File
+from pygments import highlight
+from pygments.formatters import HtmlFormatter
+from pygments.lexers import BashLexer
 
 ROOT = Path(__file__).resolve().parents[2]
 MANUAL = ROOT / "Sources/Manual"
 RECORDED_HELP = ROOT / "Tests/TidyTests/Help"
-THEME = Path(__file__).resolve().parent / "theme"
-LUNR = Path("/usr/share/javascript/lunr/lunr.min.js")
+COMMANDS = sorted(file.stem for file in RECORDED_HELP.glob("*.txt") if "-" not in file.stem)
 
 # Pages outside the manual that are rendered with it, and their paths there.
 GUESTS = {
     ROOT / "CHANGELOG.md": "changelog.md",
     ROOT / "CONTRIBUTING.md": "contributing.md",
+    ROOT / "Examples/README.md": "examples.md",
     ROOT / "Tests/ChaosTests/TrackRecord.md": "track-record.md",
 }
 
@@ -31,8 +31,9 @@ GUESTS = {
 CODE_OR_LINK = re.compile(r"^```.*?^```|(!?)\[([^\[\]]*)\]\(([^)#]*)(#[^)]*)?\)", re.S | re.M)
 
 
-def copy_page(source, name, docs):
-    """Copies a page to docs/name. Links to other files of the repository become their paths."""
+def relinked(markdown, name):
+    """Adapts the links of the page with this path. Links to files that aren't rendered become their paths."""
+    source = next((file for file in GUESTS if GUESTS[file] == name), MANUAL / name)
 
     def relink(match):
         image, text, path, anchor = match.groups("")
@@ -40,106 +41,71 @@ def copy_page(source, name, docs):
             return match[0]
         target = (source.parent / path).resolve()
         if not target.exists():
-            sys.exit(f"docs: {source.relative_to(ROOT)} links to {path}, which doesn't exist")
+            raise PluginError(f"{source.relative_to(ROOT)} links to {path}, which doesn't exist")
         if target not in GUESTS and not target.is_relative_to(MANUAL):
             place = str(target.relative_to(ROOT))
             return f"`{place}`" if place.endswith(text.strip("`")) else f"{text} (`{place}` in the sources)"
-        copy = docs / (GUESTS.get(target) or target.relative_to(MANUAL))
-        return f"{image}[{text}]({os.path.relpath(copy, (docs / name).parent)}{anchor})"
+        return f"{image}[{text}]({os.path.relpath(MANUAL / GUESTS.get(target, target), (MANUAL / name).parent)}{anchor})"
 
-    (docs / name).write_text(CODE_OR_LINK.sub(relink, source.read_text()))
+    return CODE_OR_LINK.sub(relink, markdown)
 
 
-def add_commands(docs):
-    """Writes a page with the help of each command, and links it from the list of commands."""
-    overview = docs / "reference/commands.md"
-    text = overview.read_text()
-    (docs / "reference/commands").mkdir()
-    for command in sorted(file.stem for file in RECORDED_HELP.glob("*.txt") if "-" not in file.stem):
+def format_session(source, *_, **__):
+    """Colours the commands of a block that is marked `sh`. Its copy button gives only them, without prompts."""
+    commands, html = [], ""
+    for line in source.splitlines():
+        if line.startswith("$ "):
+            commands.append(escape(line[2:]))
+            html += '<span class="gp">$ </span>' + highlight(line[2:], BashLexer(), HtmlFormatter(nowrap=True))
+        else:
+            html += f'<span class="go">{escape(line)}</span>\n'
+    copy = f' data-copy="{"&#10;".join(commands)}"' if commands else ""
+    return f'<div class="highlight"{copy}><pre><code>{html}</code></pre></div>'
+
+
+def on_config(config):
+    config.mdx_configs["pymdownx.superfences"] = {"custom_fences": [{"name": "sh", "class": "", "format": format_session}]}
+    # Each list item in a section of the index starts with the link to a page.
+    config.nav = [{"Contents": "index.md"}]
+    for section in relinked((MANUAL / "index.md").read_text(), "index.md").split("\n## ")[1:]:
+        pages = [{title: path} for title, path in re.findall(r"^- \[([^\]]+)\]\(([^)#]+)\)", section, re.M)]
+        config.nav.append({section.partition("\n")[0]: pages})
+
+
+def on_files(files, config):
+    """Adds the pages from outside the manual, and a page with the help of each command."""
+    for source, name in GUESTS.items():
+        files.append(File.generated(config, name, content=source.read_text()))
+    for command in COMMANDS:
         title = "reeve" if command == "reeve" else f"reeve {command}"
         page = f"# {title}\n\n```text\n{(RECORDED_HELP / f'{command}.txt').read_text().strip()}\n```\n"
         for file in sorted(RECORDED_HELP.glob(f"{command}-*.txt")):
             page += f"\n## reeve {file.stem.replace('-', ' ', 1)}\n\n```text\n{file.read_text().strip()}\n```\n"
-        (docs / f"reference/commands/{command}.md").write_text(page)
-        text = text.replace(f"\n| `{command}` |", f"\n| [`{command}`](commands/{command}.md) |")
-    overview.write_text(text)
+        files.append(File.generated(config, f"reference/commands/{command}.md", content=page))
 
 
-def navigation(docs):
-    """Reads the sections of the index. Each of their list items starts with the link to a page."""
-    sections = []
-    for section in (docs / "index.md").read_text().split("\n## ")[1:]:
-        pages = [{title: path} for title, path in re.findall(r"^- \[([^\]]+)\]\(([^)#]+)\)", section, re.M)]
-        if pages:
-            sections.append({section.partition("\n")[0]: pages})
-    return [{"Contents": "index.md"}, *sections]
+def on_page_markdown(markdown, page, **_):
+    markdown = relinked(markdown, page.file.src_uri)
+    if page.file.src_uri == "reference/commands.md":
+        markdown = re.sub(rf"\n\| `({'|'.join(COMMANDS)})` \|", r"\n| [`\1`](commands/\1.md) |", markdown)
+    return markdown
 
 
-def check_anchors(site):
-    """Fails if a link names a missing heading. This version of MkDocs checks only the pages."""
-    pages = {page.resolve(): page.read_text() for page in site.rglob("*.html")}
-    broken = [
-        f"docs: {page.relative_to(site)} links to {path}#{anchor}, which doesn't exist"
-        for page, html in pages.items()
-        for path, anchor in re.findall(r'<a [^>]*href="([^":#]*)#([^"]+)"', html)
-        if f'id="{anchor}"' not in pages.get((page.parent / path).resolve() if path else page, "")
-    ]
-    if broken:
-        sys.exit("\n".join(broken))
+def on_post_page(html, **_):
+    """Removes the indentation and the empty lines of the theme's templates, to keep the packages small."""
+    return re.sub(r"(<pre.*?</pre>)|\n\s+", lambda match: match[1] or "\n", html, flags=re.S)
 
 
-def add_search(site):
-    """Turns the search index into a script, because browsers don't let local pages fetch files."""
-    index = site / "search/search_index.json"
-    sections = json.loads(index.read_text())["docs"]
-    # The entry of a whole page repeats the text of its sections.
-    titles = {entry["location"]: entry["title"] for entry in sections if "#" not in entry["location"]}
-    entries = [
-        {
-            "url": entry["location"],
-            "page": unescape(titles[entry["location"].partition("#")[0]]),
-            "title": unescape(entry["title"]),
-            "text": entry["text"],
-        }
-        for entry in sections
-        if "#" in entry["location"]
-    ]
-    index.with_name("sections.js").write_text(f"const sections = {json.dumps(entries)};\n")
-    index.unlink()
-    shutil.copyfile(LUNR, site / "search/lunr.js")
-    shutil.copyfile("/usr/share/doc/libjs-lunr/copyright", site / "search/lunr-copyright.txt")
-
-
-def render(site, work):
-    docs = work / "docs"
-    shutil.copytree(MANUAL, docs)
-    for page in MANUAL.rglob("*.md"):
-        copy_page(page, page.relative_to(MANUAL), docs)
-    for page, name in GUESTS.items():
-        copy_page(page, name, docs)
-    add_commands(docs)
-    settings = {
-        "site_name": "Reeve",
-        "site_dir": str(site),
-        "use_directory_urls": False,
-        "theme": {"name": None, "custom_dir": str(THEME), "search_index_only": True},
-        "markdown_extensions": ["sane_lists"],
-        "nav": navigation(docs),
-    }
-    # JSON is valid YAML.
-    (work / "mkdocs.yml").write_text(json.dumps(settings))
-    build = subprocess.run(
-        [sys.executable, "-m", "mkdocs", "build", "--strict"], cwd=work, capture_output=True, text=True
-    )
-    if build.returncode != 0:
-        sys.exit(build.stdout + build.stderr)
-    # A sitemap is useless without a public address.
-    for sitemap in site.glob("sitemap.xml*"):
-        sitemap.unlink()
-    check_anchors(site)
-    add_search(site)
-
-
-if __name__ == "__main__":
-    with tempfile.TemporaryDirectory() as directory:
-        render(Path(sys.argv[1]).resolve(), Path(directory))
+def on_post_build(config):
+    site = Path(config.site_dir)
+    # Browsers don't start the worker of the search from a local file, but they do from a blob.
+    [worker] = site.glob("assets/javascripts/workers/search.*.js")
+    blob = f"URL.createObjectURL(new Blob([{json.dumps(worker.read_text())}]))"
+    (site / "search/iframe-worker.js").write_text(f"Worker = class extends Worker {{ constructor() {{ super({blob}) }} }}\n")
+    # These files are for other languages, for debuggers and for public web servers.
+    shutil.rmtree(site / "assets/javascripts/lunr")
+    for file in [*site.rglob("*.map"), *site.glob("sitemap.xml*"), site / "404.html"]:
+        file.unlink()
+    theme = distribution("mkdocs-material")
+    (site / "assets/theme-licence.txt").write_text(theme.read_text("licenses/LICENSE"))
+    shutil.copyfile(theme.locate_file("material/templates/.icons/material/LICENSE"), site / "assets/icons-licence.txt")
