@@ -88,13 +88,5 @@ extension ClusterTests.ParallelTests {
         try await waitUntil("its processes are gone") { Processes.mentioning(files.directory).isEmpty }
       }
     }
-
-    @Test func `the examples for clouds handle the recorded answers of their tools`() async throws {
-      try await TemporaryCluster.prepare { files in
-        let tests = Example.root.appending(path: "Tests/Integration/providers/test_providers.py").path
-        let ended = try await files.shell("python3 '\(tests)'", within: .seconds(240))
-        #expect(ended.status == 0 && ended.stderr.contains("Ran 18 tests"), "\(ended.stderr)")
-      }
-    }
   }
 }

@@ -2,24 +2,24 @@
 import functools
 import os
 import queue
-import time
 from pathlib import Path
 
 import grpc
 from google.protobuf import descriptor_pool, json_format, message_factory
 from grpc_reflection.v1alpha.proto_reflection_descriptor_database import ProtoReflectionDescriptorDatabase
+from support import PATIENCE_SECONDS
 
-OPERATOR = os.environ["API_TOKEN"]
-# Only a hanging test reaches this time, in seconds.
-PATIENCE = 180
+# Stands for the token of the fixture `api_cluster`, which starts after the tests are imported.
+OPERATOR = "operator"
 
 
-def connect(token: str | None = OPERATOR, address: str = os.environ["API_ADDRESS"]) -> grpc.Channel:
+def connect(token: str | None = OPERATOR, address: str | None = None) -> grpc.Channel:
+    token = os.environ["API_TOKEN"] if token == OPERATOR else token
     credentials = grpc.ssl_channel_credentials(Path(os.environ["API_CA_FILE"]).read_bytes())
     if token:
         credentials = grpc.composite_channel_credentials(credentials, grpc.access_token_call_credentials(token))
     options = [("grpc.ssl_target_name_override", "reeve"), ("grpc.use_local_subchannel_pool", 1)]
-    return grpc.secure_channel(address, credentials, options)
+    return grpc.secure_channel(address or os.environ["API_ADDRESS"], credentials, options)
 
 
 @functools.cache
@@ -33,15 +33,6 @@ def methods() -> dict:
     return {method.name: method for method in found}
 
 
-def until(condition, pause: float = 0.05):
-    """Waits until `condition` returns a true value, and returns that. `pause` is in seconds."""
-    end = time.monotonic() + PATIENCE
-    while not (value := condition()):
-        assert time.monotonic() < end, "the condition never came true"
-        time.sleep(pause)
-    return value
-
-
 def reason(error: grpc.RpcError) -> tuple[str, str, str]:
     """The name of the gRPC code, Reeve's code and the field."""
     trailers = dict(error.trailing_metadata() or ())
@@ -51,7 +42,7 @@ def reason(error: grpc.RpcError) -> tuple[str, str, str]:
 class Client:
     """`client.GetNode(node="a")` returns the first response. Fields with default values are left out."""
 
-    def __init__(self, token: str | None = OPERATOR, address: str = os.environ["API_ADDRESS"]):
+    def __init__(self, token: str | None = OPERATOR, address: str | None = None):
         self.token = token
         self.channel = connect(token, address)
 
@@ -62,7 +53,7 @@ class Client:
             f"/{method.containing_service.full_name}/{name}",
             lambda fields: json_format.ParseDict(fields, request()).SerializeToString(),
             lambda data: json_format.MessageToDict(response.FromString(data), preserving_proto_field_name=True),
-        )(iter(requests), timeout=PATIENCE)
+        )(iter(requests), timeout=PATIENCE_SECONDS)
 
     def call(self, name: str, /, **fields) -> dict:
         responses = self.stream(name, [fields])

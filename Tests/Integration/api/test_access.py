@@ -7,8 +7,12 @@ from http.client import HTTPConnection
 from urllib.parse import urlencode
 
 import grpc
+import pytest
 from google.protobuf import message_factory
-from reflected import PATIENCE, Client, Session, methods, reason, until
+from reflected import Client, Session, methods, reason
+from support import PATIENCE_SECONDS, wait_for
+
+pytestmark = [pytest.mark.api, pytest.mark.usefixtures("api_cluster")]
 
 # The viewer has the owner's name. The other user doesn't own the jobs.
 ANONYMOUS, VIEWER, OTHER, OWNER, OPERATOR = range(5)
@@ -109,7 +113,7 @@ def request_http(rule, fields: dict, token: str | None) -> tuple[int, str]:
     rest = {name: value for name, value in fields.items() if f"{{{name}}}" not in template}
     path = template.format(**fields) + (f"?{urlencode(rest)}" if rest and not rule.body else "")
     body = json.dumps(rest if rule.body == "*" else rest[rule.body]) if rule.body else None
-    connection = HTTPConnection(os.environ["API_URL"].removeprefix("http://"), timeout=PATIENCE)
+    connection = HTTPConnection(os.environ["API_URL"].removeprefix("http://"), timeout=PATIENCE_SECONDS)
     try:
         connection.request(verb.upper(), path, body, {"Authorization": f"Bearer {token}"} if token else {})
         response = connection.getresponse()
@@ -134,7 +138,7 @@ class AccessTests(unittest.TestCase):
         }.items():
             owner.CreateJob(job_id=job_id, spec=spec)
         for job_id, state in [("done", "COMPLETED"), ("busy", "RUNNING")]:
-            until(lambda: owner.GetJob(job_id=job_id)["state"] == f"JOB_STATE_{state}")
+            wait_for("the state of the job", lambda: owner.GetJob(job_id=job_id)["state"] == f"JOB_STATE_{state}")
 
     def test_each_method_has_a_call(self):
         self.assertEqual(sorted(methods()), sorted(CALLS), "add each new method to CALLS")

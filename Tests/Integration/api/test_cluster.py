@@ -1,9 +1,13 @@
 """Tests NodeService and ClusterService. It needs an idle cluster with three nodes of two CPUs in two racks."""
 import getpass
-import subprocess
 import unittest
 
-from reflected import Client, methods, until
+import pytest
+from reflected import Client, methods
+from support import output_of, wait_for
+
+pytestmark = pytest.mark.api
+UP_OPTIONS = ["--nodes", "3", "--racks", "2"]
 
 INVALID = ("INVALID_ARGUMENT", "invalid")
 NOT_FOUND = ("NOT_FOUND", "not-found")
@@ -78,7 +82,11 @@ WRONG = [
     ("RevokeToken", {"token_id": "1"}, NOT_FOUND, "token_id"),
 ]
 
-api = Client()
+
+@pytest.fixture(scope="module", autouse=True)
+def connect_client(api_cluster):
+    global api
+    api = Client()
 
 
 def names(items: list, key: str = "name") -> list:
@@ -92,7 +100,7 @@ def state(node: str) -> str:
 class ClusterTests(unittest.TestCase):
     def submit(self, job_id: str, **task):
         api.CreateJob(job_id=job_id, spec={"tasks": [{"task_id": "task", "command": ["sleep", "3000"], **task}]})
-        self.addCleanup(until, lambda: "users" not in api.ListUsers())
+        self.addCleanup(wait_for, "an idle cluster", lambda: "users" not in api.ListUsers())
         self.addCleanup(api.CancelJob, job_id=job_id)
 
     def test_a_wrong_request_names_its_field_and_changes_nothing(self):
@@ -135,27 +143,27 @@ class ClusterTests(unittest.TestCase):
 
     def test_a_drained_node_loses_its_tasks_at_the_deadline(self):
         self.submit("drained", constraints=[{"attribute": "node", "values": ["node-0"]}])
-        until(lambda: api.GetJob(job_id="drained")["state"] == "JOB_STATE_RUNNING")
-        until(lambda: (node := api.GetNode(node="node-0")).get("running_task_count") == node["free"].get("cpus") == 1)
+        wait_for("the start", lambda: api.GetJob(job_id="drained")["state"] == "JOB_STATE_RUNNING")
+        wait_for("the usage", lambda: (node := api.GetNode(node="node-0")).get("running_task_count") == node["free"].get("cpus") == 1)
         self.assertEqual(names(api.ListUsers()["users"]), [getpass.getuser()])
         self.assertEqual(api.DrainNodes(nodes=["node-0"]), {"running_task_count": "1"})
         self.assertEqual(names(api.ListNodes(states=["NODE_STATE_DRAINING"])["nodes"]), ["node-0"])
         api.DrainNodes(nodes=["node-0"], deadline="0s")
-        until(lambda: state("node-0") == "DRAINED")
+        wait_for("the drained node", lambda: state("node-0") == "DRAINED")
         self.assertIn("drain_deadline_time", api.GetNode(node="node-0"))
-        self.assertEqual(names(until(lambda: api.GetQueue().get("tasks")), "job_id"), ["drained"])
+        self.assertEqual(names(wait_for("the queue", lambda: api.GetQueue().get("tasks")), "job_id"), ["drained"])
         self.assertEqual(api.ResumeNodes(nodes=["node-0", "node-1"]), {"resumed_count": 1})
         self.assertEqual(state("node-0"), "UP")
 
     def test_a_node_and_its_rack_are_moved_and_the_node_is_removed(self):
         self.assertEqual(api.MoveNodes(nodes=["node-2"], rack="extra"), {"moved_count": 1})
         self.assertEqual(names(api.ListNodes(rack="extra")["nodes"]), ["node-2"])
-        until(lambda: state("node-2") == "UP")
+        wait_for("the moved node", lambda: state("node-2") == "UP")
         extra, *others = api.ListRacks()["racks"]
         self.assertEqual(api.MoveRack(rack="extra", address=extra["address"]), {})
         address = next(rack["address"] for rack in others if rack["address"] != extra["address"])
         self.assertEqual(api.MoveRack(rack="extra", address=address), {"moved": True})
-        until(lambda: api.ListRacks()["racks"][0].get("address") == address)
+        wait_for("the moved rack", lambda: api.ListRacks()["racks"][0].get("address") == address)
         self.assertEqual(api.RemoveNode(node="node-2"), {})
         self.assertEqual(api.failure("GetNode", node="node-2"), (*NOT_FOUND, "node"))
 
@@ -197,7 +205,7 @@ class ClusterTests(unittest.TestCase):
         }
         self.assertEqual([pool["spec"] for pool in api.SetPools(pools=[spec])["pools"]], [spec])
         # /bin/true prints no list.
-        until(lambda: api.ListPools()["pools"][0].get("error_code") == "failed")
+        wait_for("the error", lambda: api.ListPools()["pools"][0].get("error_code") == "failed")
         self.assertEqual(api.RemovePool(pool="spot"), {})
         self.assertEqual(api.UpdatePoolLimit(max_machine_duration="7200s")["max_machines"], 10)
         self.assertEqual(api.UpdatePoolLimit(max_machines=3)["max_machine_duration"], "7200s")
@@ -230,6 +238,6 @@ class ClusterTests(unittest.TestCase):
         self.assertEqual(Client(made["secret"]).failure("GetCaller")[1], "denied")
 
     def test_the_version_is_that_of_the_command(self):
-        version = subprocess.run(["reeve", "--version"], check=True, capture_output=True, text=True).stdout.strip()
+        version = output_of("reeve", "--version").strip()
         package = methods()["GetVersion"].containing_service.file.package
         self.assertEqual(api.GetVersion(), {"version": version, "api_packages": [package]})

@@ -7,6 +7,9 @@ import unittest
 from pathlib import Path
 
 import compatibility
+import pytest
+
+pytestmark = pytest.mark.api
 
 PROTOS = Path(__file__).parents[3] / "proto"
 RELEASED = """

@@ -3,10 +3,14 @@ import unittest
 from pathlib import Path
 
 import grpc
+import pytest
 from google.protobuf import descriptor_pb2
 from grpc_health.v1 import health_pb2, health_pb2_grpc
 from grpc_reflection.v1alpha import reflection_pb2
-from reflected import PATIENCE, connect
+from reflected import connect
+from support import PATIENCE_SECONDS
+
+pytestmark = [pytest.mark.api, pytest.mark.usefixtures("api_cluster")]
 
 Status = health_pb2.HealthCheckResponse
 SERVICES = [f"reeve.api.v1.{name}Service" for name in ["Cluster", "Framework", "Job", "Node", "Task"]]
@@ -22,7 +26,7 @@ def reflect(channel, version: str, *questions: dict) -> list:
         reflection_pb2.ServerReflectionRequest.SerializeToString,
         reflection_pb2.ServerReflectionResponse.FromString,
     )
-    return list(call((reflection_pb2.ServerReflectionRequest(**each) for each in questions), timeout=PATIENCE))
+    return list(call((reflection_pb2.ServerReflectionRequest(**each) for each in questions), timeout=PATIENCE_SECONDS))
 
 
 def files(response) -> list:

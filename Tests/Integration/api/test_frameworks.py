@@ -8,13 +8,21 @@ import time
 import unittest
 from pathlib import Path
 
-from reflected import PATIENCE, Client, Session, until
+import pytest
+from reflected import Client, Session
+from support import PATIENCE_SECONDS, REPOSITORY, wait_for
 
-ROOT = Path(__file__).resolve().parents[3]
+pytestmark = pytest.mark.api
+UP_OPTIONS = ["--nodes", "3", "--racks", "2"]
+
 SLICE = {"cpus": 1, "memory_bytes": str(64 << 20)}
 TASK = {"task_id": "a", "command": ["true"]}
 
-api = Client()
+
+@pytest.fixture(scope="module", autouse=True)
+def connect_client(api_cluster):
+    global api
+    api = Client()
 
 
 def demand(**fields) -> dict:
@@ -82,7 +90,7 @@ class FrameworkTests(unittest.TestCase):
         # This is the next reply, so the request without a serial got none.
         self.assertEqual(second.ask(reconcile={}), {})
         second.close()
-        self.assertIn("remaining_failover", until(lambda: "connected" not in listed("again") and listed("again")))
+        self.assertIn("remaining_failover", wait_for("the disconnection", lambda: "connected" not in listed("again") and listed("again")))
         api.RemoveFramework(framework_id="again")
         self.assertIsNone(listed("again"))
 
@@ -100,7 +108,7 @@ class FrameworkTests(unittest.TestCase):
         rescinded = {"offer_ids": [offer["offer_id"]], "reason": "RESCIND_REASON_NOT_DEMANDED"}
         self.assertEqual(session.next("rescinded"), rescinded)
         session.close()
-        until(lambda: listed("choosy") is None)
+        wait_for("the end of the framework", lambda: listed("choosy") is None)
 
     def test_a_wrong_request_names_its_field_and_the_session_continues(self):
         session = self.subscribe("clumsy")
@@ -156,14 +164,15 @@ class FrameworkTests(unittest.TestCase):
             self.assertEqual(Session(api, **fields).end(), ("INVALID_ARGUMENT", "invalid", f"subscribe.{field}"))
         self.assertIsNone(listed("a"))
 
+    @pytest.mark.usefixtures("generated_code")
     def test_the_programs_of_the_manual_run_all_their_tasks(self):
-        page = (ROOT / "Sources/Manual/programs/frameworks.md").read_text()
+        page = (REPOSITORY / "Sources/Manual/programs/frameworks.md").read_text()
         programs = re.findall(r"```python\n(.*?)```", page, re.DOTALL)
         self.assertEqual(len(programs), 2)
-        environment = {**os.environ, "PYTHONPATH": f"{Path.cwd()}:{ROOT}/Sources/Clients/reeve-python/src"}
+        environment = {**os.environ, "PYTHONPATH": f"{Path.cwd()}:{REPOSITORY}/Sources/Clients/reeve-python/src"}
         for program in programs:
             command = [sys.executable, "-c", program]
-            ended = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=PATIENCE)
+            ended = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
             self.assertEqual(ended.returncode, 0, ended.stderr)
             self.assertEqual({each.split(":")[0] for each in ended.stdout.splitlines()}, {f"frame-{n}" for n in range(5)})
             self.assertNotIn("failed", ended.stdout.lower())

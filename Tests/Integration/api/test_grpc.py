@@ -4,10 +4,18 @@ import unittest
 from pathlib import Path
 
 import grpc
+import pytest
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
-from reeve.api.v1 import job_pb2, job_service_pb2 as jobs, task_service_pb2 as tasks
+
+pytestmark = [pytest.mark.api, pytest.mark.usefixtures("api_cluster")]
 
 Code = grpc.StatusCode
+
+
+@pytest.fixture(scope="module", autouse=True)
+def import_messages(generated_code):
+    global job_pb2, jobs, tasks
+    from reeve.api.v1 import job_pb2, job_service_pb2 as jobs, task_service_pb2 as tasks
 
 
 def delimited(number: int, payload: bytes) -> bytes:
@@ -21,7 +29,8 @@ class BadRequestTests(unittest.TestCase):
         options = [("grpc.ssl_target_name_override", "reeve")]
         self.channel = self.enterContext(grpc.secure_channel(os.environ["API_ADDRESS"], tls, options))
 
-    def call(self, method, *requests, token=os.environ["API_TOKEN"]) -> list[bytes]:
+    def call(self, method, *requests, token=None) -> list[bytes]:
+        token = token or os.environ["API_TOKEN"]
         messages = [each if isinstance(each, bytes) else each.SerializeToString() for each in requests]
         call = self.channel.stream_stream(f"/reeve.api.v1.{method}")
         return list(call(iter(messages), metadata=[("authorization", f"Bearer {token}")]))

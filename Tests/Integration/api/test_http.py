@@ -3,25 +3,28 @@ import gzip
 import json
 import os
 import re
-import subprocess
 import unittest
 from http.client import HTTPConnection
 from pathlib import Path
 
-from reflected import until
+import pytest
+from reflected import OPERATOR
+from support import wait_for
+
+pytestmark = pytest.mark.api
 
 
-def reeve(*arguments) -> str:
-    return subprocess.run(["reeve", *arguments], check=True, capture_output=True, text=True).stdout
+@pytest.fixture(scope="module", autouse=True)
+def submit_jobs(api_cluster):
+    global reeve
+    reeve = api_cluster.reeve
+    reeve("submit", "--id", "done", "--wait", "--array", "0-2", "--", "echo", "hello")
+    reeve("submit", "--id", "held", "--hold", "--", "true")
 
 
 class HTTPTests(unittest.TestCase):
-    @classmethod
-    def setUpClass(cls):
-        reeve("submit", "--id", "done", "--wait", "--array", "0-2", "--", "echo", "hello")
-        reeve("submit", "--id", "held", "--hold", "--", "true")
-
-    def open(self, method, path, body=None, token=os.environ["API_TOKEN"], **headers):
+    def open(self, method, path, body=None, token=OPERATOR, **headers):
+        token = os.environ["API_TOKEN"] if token == OPERATOR else token
         self.connection = connection = HTTPConnection(os.environ["API_URL"].removeprefix("http://"))
         self.addCleanup(connection.close)
         headers = {name.replace("_", "-"): value for name, value in headers.items()}
@@ -156,7 +159,7 @@ class HTTPTests(unittest.TestCase):
         spec = {"tasks": [{"command": ["sh", "-c", "echo started; sleep 300"], "cpus": 0.5}]}
         self.ask("POST", "/v1/jobs", {"jobId": "resized", "spec": spec})
         self.addCleanup(reeve, "cancel", "resized")
-        until(lambda: self.ask("GET", "/v1/jobs/resized")["state"] == "JOB_STATE_RUNNING")
+        wait_for("the start", lambda: self.ask("GET", "/v1/jobs/resized")["state"] == "JOB_STATE_RUNNING")
         for _ in range(200):
             self.open("GET", "/v1/jobs/resized/tasks/0/logs").close()
             self.connection.close()

@@ -1,10 +1,27 @@
-"""Tests the limits of one user. It needs a master that may open 512 files."""
+"""Tests the limits of one user."""
+import os
+import resource
+import signal
 import unittest
 
 import grpc
-from reflected import Client, reason, until
+import pytest
+from reflected import Client, reason
+from support import wait_for
 
-CONNECTIONS_MAX = 512 // 8
+pytestmark = pytest.mark.api
+
+FILES_MAX = 512
+CONNECTIONS_MAX = FILES_MAX // 8
+
+
+@pytest.fixture(autouse=True)
+def limit_files(api_cluster):
+    # The next master inherits the limit, and derives its own limits from it.
+    resource.prlimit(api_cluster.server.pid, resource.RLIMIT_NOFILE, (FILES_MAX, FILES_MAX))
+    (old,) = api_cluster.masters()
+    os.kill(old, signal.SIGKILL)
+    wait_for("another master", lambda: set(api_cluster.masters()) - {old})
 
 
 def succeeds(client: Client) -> bool:
@@ -18,7 +35,7 @@ def succeeds(client: Client) -> bool:
 class LimitTests(unittest.TestCase):
     def test_a_user_with_too_many_connections_keeps_nobody_else_out(self):
         operator = Client()
-        until(lambda: succeeds(operator))
+        wait_for("the master", lambda: succeeds(operator))
         token = operator.login("greedy", "USER").token
         clients = [Client(token) for _ in range(CONNECTIONS_MAX)]
         self.assertTrue(all(succeeds(client) for client in clients))
@@ -32,4 +49,4 @@ class LimitTests(unittest.TestCase):
         self.assertTrue(succeeds(clients[0]))
 
         clients.pop().channel.close()
-        until(lambda: succeeds(late))
+        wait_for("a free connection", lambda: succeeds(late))

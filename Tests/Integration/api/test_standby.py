@@ -3,9 +3,14 @@ import os
 import unittest
 
 import grpc
+import pytest
 from grpc_health.v1.health_pb2 import HealthCheckRequest, HealthCheckResponse as Status
 from grpc_health.v1.health_pb2_grpc import HealthStub
-from reflected import PATIENCE, Client, Session, connect, until
+from reflected import Client, Session, connect
+from support import PATIENCE_SECONDS, wait_for
+
+pytestmark = [pytest.mark.api, pytest.mark.usefixtures("api_cluster")]
+UP_OPTIONS = ["--masters", "2"]
 
 
 class StandbyTests(unittest.TestCase):
@@ -19,7 +24,7 @@ class StandbyTests(unittest.TestCase):
 
     def pair(self) -> list[dict]:
         """Waits until there is a leader and a standby."""
-        return until(lambda: len(found := self.masters(os.environ["API_ADDRESS"])) == 2 and found)
+        return wait_for("two masters", lambda: len(found := self.masters(os.environ["API_ADDRESS"])) == 2 and found)
 
     def successor(self, leader: dict, address: str) -> dict:
         """Asks at an address until another process leads, and returns its first description of itself."""
@@ -28,7 +33,7 @@ class StandbyTests(unittest.TestCase):
             return found and found[0]["pid"] != leader["pid"] and found[0]
 
         # A pause would miss the first milliseconds of the new leader.
-        return until(other, pause=0)
+        return wait_for("another leader", other, pause=0)
 
     def test_the_first_answer_of_a_new_leader_has_its_addresses(self):
         for _ in range(5):
@@ -43,7 +48,7 @@ class StandbyTests(unittest.TestCase):
         leader, standby = self.pair()
         api = Client(address=leader["address"])
         self.assertEqual(("leader" in leader, "leader" in standby), (True, False))
-        watch = HealthStub(connect(None, standby["address"])).Watch(HealthCheckRequest(), timeout=PATIENCE)
+        watch = HealthStub(connect(None, standby["address"])).Watch(HealthCheckRequest(), timeout=PATIENCE_SECONDS)
         self.assertEqual(next(watch).status, Status.SERVING)
         subscription = {"framework_id": "survivor", "failover_timeout": "3000s"}
         session = Session(api, **subscription)

@@ -1,4 +1,4 @@
-"""An emulated region within the namespaces of `run`, and clusters that get their machines from it."""
+"""An emulated region within an isolated sandbox, and clusters that get their machines from it."""
 
 import hashlib
 import itertools
@@ -8,7 +8,6 @@ import os
 import shutil
 import subprocess
 import threading
-import time
 from pathlib import Path
 
 # Loading moto's thousand images would take seconds.
@@ -16,28 +15,11 @@ os.environ["MOTO_EC2_LOAD_DEFAULT_AMIS"] = "false"
 
 import access
 import ec2
-from instances import BASE, HOST, METADATA, PATH, Instances
+from instances import HOST, METADATA, Instances
 from moto.ec2.models.amis import Ami
+from support import BASE, Cluster, wait_for
 from werkzeug.serving import make_server
 from werkzeug.wrappers import Response
-
-# Only a failing test waits this long.
-PATIENCE_SECONDS = 180
-OWN_IMAGE = "ami-0000000000000b456"
-
-
-def wait_for(event, condition):
-    """Returns the first true value of `condition`."""
-    deadline, pause = time.monotonic() + PATIENCE_SECONDS, 0.05
-    while not (value := condition()):
-        assert time.monotonic() < deadline, f"waited in vain for {event}"
-        time.sleep(pause)
-        pause = min(pause * 1.5, 0.5)
-    return value
-
-
-def call(*command):
-    subprocess.run(command, check=True)
 
 
 def serve(host, port, application):
@@ -45,14 +27,10 @@ def serve(host, port, application):
 
 
 class Cloud:
+    own_image = "ami-0000000000000b456"
+
     def __init__(self):
-        assert os.getppid() == 1, "start this program with Tests/Integration/aws/run"
-        os.umask(0o022)
         logging.getLogger("werkzeug").setLevel(logging.ERROR)
-        programs = Path(shutil.which("reeve")).resolve().parent
-        call("mount", "-t", "tmpfs", "-o", "mode=755", "tmpfs", "/run")
-        (BASE / "bin").mkdir(parents=True)
-        call("mount", "--bind", programs, BASE / "bin")
         shutil.copy(Path(__file__).with_name("boot"), BASE)
         self.instances = Instances(ec2.REGION, access.make_role("reeve-master"))
         self.ec2 = ec2.EC2(self.instances.boot, self.instances.halt)
@@ -66,7 +44,7 @@ class Cloud:
 
     def make_resources(self):
         backend = self.ec2.backend
-        backend.amis[OWN_IMAGE] = Ami(backend, OWN_IMAGE, architecture="x86_64", root_device_name="/dev/sda1")
+        backend.amis[self.own_image] = Ami(backend, self.own_image, architecture="x86_64", root_device_name="/dev/sda1")
         self.subnets = [subnet.id for subnet in backend.describe_subnets()][:2]
         self.group = backend.create_security_group("reeve", "Reeve").id
         access.make_role("reeve-node")
@@ -100,34 +78,20 @@ class Cloud:
         return [machine for machine in self.machines(pool) if not machine.halted]
 
 
-class Cluster:
+class Server(Cluster):
     """A server without nodes."""
 
     ports = itertools.count(7000, 100)
 
     def __init__(self, cloud):
         self.cloud, self.pools, port = cloud, set(), next(self.ports)
-        self.directory = BASE / f"cluster-{port}"
+        super().__init__(BASE / f"cluster-{port}", HOME=BASE, AWS_ENDPOINT_URL_EC2=f"http://{HOST}:4566")
         (self.directory / "shared").mkdir(parents=True)
         (self.directory / "shared").chmod(0o777)
-        self.variables = {"PATH": f"{BASE}/bin:{PATH}", "HOME": BASE, "REEVE_DATA": self.directory / "data"}
-        self.variables["AWS_ENDPOINT_URL_EC2"] = f"http://{HOST}:4566"
-        self.variables |= {"REEVE_ADDRESS": f"{HOST}:{port}", "REEVE_CONNECT_TIMEOUT": "2m"}
-        with open(self.directory / "log", "w") as log:
-            command = ["reeve", "server", "--address", f"{HOST}:{port}"]
-            self.server = subprocess.Popen(command, env=self.variables, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-
-    def attempt(self, *words, input=None):
-        options = {"env": self.variables, "cwd": self.directory / "shared", "timeout": PATIENCE_SECONDS}
-        return subprocess.run(["reeve", *words], input=input, capture_output=True, text=True, **options)
-
-    def reeve(self, *words, input=None):
-        ended = self.attempt(*words, input=input)
-        assert ended.returncode == 0, f"reeve {' '.join(words)}: {ended.stdout}{ended.stderr}"
-        return ended.stdout
-
-    def json(self, *words):
-        return json.loads(self.reeve(*words, "-o", "json"))
+        self.defaults["cwd"] = self.directory / "shared"
+        self.environment.update(REEVE_DATA=self.directory / "data", REEVE_ADDRESS=f"{HOST}:{port}", REEVE_CONNECT_TIMEOUT="2m")
+        self.server = self.start("server", "reeve", "server", "--address", f"{HOST}:{port}")
+        wait_for("the server", lambda: self.try_reeve("pools").returncode == 0)
 
     def pool(self, name, options, **settings):
         """The description of a pool. The agents offer little memory, because they all share this machine."""
@@ -154,13 +118,7 @@ class Cluster:
     def machines(self):
         return [machine for pool in self.pools for machine in self.cloud.living(pool)]
 
-    def end(self):
-        self.server.terminate()
+    def close(self):
+        super().close()
         for machine in self.machines:
             self.cloud.ec2.end(machine.id)
-
-    def report(self):
-        """The texts that help to understand a failure."""
-        consoles = [f"{each.id}:\n{each.console[-1500:]}" for each in self.machines]
-        log = (self.directory / "log").read_text()[-3000:]
-        return "\n".join([*consoles[-3:], log, *(each.stdout + each.stderr for each in map(self.attempt, ["pools", "ps"]))])

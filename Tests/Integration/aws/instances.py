@@ -9,14 +9,21 @@ import threading
 import time
 from pathlib import Path
 
+from support import BASE, SYSTEM_PATH, hierarchies, reserve_control_group
 from werkzeug.wrappers import Request, Response
 
-BASE = Path("/run/tests")
 HOST = "10.77.0.1"
 METADATA = "169.254.169.254"
-PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
-# A control group for the instances that boot systemd. Empty: this machine can't boot it.
-GROUP = os.environ["INSTANCES_GROUP"]
+
+
+def make_systemd_group():
+    """A control group of version 2 for the instances that boot systemd. `None`: this machine can't boot it."""
+    if os.access("/lib/systemd/systemd", os.X_OK) and (unified := hierarchies("cgroup2")):
+        with contextlib.suppress(OSError):
+            group = unified[0] / reserve_control_group()
+            group.mkdir()
+            return group
+    return None
 
 
 def ip(*commands):
@@ -28,10 +35,9 @@ def timestamp(seconds):
 
 
 class Instance:
-    def __init__(self, launch, number, has_systemd):
+    def __init__(self, launch, number, systemd_group):
         self.id, self.address, self.directory = launch.id, f"10.77.0.{number}", BASE / launch.id
         self.notice = self.halted = None
-        self.console = ""
         self.directory.mkdir()
         (self.directory / "user-data").write_bytes(launch.user_data)
         (self.directory / "user-data").chmod(0o700)
@@ -49,12 +55,12 @@ class Instance:
             "--kill-child",
             "--mount-proc",
         ]
-        command += [BASE / "boot", self.directory, os.ttyname(self.terminal), "systemd" if has_systemd else "plain"]
-        if has_systemd:
-            Path(GROUP, self.id).mkdir()
-            command = ["sh", "-c", f'echo 0 >{GROUP}/{self.id}/cgroup.procs && exec "$@"', "sh", *command]
+        command += [BASE / "boot", self.directory, os.ttyname(self.terminal), "systemd" if systemd_group else "plain"]
+        if systemd_group:
+            (systemd_group / self.id).mkdir()
+            command = ["sh", "-c", f'echo 0 >{systemd_group}/{self.id}/cgroup.procs && exec "$@"', "sh", *command]
         self.process = subprocess.Popen(
-            command, stdin=subprocess.PIPE, stdout=self.terminal, stderr=self.terminal, env={"PATH": PATH}
+            command, stdin=subprocess.PIPE, stdout=self.terminal, stderr=self.terminal, env={"PATH": SYSTEM_PATH}
         )
         while os.readlink(f"/proc/{self.process.pid}/ns/net") == os.readlink("/proc/self/ns/net"):
             time.sleep(0.002)
@@ -63,8 +69,13 @@ class Instance:
             pipe.write(f"{self.address}\n".encode())
 
     def read_console(self, screen):
-        while True:
-            self.console += os.read(screen, 65536).decode(errors="replace")
+        with open(self.directory / "console", "wb", buffering=0) as file:
+            while True:
+                file.write(os.read(screen, 65536))
+
+    @property
+    def console(self):
+        return (self.directory / "console").read_text(errors="replace")
 
     @property
     def has_booted(self):
@@ -106,7 +117,8 @@ class Instances(dict):
 
     def __init__(self, region, master_credentials):
         super().__init__()
-        ip("link set lo up", "link add vpc type bridge", "link set vpc address 02:00:00:00:00:01 up")
+        self.systemd_group = make_systemd_group()
+        ip("link add vpc type bridge", "link set vpc address 02:00:00:00:00:01 up")
         ip(f"address add {HOST}/24 dev vpc", f"address add {METADATA}/32 dev vpc")
         role = {**master_credentials, "Code": "Success", "Expiration": timestamp(time.time() + 3600)}
         self.of_master = {
@@ -117,7 +129,8 @@ class Instances(dict):
 
     def boot(self, launch):
         """The default image has systemd, as the real one."""
-        self[launch.id] = Instance(launch, len(self) + 2, GROUP and launch.settings["ImageId"].startswith("resolve:"))
+        is_default = launch.settings["ImageId"].startswith("resolve:")
+        self[launch.id] = Instance(launch, len(self) + 2, self.systemd_group if is_default else None)
 
     def halt(self, id):
         self[id].halt()

@@ -5,19 +5,41 @@ import json
 import os
 import signal
 import sys
+import sysconfig
 import time
-import traceback
 from collections import Counter
-from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
-from cloud import OWN_IMAGE, Cloud, Cluster, wait_for  # It configures moto, so it comes first.
+import pytest
+from support import BUILD, run, wait_for
 
-import access
-from instances import GROUP
+# `Scripts/python-tools aws` installs moto here. The modules that use it are imported late, because it is optional.
+PACKAGES = sysconfig.get_path("purelib", "venv", {"base": BUILD / "aws-tools"})
+# The first test measures times.
+pytestmark = [pytest.mark.aws, pytest.mark.isolated, pytest.mark.alone, pytest.mark.needs("curl", "zstd", f"{PACKAGES}/moto")]
 
 SMALL = {"types": ["c6i.large"]}
 CHOICE = {"types": ["c6i.4xlarge", "c5.4xlarge"]}
+
+
+@pytest.fixture(scope="module")
+def cloud():
+    global Server, access
+    if (probe := run("unshare", "--net", "ip", "link", "add", "vpc", "type", "bridge")).returncode:
+        pytest.skip(f"this machine has no network bridges: {probe.stderr.strip()}")
+    sys.path.append(PACKAGES)
+    from cloud import Cloud, Server  # It configures moto, so it comes first.
+
+    import access
+
+    return Cloud()
+
+
+@pytest.fixture
+def cluster(cloud):
+    server = Server(cloud)
+    yield server
+    server.close()
+    assert not cloud.ec2.crashes, cloud.ec2.crashes[0]
 
 
 def equal(found, expected):
@@ -155,7 +177,7 @@ def test_each_failure_has_its_reason_and_the_next_pool_gets_the_order(cloud, clu
     faults["throttled"].throttled, faults["spare"].throttled = 1000, 2
     cluster.reeve("pools", "limit", "--machines", "50")
     broken = [cluster.pool(name, options, attributes={"state": "broken"}) for name, (options, *_) in reasons.items()]
-    spare = cluster.pool("spare", {**SMALL, "image": OWN_IMAGE, "volume": "40GB", "spot": True})
+    spare = cluster.pool("spare", {**SMALL, "image": cloud.own_image, "volume": "40GB", "spot": True})
     # The last two pools have no capacity.
     cluster.set_pools(*broken[-2:], spare)
     cluster.submit("falls-over")
@@ -185,12 +207,12 @@ def test_each_failure_has_its_reason_and_the_next_pool_gets_the_order(cloud, clu
     equal(launch.settings["InstanceMarketOptions"]["SpotOptions"]["SpotInstanceType"], "one-time")
     check_safe_settings(launch, "/dev/sda1", 38)
     spare["options"]["region"] = "eu-north-1"
-    moved = cluster.attempt("pools", "set", "-f", "-", input=json.dumps({"pools": [spare]}))
+    moved = cluster.try_reeve("pools", "set", "-f", "-", input=json.dumps({"pools": [spare]}))
     contains(moved.stderr, "still has machines")
 
 
 def test_templates_and_partial_starts(cloud, cluster):
-    data = {"ImageId": OWN_IMAGE, "InstanceType": "c6i.large"}
+    data = {"ImageId": cloud.own_image, "InstanceType": "c6i.large"}
     template = cloud.ec2.backend.create_launch_template("mine", "", data, {})
     cloud.ec2.faults["by-name"].capacity = cloud.ec2.faults["by-id"].capacity = 1
     by_name = cluster.pool("by-name", {"template": "mine"})
@@ -218,11 +240,11 @@ def test_wrong_options_are_rejected(cloud, cluster):
         ({**SMALL, "volume": 100}, {}, "has no unit"),
         ({**SMALL, "volume": "50GiB"}, {"disk": "50GiB"}, "more than the pool's disk"),
         ({**SMALL, "tags": {"reeve:pool": "other"}}, {}, "is reserved"),
-        ({"template": "mine", "image": OWN_IMAGE}, {}, "image can't be combined with a template"),
+        ({"template": "mine", "image": cloud.own_image}, {}, "image can't be combined with a template"),
         (SMALL, {"package": "s3://bucket/reeve.tar.gz"}, "use an http or https URL"),
         (SMALL, {"package": "", "packageSHA256": ""}, "the default image doesn't contain Reeve"),
     ]:
-        ended = cluster.attempt(
+        ended = cluster.try_reeve(
             "pools", "set", "-f", "-", input=json.dumps({"pools": [cluster.pool("bad", options, **settings)]})
         )
         assert ended.returncode != 0, options
@@ -231,17 +253,15 @@ def test_wrong_options_are_rejected(cloud, cluster):
     equal(cluster.json("pools"), [])
 
 
-def slow_test_a_new_leader_starts_nothing_twice(cloud, cluster):
+@pytest.mark.long
+def test_a_new_leader_starts_nothing_twice(cloud, cluster):
     """The master dies after EC2 has started the instances, and before it has deleted its template."""
     faults = cloud.ec2.faults["repeated"]
 
     def kill_master():
         faults.before_answer = None
-        pids = [
-            pid for file in Path(f"/proc/{cluster.server.pid}/task").glob("*/children") for pid in file.read_text().split()
-        ]
-        (master,) = [pid for pid in pids if "master" in Path(f"/proc/{pid}/cmdline").read_text().split("\0")]
-        os.kill(int(master), signal.SIGKILL)
+        (master,) = cluster.masters()
+        os.kill(master, signal.SIGKILL)
 
     faults.before_answer = kill_master
     cluster.set_pools(cluster.pool("repeated", CHOICE))
@@ -252,7 +272,8 @@ def slow_test_a_new_leader_starts_nothing_twice(cloud, cluster):
     equal((len(cloud.machines("repeated")), cluster.status("repeated")["error"]), (2, None))
 
 
-def slow_test_a_key_of_a_lost_journal_is_used_again(cloud, cluster):
+@pytest.mark.long
+def test_a_key_of_a_lost_journal_is_used_again(cloud, cluster):
     """EC2 knows the client token of the first order, but has no machines for it."""
     cloud.ec2.faults["forgetful"].known_key = "1-1"
     cluster.set_pools(cluster.pool("forgetful", SMALL))
@@ -261,9 +282,10 @@ def slow_test_a_key_of_a_lost_journal_is_used_again(cloud, cluster):
     equal([launch.tags["reeve:key"] for launch in cloud.ec2.launches_of("forgetful")], ["1-1"])
 
 
-def slow_test_systemd_restarts_an_agent_and_its_task_continues(cloud, cluster):
-    if not GROUP:
-        return print("the restart of an agent was NOT TESTED, because it needs systemd")
+@pytest.mark.long
+def test_systemd_restarts_an_agent_and_its_task_continues(cloud, cluster):
+    if not cloud.instances.systemd_group:
+        pytest.skip("needs systemd and control groups of version 2")
     cluster.set_pools(cluster.pool("restarted", SMALL))
     shared = cluster.directory / "shared"
     with open(shared / "gate", "w") as gate:
@@ -279,40 +301,9 @@ def slow_test_systemd_restarts_an_agent_and_its_task_continues(cloud, cluster):
     equal(machine.run("stat", "--format=%a", "/run/reeve-pool-agent.sh"), "600\n")
 
 
-def passes(test, cloud):
-    began, cluster = time.monotonic(), Cluster(cloud)
-    try:
-        wait_for("the server", lambda: cluster.attempt("pools").returncode == 0)
-        test(cloud, cluster)
-        print(f"ok in {time.monotonic() - began:.1f} s: {test.__name__}")
-        return True
-    except Exception:
-        print(f"{cluster.report()}\nFAILED: {test.__name__}\n{traceback.format_exc()}", file=sys.stderr)
-        return False
-    finally:
-        cluster.end()
-
-
-def main(*arguments):
-    prefixes = ("test_", "slow_test_") if "--all" in arguments else "test_"
-    patterns = [word for word in arguments if word != "--all"]
-    tests = [
-        test for name, test in globals().items() if name.startswith(prefixes) and all(part in name for part in patterns)
-    ]
-    assert tests, "no test matches"
-    cloud = Cloud()
-    # The first test measures times, so it runs alone.
-    results = [passes(tests[0], cloud)]
-    with ThreadPoolExecutor(2) as threads:
-        results += threads.map(lambda test: passes(test, cloud), tests[1:])
-    assert not cloud.ec2.crashes, cloud.ec2.crashes[0]
-    assert all(results)
-    if not patterns:
-        # The manual's policy allows nothing that isn't needed.
-        equal(
-            access.used_actions, {action for each in access.POLICY["Statement"] for action in access.listed(each["Action"])}
-        )
-
-
-if __name__ == "__main__":
-    main(*sys.argv[1:])
+def test_the_policy_of_the_manual_allows_only_actions_that_were_used(cloud, request):
+    """It reads the actions of all other tests, so it comes last."""
+    usual = {item.name for item in request.node.parent.collect() if not item.get_closest_marker("long")}
+    if not usual <= {item.name for item in request.session.items}:
+        pytest.skip("needs the other tests of its module")
+    equal(access.used_actions, {action for each in access.POLICY["Statement"] for action in access.listed(each["Action"])})

@@ -11,17 +11,15 @@ import re
 import shutil
 import socket
 import subprocess
-import sys
 import sysconfig
 import tarfile
 import threading
 from pathlib import Path
 
+from support import output_of
+
+PYTHON = "/usr/bin/python3"
 MANIFEST = "application/vnd.docker.distribution.manifest.v2+json"
-
-
-def output_of(*command):
-    return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
 
 
 def copy_into(root, path):
@@ -55,13 +53,13 @@ def make_busybox(root):
 
 
 def make_python(root):
-    """Makes an image with the interpreter that runs this file, and its standard library."""
+    """Makes an image with the system's interpreter and its standard library."""
     make_busybox(root)
-    library = Path(sysconfig.get_path("stdlib"))
+    library = Path(output_of(PYTHON, "-c", "import sysconfig; print(sysconfig.get_path('stdlib'))").strip())
     unused = shutil.ignore_patterns("test", "config-*", "__pycache__", "sitecustomize.py", "lib2to3", "pydoc_data")
     shutil.copytree(library, root / library.relative_to("/"), ignore=unused)
-    shutil.copy(sys.executable, root / "usr/bin/python3")
-    copy_libraries(root, sys.executable)
+    shutil.copy(PYTHON, root / "usr/bin/python3")
+    copy_libraries(root, PYTHON)
     return root
 
 

@@ -1,23 +1,16 @@
-#!/usr/bin/env python3
-"""Takes machines away from real clusters. `reeve` must be in PATH. Arguments name tests, as for unittest."""
+"""Takes machines away from real clusters."""
 
-import contextlib
 import json
 import os
 import shutil
 import signal
-import socket
-import subprocess
-import tempfile
-import time
 import unittest
-from pathlib import Path
 
+import pytest
 from metadata import AWS, Azure, Google
+from support import PATIENCE_SECONDS, REPOSITORY, Cluster, free_address, processes, send_signal, wait_for
 
-REPOSITORY = Path(__file__).resolve().parents[3]
-# Only a failing test waits this long.
-PATIENCE_SECONDS = 90
+pytestmark = [pytest.mark.pools, pytest.mark.own_process]
 
 # The first attempt writes its state only on a signal, and never ends by itself. The next one notes the state that it finds.
 TASK = """#!/bin/sh
@@ -30,80 +23,29 @@ while :; do sleep 0.1; done
 """
 
 
+def terminate_all(directory):
+    for process in processes(directory):
+        send_signal(process.pid, signal.SIGTERM)
+
+
 class InterruptionTests(unittest.TestCase):
     def setUp(self):
-        self.directory = Path(tempfile.mkdtemp(prefix="reeve-spot-"))
-        self.children = []
-        self.addCleanup(self.remove_cluster)
-        with socket.create_server(("127.0.0.1", 0)) as probe:
-            self.address = f"127.0.0.1:{probe.getsockname()[1]}"
-        self.environment = {name: value for name, value in os.environ.items() if not name.startswith(("REEVE_", "AWS_"))} | {
-            "HOME": str(self.directory),
-            "REEVE_ADDRESS": self.address,
-            "REEVE_TOKEN_FILE": str(self.directory / "master/token"),
-        }
+        self.address = free_address()
+        self.cluster = Cluster(REEVE_ADDRESS=self.address)
+        self.directory, self.reeve, self.log = self.cluster.directory, self.cluster.reeve, self.cluster.log
+        self.cluster.environment["REEVE_TOKEN_FILE"] = self.directory / "master/token"
         self.start_server()
 
-    def remove_cluster(self):
-        for child in self.children:
-            child.kill()
-            child.wait()
-        # A supervisor that gets SIGTERM ends its tasks and removes its control groups.
-        self.signal_all(self.directory, signal.SIGTERM)
-        with contextlib.suppress(AssertionError):
-            self.wait_for("the end of all processes", lambda: not self.processes(self.directory), seconds=30)
-        self.signal_all(self.directory, signal.SIGKILL)
-        shutil.rmtree(self.directory, ignore_errors=True)
-
-    def wait_for(self, event, condition, seconds=PATIENCE_SECONDS):
-        deadline = time.monotonic() + seconds
-        while not (value := condition()):
-            if time.monotonic() > deadline:
-                logs = [*self.directory.glob("*.log"), *self.directory.glob(".local/**/console")]
-                self.fail(f"waited in vain for {event}" + "".join(f"\n{log}:\n{log.read_text()[-1500:]}" for log in logs))
-            time.sleep(0.2)
-        return value
-
-    @staticmethod
-    def processes(directory):
-        """The processes that have a directory of this test in their command line or their variables, the oldest first."""
-        found = []
-        for process in Path("/proc").glob("[0-9]*"):
-            with contextlib.suppress(OSError):
-                if bytes(directory) in (process / "cmdline").read_bytes() + (process / "environ").read_bytes():
-                    found.append(int(process.name))
-        return sorted(found)
-
-    def signal_all(self, directory, number):
-        for pid in self.processes(directory):
-            with contextlib.suppress(ProcessLookupError):
-                os.kill(pid, number)
-
-    def start(self, name, *words, environment=None):
-        with open(self.directory / f"{name}.log", "a") as log:
-            variables = self.environment | (environment or {})
-            self.children.append(subprocess.Popen(["reeve", *words], env=variables, stdout=log, stderr=log))
-        return self.children[-1]
-
-    def log(self, name):
-        return (self.directory / f"{name}.log").read_text()
-
-    def reeve(self, *words, check=True):
-        ended = subprocess.run(["reeve", *words], env=self.environment, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
-        if check:
-            self.assertEqual(ended.returncode, 0, ended.stderr)
-        return ended.stdout
-
     def start_server(self):
-        self.server = [self.start("master", "master", "--address", self.address, "--data", self.directory / "master")]
-        self.wait_for("the token", (self.directory / "master/token").exists)
-        self.server.append(self.start("rack", "rack"))
+        master = self.cluster.start("master", "reeve", "master", "--address", self.address, "--data", self.directory / "master")
+        wait_for("the token", (self.directory / "master/token").exists)
+        self.server = [master, self.cluster.start("rack", "reeve", "rack")]
 
     def nodes(self):
-        return {node["name"]: node for node in json.loads(self.reeve("nodes", "--json", check=False) or "[]")}
+        return {node["name"]: node for node in json.loads(self.cluster.try_reeve("nodes", "--json").stdout or "[]")}
 
     def wait_for_state(self, name, state):
-        self.wait_for(f"{name} to be {state}", lambda: self.nodes().get(name, {}).get("state") == state)
+        wait_for(f"{name} to be {state}", lambda: self.nodes().get(name, {}).get("state") == state)
 
     def machine(self, name):
         return self.directory / f"machine-{name}"
@@ -113,7 +55,7 @@ class InterruptionTests(unittest.TestCase):
             options += ("--interruptions", service.name)
         words = ["--name", name, "--data", self.machine(name), "--cpus", "2", "--memory", "1GiB", "--min-free-disk", "0B"]
         words += ["--allow-root", "--attribute", f"works={'yes' if runs_tasks else 'no'}", *options]
-        agent = self.start(name, "agent", *words, environment=service and service.environment())
+        agent = self.cluster.start(name, "reeve", "agent", *words, **(service.environment() if service else {}))
         if state:
             self.wait_for_state(name, state)
         return agent
@@ -125,8 +67,8 @@ class InterruptionTests(unittest.TestCase):
 
     def switch_off(self, name):
         """Ends a machine with its disk."""
-        self.signal_all(self.machine(name), signal.SIGTERM)
-        self.wait_for(f"the end of {name}", lambda: not self.processes(self.machine(name)))
+        terminate_all(self.machine(name))
+        wait_for(f"the end of {name}", lambda: not processes(self.machine(name)))
         shutil.rmtree(self.machine(name))
 
     def submit(self, *options, saves="on-warning"):
@@ -136,14 +78,14 @@ class InterruptionTests(unittest.TestCase):
             *(("--checkpoint-warn", "USR1@2s") if saves == "on-warning" else ()),
             *("--", "sh", self.directory / "task", self.directory, saves),
         )
-        self.wait_for("the first attempt", (self.directory / "ready").exists)
+        wait_for("the first attempt", (self.directory / "ready").exists)
 
     def wait_for_copy(self, name):
-        self.wait_for(f"a checkpoint on {name}", lambda: any(self.machine(name).glob("agent/*/checkpoints/*/*.zst")))
+        wait_for(f"a checkpoint on {name}", lambda: any(self.machine(name).glob("agent/*/checkpoints/*/*.zst")))
 
     def outcomes(self, job):
         name = self.reeve("ps", job, "-o", "name").strip()
-        return [attempt["outcome"] for attempt in json.loads(self.reeve("show", name, "--json"))["history"]]
+        return [attempt["outcome"] for attempt in self.cluster.json("show", name)["history"]]
 
     def expect_continuation(self, state):
         """Starts a new machine, on which the task must continue although it has no retries."""
@@ -164,19 +106,19 @@ class InterruptionTests(unittest.TestCase):
         service = self.service(cloud)
         service.fault = (200, "<html>a proxy's page</html>")
         self.start_task(service=service)
-        self.wait_for("a warning", lambda: "interruption notices unavailable" in self.log("spot"))
+        wait_for("a warning", lambda: "interruption notices unavailable" in self.log("spot"))
         service.fault = None
-        self.wait_for("a valid answer", lambda: "interruption notices available again" in self.log("spot"))
+        wait_for("a valid answer", lambda: "interruption notices available again" in self.log("spot"))
         self.assertEqual(self.nodes()["spot"]["state"], "up")
 
         service.announce(120)
-        self.wait_for("the explanation", lambda: 'its node "spot" was interrupted' in self.reeve("explain", "job"))
+        wait_for("the explanation", lambda: 'its node "spot" was interrupted' in self.reeve("explain", "job"))
         node = self.nodes()["spot"]
         self.assertEqual((node["state"], node["problem"][: len(service.cause)]), ("interrupted", service.cause))
         self.wait_for_copy("holder")
         self.switch_off("spot")
         self.expect_continuation("warned")
-        self.wait_for("the node to leave", lambda: set(self.nodes()) == {"holder", "next"})
+        wait_for("the node to leave", lambda: set(self.nodes()) == {"holder", "next"})
 
     def test_aws(self):
         self.follow_notice(AWS)
@@ -198,14 +140,14 @@ class InterruptionTests(unittest.TestCase):
         # This task keeps the node busy until its SIGKILL, four seconds before the deadline.
         self.reeve("submit", "--id", "stubborn", "--sandbox", "--constraint", "works=yes", "--grace", "1h", "--", "sh", "-c",
                    f"trap '' TERM; mkdir {self.directory}/stubborn || exit 0; while :; do sleep 0.1; done")  # fmt: skip
-        self.wait_for("the second task", (self.directory / "stubborn").exists)
+        wait_for("the second task", (self.directory / "stubborn").exists)
         agent.terminate()
-        self.wait_for("the record of the signal", (self.machine("spot") / "agent/spot/interruption").exists)
+        wait_for("the record of the signal", (self.machine("spot") / "agent/spot/interruption").exists)
         agent.kill()
         agent.wait()
         agent = self.start_agent("spot", "--shutdown-grace", "1h", state=None)
         self.assertEqual(agent.wait(PATIENCE_SECONDS), 0)
-        self.wait_for("the end of the supervisor", lambda: not self.processes(self.machine("spot")), seconds=5)
+        wait_for("the end of the supervisor", lambda: not processes(self.machine("spot")), seconds=5)
         self.switch_off("spot")
         self.expect_continuation("warned")
         self.reeve("wait", "stubborn")
@@ -229,7 +171,7 @@ class InterruptionTests(unittest.TestCase):
         self.start_agent("spot", "--shutdown-grace", "60s")
         self.submit(saves="on-term")
         self.switch_off("spot")
-        self.signal_all(self.machine("holder"), signal.SIGTERM)
+        terminate_all(self.machine("holder"))
         self.wait_for_state("holder", "interrupted")
         self.start_agent("later", runs_tasks=False)
         self.switch_off("holder")
@@ -240,7 +182,7 @@ class InterruptionTests(unittest.TestCase):
         agent = self.start_agent("spot", service=service)
         gate = f"touch {self.directory}/ready; until [ -e {self.directory}/go ]; do sleep 0.1; done"
         self.reeve("submit", "--id", "job", "--sandbox", "--", "sh", "-c", gate)
-        self.wait_for("the task", (self.directory / "ready").exists)
+        wait_for("the task", (self.directory / "ready").exists)
         agent.terminate()
         self.assertEqual(agent.wait(PATIENCE_SECONDS), 0)
         service.announce(600)
@@ -267,26 +209,21 @@ class InterruptionTests(unittest.TestCase):
         self.reeve("run", "--id", "made", "--constraint", "works=yes", "--output", "result", "--", "sh", "-c", "echo 42 >result")
         self.reeve("pools", "set", "spot", "--max", "0")
         (machine,) = self.directory.glob(".local/state/reeve-machines/*/spot/*")
-        self.signal_all(machine, signal.SIGTERM)
-        self.wait_for("the end of the machine", lambda: not self.processes(machine))
+        terminate_all(machine)
+        wait_for("the end of the machine", lambda: not processes(machine))
         self.assertEqual(self.reeve("run", "--input", "made:result", "--", "cat", "result"), "42\n")
 
     def test_only_machine_of_a_pool(self):
         self.add_pool()
         self.submit()
         (first,) = self.nodes()
-        for pid in self.processes(self.directory):
-            with contextlib.suppress(OSError):
-                if f"\0agent\0--name\0{first}\0" in Path(f"/proc/{pid}/cmdline").read_text():
-                    os.kill(pid, signal.SIGTERM)
+        for process in processes(self.directory):
+            if process.words[1:4] == ["agent", "--name", first]:
+                send_signal(process.pid, signal.SIGTERM)
         self.reeve("wait", "job")
         self.assertEqual(self.outcomes("job"), ["interrupted", "completed"])
-        self.wait_for("the first machine to end", lambda: first not in self.reeve("pools", "--machines", "-o", "name"))
+        wait_for("the first machine to end", lambda: first not in self.reeve("pools", "--machines", "-o", "name"))
         (second,) = self.nodes()
         self.assertEqual((self.directory / "continued").read_text(), f"warned on {second}\n")
-        (pool,) = json.loads(self.reeve("pools", "--json"))
+        (pool,) = self.cluster.json("pools")
         self.assertEqual((pool["interruptions"], pool["running"], pool["state"]), (1, 1, "ready"))
-
-
-if __name__ == "__main__":
-    unittest.main()

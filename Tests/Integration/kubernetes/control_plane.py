@@ -4,38 +4,16 @@ import json
 import os
 import pathlib
 import ssl
-import subprocess
-import time
 import urllib.error
 import urllib.request
 
-EXAMPLES = pathlib.Path(__file__).resolve().parents[3] / "Examples/kubernetes"
+from support import REPOSITORY, TOOLS, output_of, start_daemon, wait_for
+
+EXAMPLES = REPOSITORY / "Examples/kubernetes"
 PODS = "/api/v1/namespaces/reeve-tasks/pods"
 SERVER = "https://127.0.0.1:6443"
-# Only a broken test waits this long, also on a busy machine.
-PATIENCE_SECONDS = 180
-
-
-def wait_until(claim, condition):
-    """Returns the first true result of `condition`."""
-    deadline = time.monotonic() + PATIENCE_SECONDS
-    while not (result := condition()):
-        if time.monotonic() > deadline:
-            raise AssertionError(f"waited in vain until {claim}")
-        time.sleep(0.05)
-    return result
-
-
-def output_of(*command, **options):
-    ended = subprocess.run(command, capture_output=True, text=True, **options)
-    assert ended.returncode == 0, f"{command}: {ended.stdout}{ended.stderr}"
-    return ended.stdout
-
-
-def start(*command, **options):
-    """Starts a daemon. It ends with the namespace of the tests."""
-    with open(f"{os.path.basename(command[0])}.log", "a") as log:
-        return subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, **options)
+PROGRAMS = TOOLS / "kubernetes/bin"
+NEEDS = [PROGRAMS / "kube-apiserver", PROGRAMS / "kubectl", "etcd", "openssl"]
 
 
 def write_config(name, token, server=SERVER):
@@ -54,6 +32,7 @@ class ControlPlane:
     """etcd, the API server and the scheduler, with the objects of tasks.yaml."""
 
     def __init__(self):
+        os.environ["PATH"] = f"{PROGRAMS}:{os.environ['PATH']}"
         output_of("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout",
                   "tls.key", "-out", "tls.crt", "-subj", "/CN=test", "-addext", "subjectAltName=IP:127.0.0.1")
         self.trust = ssl.create_default_context(cafile="tls.crt")
@@ -62,10 +41,10 @@ class ControlPlane:
         # A slow disk must not delay the tests.
         os.mkdir("etcd")
         output_of("mount", "-t", "tmpfs", "tmpfs", "etcd")
-        start("etcd", "--data-dir", "etcd/data", "--listen-client-urls", "http://127.0.0.1:2379",
-              "--advertise-client-urls", "http://127.0.0.1:2379")
+        start_daemon("etcd", "--data-dir", "etcd/data", "--listen-client-urls", "http://127.0.0.1:2379",
+                     "--advertise-client-urls", "http://127.0.0.1:2379")
         self.start_server()
-        start("kube-scheduler", "--kubeconfig", self.admin_config, "--leader-elect=false", "--secure-port=0")
+        start_daemon("kube-scheduler", "--kubeconfig", self.admin_config, "--leader-elect=false", "--secure-port=0")
         self.kubectl("apply", "--filename", EXAMPLES / "tasks.yaml")
         accounts = "/api/v1/namespaces/reeve-tasks/serviceaccounts"
         # The controller manager would create it.
@@ -74,7 +53,7 @@ class ControlPlane:
         self.driver_config = write_config("driver.conf", token)
 
     def start_server(self):
-        self.server = start(
+        self.server = start_daemon(
             "kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", "--bind-address=127.0.0.1",
             "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.96.0.0/24",
             "--tls-cert-file=tls.crt", "--tls-private-key-file=tls.key", "--token-auth-file=tokens.csv",
@@ -82,7 +61,7 @@ class ControlPlane:
             "--service-account-signing-key-file=tls.key", "--kubelet-preferred-address-types=InternalIP",
             # Without the controller manager, a new node would keep this taint.
             "--disable-admission-plugins=TaintNodesByCondition")
-        wait_until("the API server is ready", self.is_ready)
+        wait_for("the API server is ready", self.is_ready)
 
     def kill_server(self):
         self.server.kill()

@@ -8,7 +8,7 @@ import shutil
 import subprocess
 import tarfile
 
-from control_plane import output_of, start, wait_until
+from support import hierarchies, output_of, reserve_control_group, start_daemon, wait_for
 
 # Pods reach this machine at the address of their bridge.
 HOST = "10.99.0.1"
@@ -27,8 +27,7 @@ NETWORK = {"cniVersion": "0.4.0", "name": "pods", "plugins": [
 
 def isolate():
     """Keeps the kubelet from changing the machine. The tests have their own mount namespace."""
-    for directory in "/run", "/var/lib":
-        output_of("mount", "-t", "tmpfs", "tmpfs", directory)
+    output_of("mount", "-t", "tmpfs", "tmpfs", "/var/lib")
     os.mkdir("log")
     output_of("mount", "--bind", "log", "/var/log")
     for setting in ("vm/overcommit_memory", "vm/panic_on_oom", "kernel/panic", "kernel/panic_on_oops",
@@ -63,25 +62,28 @@ def import_image(name, config, files=()):
 
 
 def start_kubelet(plane):
+    group = reserve_control_group()
+    for hierarchy in hierarchies():
+        (hierarchy / group).mkdir()
     os.mkdir("/run/cni-config")
     pathlib.Path("/run/cni-config/pods.conflist").write_text(json.dumps(NETWORK))
     pathlib.Path("containerd.toml").write_text(CONTAINERD)
-    start("containerd", "--config", "containerd.toml", "--root", os.path.abspath("containerd"))
-    wait_until("containerd answers", lambda: subprocess.run(["ctr", "version"], capture_output=True).returncode == 0)
+    start_daemon("containerd", "--config", "containerd.toml", "--root", os.path.abspath("containerd"))
+    wait_for("containerd answers", lambda: subprocess.run(["ctr", "version"], capture_output=True).returncode == 0)
     import_image("test.invalid/pause:1", {"Cmd": ["sh", "-c", "trap exit TERM; while :; do sleep 1000 & wait; done"]})
     pathlib.Path("kubelet.json").write_text(json.dumps({
         "apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration",
         "authentication": {"anonymous": {"enabled": True}, "webhook": {"enabled": False}},
-        "authorization": {"mode": "AlwaysAllow"}, "cgroupRoot": f"/{os.environ['KUBELET_GROUP']}", "failSwapOn": False,
+        "authorization": {"mode": "AlwaysAllow"}, "cgroupRoot": f"/{group}", "failSwapOn": False,
         "resolvConf": "", "makeIPTablesUtilChains": False, "imageGCHighThresholdPercent": 100, "oomScoreAdj": 0,
         "evictionHard": {"memory.available": "1Mi"}, "localStorageCapacityIsolation": False}))
-    start("kubelet", "--config", "kubelet.json", "--kubeconfig", plane.admin_config, "--hostname-override", "real",
-          "--node-ip", HOST)
-    start("kube-controller-manager", "--kubeconfig", plane.admin_config, "--leader-elect=false", "--secure-port=0",
-          "--service-account-private-key-file=tls.key", "--root-ca-file=tls.crt",
-          "--flex-volume-plugin-dir=/run/volume-plugins")
+    start_daemon("kubelet", "--config", "kubelet.json", "--kubeconfig", plane.admin_config, "--hostname-override", "real",
+                 "--node-ip", HOST)
+    start_daemon("kube-controller-manager", "--kubeconfig", plane.admin_config, "--leader-elect=false", "--secure-port=0",
+                 "--service-account-private-key-file=tls.key", "--root-ca-file=tls.crt",
+                 "--flex-volume-plugin-dir=/run/volume-plugins")
 
     def is_ready():
         conditions = (plane.call("GET", "/api/v1/nodes/real") or {}).get("status", {}).get("conditions", [])
         return any((condition["type"], condition["status"]) == ("Ready", "True") for condition in conditions)
-    wait_until("the kubelet is ready", is_ready)
+    wait_for("the kubelet is ready", is_ready)

@@ -7,8 +7,12 @@ import signal
 import subprocess
 import unittest
 
-from control_plane import EXAMPLES, PATIENCE_SECONDS, PODS, ControlPlane, output_of, wait_until, write_config
+import pytest
+from control_plane import EXAMPLES, NEEDS, PODS, ControlPlane, write_config
 from scripted_kubelet import ScriptedKubelet
+from support import PATIENCE_SECONDS, output_of, processes, wait_for
+
+pytestmark = [pytest.mark.kubernetes, pytest.mark.isolated, pytest.mark.needs(*NEEDS)]
 
 attempts = (f"{number}.A-1" for number in itertools.count())
 
@@ -36,12 +40,7 @@ def find_pod(attempt):
 
 
 def has_proxies():
-    def is_proxy(path):
-        try:
-            return path.read_bytes().startswith(b"kubectl\0proxy")
-        except OSError:
-            return False
-    return any(map(is_proxy, pathlib.Path("/proc").glob("[0-9]*/cmdline")))
+    return any(each.words[:2] == ["kubectl", "proxy"] for each in processes())
 
 
 class Run:
@@ -66,7 +65,7 @@ class Run:
             assert self.process.poll() is None, self.process.stderr.read()
             pod = self.pod()
             return pod and "nodeName" in pod["spec"] and pod["metadata"]["name"]
-        return wait_until("the pod has a node", name)
+        return wait_for("the pod has a node", name)
 
     def started(self):
         name = self.scheduled()
@@ -76,7 +75,7 @@ class Run:
         return name
 
     def prints(self, text):
-        wait_until(f"the driver prints {text}", lambda: self.output.read_bytes() == text)
+        wait_for(f"the driver prints {text}", lambda: self.output.read_bytes() == text)
 
     def end(self):
         """Returns the exit code and the content of the error file."""
@@ -118,7 +117,7 @@ class DriverTests(PodTestCase):
         run = Run("sh", "-c", 'echo "$(A)"', variables="A", set_a="ä\n$(B)", cpu_millis="1500", memory=str(2**30), gpus="2,3",
                   pull="always", task_mounts=f"{shared}/in\t/in\tro", grace_millis="5000",
                   directory=shared, REEVE_KUBERNETES_VOLUMES=f"{shared}=data")
-        spec = wait_until("the pod exists", run.pod)["spec"]
+        spec = wait_for("the pod exists", run.pod)["spec"]
         run.process.kill()
         run.end()
         container = spec["containers"][0]
@@ -183,7 +182,7 @@ class DriverTests(PodTestCase):
         name = run.started()
         os.killpg(run.process.pid, signal.SIGUSR1)
         os.killpg(run.process.pid, signal.SIGTERM)
-        wait_until("the pod is being deleted", lambda: "deletionTimestamp" in run.pod()["metadata"])
+        wait_for("the pod is being deleted", lambda: "deletionTimestamp" in run.pod()["metadata"])
         kubelet.write(name, b"last\n", 2)
         run.prints(b"first\nlast\n")
         kubelet.end(name, 7)
@@ -191,7 +190,7 @@ class DriverTests(PodTestCase):
 
     def test_sigterm_ends_a_task_whose_pod_waits(self):
         run = Run("true", cpu_millis="100000")
-        wait_until("the pod exists", run.pod)
+        wait_for("the pod exists", run.pod)
         run.process.terminate()
         self.assertEqual(run.end(), (-signal.SIGTERM, ""))
         self.assertIsNone(run.pod())
@@ -215,15 +214,15 @@ class DriverTests(PodTestCase):
         own = Run("true")
         name = own.started()
         other = Run("true", attempt=own.attempt, node="cluster/node-2")
-        wait_until("both pods exist", lambda: len(plane.pods()) == 2)
+        wait_for("both pods exist", lambda: len(plane.pods()) == 2)
         self.assertTrue(has_proxies())
         for run in own, other:
             run.process.kill()
             run.end()
-        wait_until("no proxy is left", lambda: not has_proxies())
+        wait_for("no proxy is left", lambda: not has_proxies())
         self.assertEqual(driver("list").stdout, f"{own.attempt}\n")
         clean = subprocess.Popen(["reeve-driver", "kubernetes", "clean", own.attempt], env=variables())
-        wait_until("the pod is being deleted", lambda: "deletionTimestamp" in plane.call("GET", f"{PODS}/{name}")["metadata"])
+        wait_for("the pod is being deleted", lambda: "deletionTimestamp" in plane.call("GET", f"{PODS}/{name}")["metadata"])
         kubelet.confirm_deletion(name)
         self.assertEqual(clean.wait(PATIENCE_SECONDS), 0)
         self.assertEqual(driver("clean", own.attempt).returncode, 0)
@@ -231,8 +230,20 @@ class DriverTests(PodTestCase):
         self.assertEqual(driver("list", node="cluster/node-2").stdout, f"{own.attempt}\n")
 
 
+class ManifestTests(unittest.TestCase):
+    def test_the_server_accepts_the_nodes_and_their_pods(self):
+        plane.kubectl("apply", "--validate=strict", "--warnings-as-errors", "--filename", EXAMPLES / "nodes.yaml")
+        spec = plane.call("GET", "/apis/apps/v1/namespaces/reeve-nodes/statefulsets/reeve")["spec"]["template"]["spec"]
+        spec["volumes"] = [{"name": "data", "persistentVolumeClaim": {"claimName": "data-reeve-0"}}]
+        plane.call("POST", "/api/v1/namespaces/reeve-nodes/serviceaccounts", {"metadata": {"name": "default"}})
+        pod = {"metadata": {"name": "reeve-0"}, "spec": spec}
+        self.assertIsNotNone(plane.call("POST", "/api/v1/namespaces/reeve-nodes/pods?dryRun=All", pod))
+        for option in spec["containers"][0]["args"][1:]:
+            self.assertIn(f"  {option.split('=')[0]} <", output_of("reeve", "agent", "--help"))
+
+
 class RestartTests(PodTestCase):
-    """By its name, this class runs last. The scheduler needs seconds to notice a new server."""
+    """This class comes last, because the scheduler needs seconds to notice a new server."""
 
     def test_tasks_outlast_a_restart_of_the_api_server(self):
         run, impatient = Run("true"), Run("true", REEVE_KUBERNETES_OUTAGE_SECONDS="1")
@@ -252,18 +263,6 @@ class RestartTests(PodTestCase):
         kubelet.end(name, 5)
         self.assertEqual(run.end(), (5, ""))
         self.assertEqual(run.output.read_bytes(), b"first\nsame time\nmeanwhile\n")
-        wait_until("the late pod exists", late.pod)
+        wait_for("the late pod exists", late.pod)
         late.process.kill()
         late.end()
-
-
-class ManifestTests(unittest.TestCase):
-    def test_the_server_accepts_the_nodes_and_their_pods(self):
-        plane.kubectl("apply", "--validate=strict", "--warnings-as-errors", "--filename", EXAMPLES / "nodes.yaml")
-        spec = plane.call("GET", "/apis/apps/v1/namespaces/reeve-nodes/statefulsets/reeve")["spec"]["template"]["spec"]
-        spec["volumes"] = [{"name": "data", "persistentVolumeClaim": {"claimName": "data-reeve-0"}}]
-        plane.call("POST", "/api/v1/namespaces/reeve-nodes/serviceaccounts", {"metadata": {"name": "default"}})
-        pod = {"metadata": {"name": "reeve-0"}, "spec": spec}
-        self.assertIsNotNone(plane.call("POST", "/api/v1/namespaces/reeve-nodes/pods?dryRun=All", pod))
-        for option in spec["containers"][0]["args"][1:]:
-            self.assertIn(f"  {option.split('=')[0]} <", output_of("reeve", "agent", "--help"))

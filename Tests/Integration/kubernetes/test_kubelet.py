@@ -1,16 +1,21 @@
 """Tasks as pods and nodes as pods, from `reeve` down to real containers."""
 
+import functools
 import json
 import os
 import pathlib
 import pwd
 import re
 import shutil
-import subprocess
 import unittest
 
-from control_plane import EXAMPLES, PATIENCE_SECONDS, PODS, SERVER, ControlPlane, output_of, start, wait_until
+import pytest
+from control_plane import EXAMPLES, NEEDS, PODS, SERVER, ControlPlane
 from real_kubelet import HOST, import_image, isolate, start_kubelet
+from support import PATIENCE_SECONDS, Cluster, output_of, wait_for
+
+pytestmark = [pytest.mark.kubernetes, pytest.mark.isolated,
+              pytest.mark.needs(*NEEDS, "busybox", "containerd", "runc", "/usr/lib/cni/bridge")]
 
 IMAGE = "test.invalid/busybox:1"
 SHARED = "/run/shared"
@@ -18,7 +23,7 @@ POD = ["--driver", "kubernetes", "--image", IMAGE, "--cpus", "0.05"]
 
 
 def setUpModule():
-    global plane, agent
+    global plane, cluster, try_reeve, agent
     isolate()
     plane = ControlPlane()
     start_kubelet(plane)
@@ -31,23 +36,17 @@ def setUpModule():
     for program in "reeve", "reeve-spawn", "reeve-driver", "kubectl":
         shutil.copy(shutil.which(program), "/run/programs")
     write_config_as_in_manual("/run/kubeconfig")
-    os.environ.update(PATH=f"/run/programs:{os.environ['PATH']}", REEVE_DATA="/run/reeve", REEVE_KUBERNETES_PULL_SECONDS="1",
+    cluster = Cluster(PATH=f"/run/programs:{os.environ['PATH']}", REEVE_DATA="/run/reeve", REEVE_KUBERNETES_PULL_SECONDS="1",
                       REEVE_KUBERNETES_CONFIG="/run/kubeconfig", REEVE_KUBERNETES_VOLUMES=f"{SHARED}=shared")
-    for name in "REEVE_ADDRESS", "REEVE_TOKEN_FILE":
-        os.environ.pop(name, None)
+    try_reeve = functools.partial(cluster.try_reeve, cwd=SHARED, timeout=3 * PATIENCE_SECONDS)
     # Only a node that reports its shutdown loses its tasks within the patience of the tests.
-    start("reeve", "server", "--address", f"{HOST}:7070", "--node-timeout", "1h")
-    wait_until("the master answers", lambda: reeve("nodes").returncode == 0)
+    cluster.start("server", "reeve", "server", "--address", f"{HOST}:7070", "--node-timeout", "1h")
+    wait_for("the master answers", lambda: try_reeve("nodes").returncode == 0)
     agent = start_agent()
 
 
-def tearDownModule():
-    """Tells `run` the control groups of the agent, so that it removes them."""
-    pathlib.Path("agent-groups").write_text("".join(path.read_text() for path in pathlib.Path("/run/gateway").glob("agent/*/groups")))
-
-
 def write_config_as_in_manual(path):
-    wait_until("the secret has a token", lambda: "data" in plane.call("GET", PODS.replace("pods", "secrets/reeve-driver")))
+    wait_for("the secret has a token", lambda: "data" in plane.call("GET", PODS.replace("pods", "secrets/reeve-driver")))
     page = (EXAMPLES / "../../Sources/Manual/operators/kubernetes-tasks.md").read_text()
     script = re.search(r"field\(\).*?(?=```)", page, re.DOTALL)[0]
     script = script.replace("/etc/reeve/kubeconfig", path).replace("https://10.0.0.9:6443", SERVER)
@@ -56,8 +55,8 @@ def write_config_as_in_manual(path):
 
 
 def start_agent():
-    return start("reeve", "agent", "--name", "gateway", "--address", f"{HOST}:7079", "--data", "/run/gateway", "--run-as", "nobody",
-                 "--master", f"{HOST}:7070", "--token-file", "/run/reeve/token", "--cpus", "8")
+    return cluster.start("agent", "reeve", "agent", "--name", "gateway", "--address", f"{HOST}:7079", "--data", "/run/gateway",
+                         "--run-as", "nobody", "--master", f"{HOST}:7070", "--token-file", "/run/reeve/token", "--cpus", "8")
 
 
 def add_volume(name, path):
@@ -67,44 +66,39 @@ def add_volume(name, path):
         "accessModes": ["ReadWriteOnce"], "capacity": {"storage": "100Gi" if name != "shared" else "1Gi"}, "hostPath": {"path": path}}})
 
 
-def reeve(*arguments):
-    return subprocess.run(["reeve", *arguments], stdin=subprocess.DEVNULL, capture_output=True, text=True, cwd=SHARED,
-                          timeout=3 * PATIENCE_SECONDS)
-
-
 def task_of(job):
-    return json.loads(reeve("ps", job, "--json").stdout)[0]
+    return json.loads(try_reeve("ps", job, "--json").stdout)[0]
 
 
 def submit(job, *arguments):
-    assert (ended := reeve("submit", "--id", job, *arguments)).returncode == 0, ended.stderr
+    assert (ended := try_reeve("submit", "--id", job, *arguments)).returncode == 0, ended.stderr
 
 
 def submit_until_it_prints(job, *arguments):
     submit(job, *arguments)
-    wait_until(f"{job} runs", lambda: "ready" in reeve("logs", job).stdout)
+    wait_for(f"{job} runs", lambda: "ready" in try_reeve("logs", job).stdout)
 
 
 class TaskTests(unittest.TestCase):
     def setUp(self):
         # An agent that has started without the API server gets the driver at its next check.
-        wait_until("the node has the driver", lambda: "driver=kubernetes" in reeve("nodes", "-o", "wide").stdout)
+        wait_for("the node has the driver", lambda: "driver=kubernetes" in try_reeve("nodes", "-o", "wide").stdout)
 
     def tearDown(self):
-        wait_until("no pod is left", lambda: not plane.pods())
+        wait_for("no pod is left", lambda: not plane.pods())
 
     def assert_fails(self, job, reason, message, *arguments):
-        reeve("run", "--id", job, *POD, *arguments)
-        self.assertEqual(task_of(job)["reason"], reason, reeve("show", job).stdout)
-        self.assertIn(message, reeve("show", task_of(job)["id"]).stdout)
+        try_reeve("run", "--id", job, *POD, *arguments)
+        self.assertEqual(task_of(job)["reason"], reason, try_reeve("show", job).stdout)
+        self.assertIn(message, try_reeve("show", task_of(job)["id"]).stdout)
 
     def test_a_pod_has_the_rights_variables_and_directory_of_its_task(self):
         script = 'id -u; grep -E "CapBnd|NoNewPrivs" /proc/self/status; echo "$A" \'$(A)\'; echo saved >file; exit 3'
-        ended = reeve("run", *POD, "--env", "A=$$ $(HOME)", "--", "sh", "-c", script)
+        ended = try_reeve("run", *POD, "--env", "A=$$ $(HOME)", "--", "sh", "-c", script)
         expected = f"{pwd.getpwnam('nobody').pw_uid}\nCapBnd:\t0000000000000000\nNoNewPrivs:\t1\n$$ $(HOME) $(A)\n"
         self.assertEqual((ended.returncode, ended.stdout), (3, expected), ended.stderr)
         self.assertEqual(pathlib.Path(SHARED, "file").read_text(), "saved\n")
-        self.assertEqual(reeve("run", *POD).stdout, "own command\n")
+        self.assertEqual(try_reeve("run", *POD).stdout, "own command\n")
 
     def test_failures_have_their_reason(self):
         greedy = ["dd", "if=/dev/zero", "of=/dev/null", "bs=200M", "count=1"]
@@ -115,17 +109,17 @@ class TaskTests(unittest.TestCase):
         pathlib.Path(SHARED, "input").write_text("text")
         self.assert_fails("upload", "driver-failed", "uploaded files", "--upload", ".", "--", "true")
         submit("stdin", *POD, "--stdin", "input", "--", "cat")
-        reeve("wait", "stdin")
-        self.assertIn("standard input", reeve("show", "stdin/cat").stdout)
+        try_reeve("wait", "stdin")
+        self.assertIn("standard input", try_reeve("show", "stdin/cat").stdout)
 
     def test_a_task_with_only_an_image_does_not_get_a_pod(self):
-        self.assertNotEqual(reeve("run", "--image", IMAGE, "--", "true").returncode, 0)
+        self.assertNotEqual(try_reeve("run", "--image", IMAGE, "--", "true").returncode, 0)
 
     def test_cancel_signals_the_pod_and_then_kills_it(self):
         submit_until_it_prints("stubborn", *POD, "--", "sh", "-c", "trap 'echo signalled' TERM; echo ready; while :; do sleep 0.1; done")
-        reeve("cancel", "stubborn")
-        reeve("wait", "stubborn")
-        self.assertEqual(reeve("logs", "stubborn").stdout, "ready\nsignalled\n")
+        try_reeve("cancel", "stubborn")
+        try_reeve("wait", "stubborn")
+        self.assertEqual(try_reeve("logs", "stubborn").stdout, "ready\nsignalled\n")
 
     def test_output_is_complete_after_restarts_of_the_agent_and_the_api_server(self):
         global agent
@@ -136,21 +130,21 @@ class TaskTests(unittest.TestCase):
         agent.wait()
         plane.kill_server()
         pathlib.Path(SHARED, "go").touch()
-        wait_until("the pod has gone on", pathlib.Path(SHARED, "done").exists)
+        wait_for("the pod has gone on", pathlib.Path(SHARED, "done").exists)
         agent = start_agent()
         plane.start_server()
         # containerd can drop output that it hasn't stored when the container ends.
         expected = "ready\n" + 2 * output_of("seq", "30000")
-        wait_until("all lines have arrived", lambda: len(reeve("logs", "long").stdout) >= len(expected))
+        wait_for("all lines have arrived", lambda: len(try_reeve("logs", "long").stdout) >= len(expected))
         pathlib.Path(SHARED, "stop").touch()
-        reeve("wait", "long")
+        try_reeve("wait", "long")
         self.assertEqual(task_of("long")["exitCode"], 5)
-        self.assertTrue(reeve("logs", "long").stdout == expected + "end")
+        self.assertTrue(try_reeve("logs", "long").stdout == expected + "end")
 
     def test_thirty_pods_run_at_once(self):
         script = 'touch "arrived-$REEVE_ARRAY_INDEX"; until [ "$(ls arrived-* | wc -l)" = 30 ]; do sleep 1; done'
         submit("many", *POD, "--array", "1-30", "--", "sh", "-c", script)
-        self.assertEqual(reeve("wait", "many").returncode, 0, reeve("ps", "many").stdout)
+        self.assertEqual(try_reeve("wait", "many").returncode, 0, try_reeve("ps", "many").stdout)
 
 
 class NodeTests(unittest.TestCase):
@@ -165,18 +159,18 @@ class NodeTests(unittest.TestCase):
         # Three nodes must fit on this machine.
         manifest = (EXAMPLES / "nodes.yaml").read_text().replace("{cpu: 4, memory: 8Gi}", "{cpu: 100m, memory: 100Mi}")
         plane.kubectl("apply", "--filename", "-", input=manifest.replace("--memory=7GiB", "--memory=1GiB"))
-        invitation = re.search(r"^reeve agent --join (.*)", reeve("nodes", "invite", "--count", "3").stdout, re.MULTILINE)[1]
+        invitation = re.search(r"^reeve agent --join (.*)", try_reeve("nodes", "invite", "--count", "3").stdout, re.MULTILINE)[1]
         plane.kubectl("--namespace", "reeve-nodes", "create", "secret", "generic", "invitation", "--from-literal", f"text={invitation}")
 
         def are_up():
-            return len(re.findall(r"^reeve-\d .* up ", reeve("nodes").stdout, re.MULTILINE)) == 3
-        wait_until("three pods have joined", are_up)
+            return len(re.findall(r"^reeve-\d .* up ", try_reeve("nodes").stdout, re.MULTILINE)) == 3
+        wait_for("three pods have joined", are_up)
         script = "trap 'touch /var/lib/reeve/signalled; exit 143' TERM; echo ready $(hostname); sleep 1000 & wait"
         submit_until_it_prints("moved", "--sandbox", "--constraint", "platform=kubernetes", "--", "sh", "-c", script)
-        node = reeve("logs", "moved").stdout.split()[1]
+        node = try_reeve("logs", "moved").stdout.split()[1]
         plane.kubectl("--namespace", "reeve-nodes", "delete", "pod", node)
-        wait_until("the task runs again", lambda: task_of("moved")["attempts"] == 2)
+        wait_for("the task runs again", lambda: task_of("moved")["attempts"] == 2)
         self.assertEqual(len(list(pathlib.Path("/run").glob("node-*/signalled"))), 1)
         # The invitation is used up, so the new pod needs the certificate in its volume.
-        ended = reeve("run", "--sandbox", "--constraint", f"node={node}", "--allow-pending", "--", "hostname")
+        ended = try_reeve("run", "--sandbox", "--constraint", f"node={node}", "--allow-pending", "--", "hostname")
         self.assertEqual(ended.stdout, f"{node}\n", ended.stderr)

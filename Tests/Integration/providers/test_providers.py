@@ -9,6 +9,10 @@ import tempfile
 import unittest
 from pathlib import Path
 
+import pytest
+
+pytestmark = pytest.mark.pools
+
 HERE = Path(__file__).resolve().parent
 ANSWERS = json.loads((HERE / "answers.json").read_text())
 USER_DATA = "#!/bin/sh\nexport REEVE_JOIN=hunter2\n"
@@ -39,6 +43,7 @@ class ProviderTests:
             variables = {
                 "PATH": f"{folder}:/usr/bin:/bin",
                 "FOLDER": name,
+                "TMPDIR": name,
                 "PYTHONDONTWRITEBYTECODE": "1",
                 "REEVE_POOL_TAG": "c0ffee00",
                 "REEVE_POOL": "mine",
@@ -110,7 +115,3 @@ class AzureTests(ProviderTests, unittest.TestCase):
 class KubernetesTests(ProviderTests, unittest.TestCase):
     script, tool = "kubernetes", "kubectl"
     options = {"namespace": "my-namespace", "image": "my-image"}
-
-
-if __name__ == "__main__":
-    unittest.main()

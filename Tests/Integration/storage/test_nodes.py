@@ -1,91 +1,59 @@
-#!/usr/bin/env python3
-"""Tests checkpoints and inputs in S3 with real clusters and a real server. It tests the `reeve` of your PATH."""
+"""Tests checkpoints and inputs in S3 with real clusters and a real server."""
+import contextlib
 import http.server
-import json
 import os
 import ssl
 import subprocess
-import sys
 import tempfile
 import threading
-import time
 import unittest
-from pathlib import Path
 
-sys.dont_write_bytecode = True
-from weed import READER, Weed
+import pytest
+from storage.weed import READER
+from support import Cluster, wait_for
 
-s3 = Weed()
+pytestmark = pytest.mark.s3
 
 
-def setUpModule():
-    unittest.enterModuleContext(s3)
+@pytest.fixture(scope="module", autouse=True)
+def bucket(request):
+    global s3
+    s3 = request.getfixturevalue("s3")
     s3.bucket("data")
 
 
-def wait_until(condition):
-    deadline = time.monotonic() + 60
-    while not (result := condition()):
-        assert time.monotonic() < deadline, "the condition doesn't hold after 60 s"
-        time.sleep(0.05)
-    return result
-
-
-class Cluster:
-    """`reeve up` in a temporary directory. Only its own processes get the AWS variables."""
+class BucketCluster(Cluster):
+    """A cluster with one node. Only its own processes get the AWS variables."""
 
     def __init__(self, *options, **variables):
+        super().__init__()
         self.options, self.variables = options, variables
+        self.environment["REEVE_DATA"] = self.directory / "data"
+        self.start_node()
 
-    def __enter__(self):
-        self.temporary = tempfile.TemporaryDirectory(prefix="reeve-s3-")
-        self.directory = Path(self.temporary.name)
-        self.environment = {"PATH": os.environ["PATH"], "HOME": str(self.directory),
-                            "REEVE_DATA": str(self.directory / "data")}
-        self.start()
-        return self
-
-    def __exit__(self, *_):
-        self.stop()
-        self.temporary.cleanup()
-
-    def start(self):
-        self.up = subprocess.Popen(["reeve", "up", "--cpus", "2", "--stop-tasks", *self.options], text=True,
-                                   env={**self.environment, **s3.environment, **self.variables},
-                                   stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
-        assert any("REEVE_TOKEN_FILE" in line for line in self.up.stdout), "reeve up has ended"
-
-    def stop(self):
-        self.up.terminate()
-        self.up.communicate(timeout=60)
-
-    def reeve(self, *arguments, **more):
-        return subprocess.run(["reeve", *arguments], env=self.environment, cwd=self.directory, text=True,
-                              capture_output=True, timeout=120, **({"stdin": subprocess.DEVNULL} | more))
+    def start_node(self):
+        self.up("--cpus", "2", "--stop-tasks", *self.options, **s3.environment | self.variables)
 
     def submit(self, job, script, *options):
-        result = self.reeve("submit", "--id", job, *options, "--", "sh", "-c", script)
-        assert result.returncode == 0, result.stderr
+        self.reeve("submit", "--id", job, *options, "--", "sh", "-c", script)
 
     def task(self, job):
-        return json.loads(self.reeve("show", f"{job}/sh", "--json").stdout)
+        return self.json("show", f"{job}/sh")
 
     def ended(self, job, script, *options):
         self.submit(job, script, *options)
-        self.reeve("wait", job)
+        self.try_reeve("wait", job)
         return self.task(job)
 
-    def output(self, script, *inputs):
-        result = self.reeve("run", *(f"--input={one}" for one in inputs), "--", "sh", "-c", script)
-        assert result.returncode == 0, result.stderr
-        return result.stdout
+    def task_output(self, script, *inputs):
+        return self.reeve("run", *(f"--input={one}" for one in inputs), "--", "sh", "-c", script)
 
 
 class NodesWithBucket(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         allowed = ["--allow-input", "s3://data/open", "--allow-input", "s3://missing"]
-        cls.cluster = cls.enterClassContext(Cluster("--checkpoints", "s3://data/open/private", *allowed))
+        cls.cluster = cls.enterClassContext(contextlib.closing(BucketCluster("--checkpoints", "s3://data/open/private", *allowed)))
 
     def checkpoints(self, job):
         return [key for key in s3.keys("data", "open/private/") if f"/jobs/{job}/checkpoints/" in key]
@@ -99,16 +67,16 @@ class NodesWithBucket(unittest.TestCase):
             self.assertEqual([key.rsplit("-", 1)[1] for key in kept], ["2.tar.zst", "3.tar.zst"])
             if is_damaged:
                 s3.put("data", kept[1], s3.get("data", kept[1])[:-5])
-            self.cluster.reeve("retry", job)
-            self.assertEqual(self.cluster.reeve("wait", job).returncode, 0)
-            self.assertEqual(self.cluster.reeve("logs", job).stdout, "2\n" if is_damaged else "3\n")
-            wait_until(lambda: not self.checkpoints(job))
+            self.cluster.try_reeve("retry", job)
+            self.assertEqual(self.cluster.try_reeve("wait", job).returncode, 0)
+            self.assertEqual(self.cluster.try_reeve("logs", job).stdout, "2\n" if is_damaged else "3\n")
+            wait_for("the removal of the checkpoints", lambda: not self.checkpoints(job))
 
     def test_objects_and_prefixes_are_at_their_keys_in_the_sandbox(self):
         for key, body in [("set/a b", b"1"), ("set/deep/b", b"2"), ("set/empty", b""), ("set-other", b"3")]:
             s3.put("data", f"open/{key}", body)
         script = "find . -type f | sort; cat open/set/a* open/set/deep/b"
-        self.assertEqual(self.cluster.output(script, "s3://data/open/set/", "s3://data/open/set/deep/b"),
+        self.assertEqual(self.cluster.task_output(script, "s3://data/open/set/", "s3://data/open/set/deep/b"),
                          "./open/set/a b\n./open/set/deep/b\n./open/set/empty\n12")
 
     def test_a_job_file_can_have_placeholders_in_keys(self):
@@ -116,17 +84,17 @@ class NodesWithBucket(unittest.TestCase):
             s3.put("data", f"open/part-{index}", b"%d\n" % (index * 10))
         (self.cluster.directory / "job.yaml").write_text(
             'tasks: [{id: t, array: 1-2, command: "cat open/*", inputs: ["s3://data/open/part-%{index}"]}]')
-        self.assertEqual(self.cluster.reeve("submit", "--id", "file", "--wait", "-f", "job.yaml").returncode, 0)
-        self.assertEqual([self.cluster.reeve("logs", f"file/t.{i}").stdout for i in (1, 2)], ["10\n", "20\n"])
+        self.assertEqual(self.cluster.try_reeve("submit", "--id", "file", "--wait", "-f", "job.yaml").returncode, 0)
+        self.assertEqual([self.cluster.try_reeve("logs", f"file/t.{i}").stdout for i in (1, 2)], ["10\n", "20\n"])
 
     def test_an_object_is_cached_across_a_restart_until_it_changes(self):
         def read():
-            return self.cluster.output("cat open/cached; stat -c ' %i %y' open/cached", "s3://data/open/cached")
+            return self.cluster.task_output("cat open/cached; stat -c ' %i %y' open/cached", "s3://data/open/cached")
 
         s3.put("data", "open/cached", b"old")
         first = read()
         self.cluster.stop()
-        self.cluster.start()
+        self.cluster.start_node()
         self.assertEqual((first[:3], read()), ("old", first))
         s3.put("data", "open/cached", b"new")
         self.assertEqual(read()[:3], "new")
@@ -146,28 +114,29 @@ class NodesWithBucket(unittest.TestCase):
                 self.assertIn(text, task["message"])
 
     def test_tasks_dont_get_the_credentials_of_the_agent(self):
-        self.assertNotIn("AWS_", self.cluster.output("env"))
+        self.assertNotIn("AWS_", self.cluster.task_output("env"))
 
 
 class NodesWithFailingBucket(unittest.TestCase):
     def test_a_read_only_bucket_shows_why_a_checkpoint_isnt_saved(self):
         keys = {"AWS_ACCESS_KEY_ID": READER[0], "AWS_SECRET_ACCESS_KEY": READER[1]}
-        with Cluster("--checkpoints", "s3://data/read-only", **keys) as cluster:
+        with contextlib.closing(BucketCluster("--checkpoints", "s3://data/read-only", **keys)) as cluster:
             end = cluster.directory / "end"
             script = f"echo > state/x; reeve task checkpoint; until [ -e {end} ]; do sleep 0.05; done; exit 1"
             cluster.submit("job", script, "--checkpoint", "state")
-            self.assertIn("allow s3:PutObject", wait_until(lambda: cluster.task("job").get("checkpointProblem")))
+            self.assertIn("allow s3:PutObject", wait_for("the problem", lambda: cluster.task("job").get("checkpointProblem")))
             end.touch()
-            cluster.reeve("wait", "job")
+            cluster.try_reeve("wait", "job")
             self.assertIn("allow s3:PutObject", cluster.task("job")["message"])
 
     def test_wrong_credentials_fail_only_the_tasks_with_checkpoints(self):
-        with Cluster("--checkpoints", "s3://data/wrong", AWS_SECRET_ACCESS_KEY="wrong") as cluster:
+        with contextlib.closing(BucketCluster("--checkpoints", "s3://data/wrong", AWS_SECRET_ACCESS_KEY="wrong")) as cluster:
             task = cluster.ended("job", "true", "--checkpoint", "state")
             self.assertIn("the credentials were rejected", task["message"])
-            self.assertEqual(cluster.output("echo fine"), "fine\n")
+            self.assertEqual(cluster.task_output("echo fine"), "fine\n")
 
 
+@pytest.mark.needs("openssl")
 class ServerWithTLS(unittest.TestCase):
     def test_only_a_trusted_certificate_with_the_right_name_is_accepted(self):
         directory = self.enterContext(tempfile.TemporaryDirectory())
@@ -188,7 +157,3 @@ class ServerWithTLS(unittest.TestCase):
             result = subprocess.run(["reeve", "bench", "s3", "--bucket", "s3://data"], text=True, timeout=120,
                                     env=os.environ | s3.environment | variables, capture_output=True)
             self.assertIn(text, result.stderr)
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -14,7 +14,7 @@ import time
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-from weed import ADMIN, NOT_RUN, PROGRAM, REGION, Weed
+from weed import ADMIN, NOT_INSTALLED, PROGRAM, REGION, Weed
 
 MIB = 1024
 ROUNDS = 3
@@ -74,6 +74,5 @@ def main():
 if __name__ == "__main__":
     argparse.ArgumentParser(description=__doc__).parse_args()
     if not PROGRAM:
-        print("SeaweedFS isn't installed: run Scripts/test once", file=sys.stderr)
-        sys.exit(NOT_RUN)
+        sys.exit(NOT_INSTALLED)
     sys.exit(main())

@@ -8,7 +8,7 @@ Unlike AWS, it creates a missing bucket when its administrator writes an object.
         subprocess.run(..., env={**os.environ, **s3.environment})
 
 As a program, it creates the buckets in its arguments, prints the environment as one line of JSON, and runs until its
-standard input ends. The exit code is 77 if SeaweedFS isn't installed.
+standard input ends.
 """
 import ctypes
 import hashlib
@@ -29,7 +29,7 @@ from xml.etree import ElementTree
 
 INSTALLED = Path(__file__).resolve().parents[3] / ".build/tools/seaweedfs/bin/weed"
 PROGRAM = str(INSTALLED) if INSTALLED.exists() else shutil.which("weed")
-NOT_RUN = 77
+NOT_INSTALLED = "SeaweedFS isn't installed: run Scripts/setup s3"
 REGION = "us-east-1"
 # The access key and the secret key of a user who may do everything, and of one who may only read.
 ADMIN = ("test-admin", "test-admin-secret")
@@ -74,10 +74,14 @@ class Weed:
             return
         self.process.kill()
         self.process.wait()
-        # No option moves these sockets.
-        for part, port in zip(SERVICES, self.ports[1::2]):
-            Path(f"/tmp/seaweedfs-{part}-grpc-{port}.sock").unlink(missing_ok=True)
+        for path in self.sockets:
+            path.unlink(missing_ok=True)
         self.process = None
+
+    @property
+    def sockets(self):
+        """The files outside the server's directory. No option moves them."""
+        return [Path(f"/tmp/seaweedfs-{part}-grpc-{port}.sock") for part, port in zip(SERVICES, self.ports[1::2])]
 
     def _start(self):
         users = [(ADMIN, ["Admin", "Read", "List", "Write"]), (READER, ["Read", "List"]),
@@ -189,7 +193,7 @@ class Weed:
 
 if __name__ == "__main__":
     if not PROGRAM:
-        sys.exit(NOT_RUN)
+        sys.exit(NOT_INSTALLED)
     with Weed() as server:
         for bucket in sys.argv[1:]:
             server.bucket(bucket)

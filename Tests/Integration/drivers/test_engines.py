@@ -1,33 +1,45 @@
-"""Tests that only concern Docker and Podman, whose driver runs as root. `run --engine` starts this program."""
+"""Tests that only concern Docker and Podman, whose driver runs as root."""
 
 import base64
 import json
 import os
+import re
 import signal
 import subprocess
-import unittest
 from pathlib import Path
 
 import images
 import machine
-from machine import BASE, DRIVER, GID, HOME, TEAM, UID, wait_for
+import pytest
+from machine import GID, HOME, TEAM, UID
+from support import BASE, PATIENCE_SECONDS, output_of, wait_for
 
+pytestmark = [pytest.mark.isolated, pytest.mark.needs("docker-registry", "skopeo")]
+
+ENGINES = [
+    pytest.param("docker", marks=[pytest.mark.docker, pytest.mark.needs(*machine.NEEDS["docker"])]),
+    # Two services of Podman would share their control groups.
+    pytest.param("podman", marks=[pytest.mark.podman, pytest.mark.needs(*machine.NEEDS["podman"]), pytest.mark.alone]),
+]
 # `docker-registry` accepts only bcrypt. This is the password below, whose Base64 has the special digits.
 PASSWORD = "s3:c>>>???t"
 PASSWORD_FILE = "ada:$2y$04$qWY4ehXQk4HbkbLYla6YMuARG2lCvr/KXv77ASQQQaB4k4iJDUFPS"
 SECURED = "localhost:5000"
 
 
-def setUpModule():
-    global public, private, root, image, daemon
-    machine.prepare()
+@pytest.fixture(scope="module", params=ENGINES)
+def driver(request):
+    """Starts the engine. Each driver has a process of its own."""
+    global DRIVER, public, private, root, image, daemon
+    DRIVER = request.param
+    machine.prepare(DRIVER)
     public, private = machine.start_registries()
     with open("/etc/containers/registries.conf", "a") as file:
         file.write(f'[[registry]]\nlocation = "{SECURED}"\ninsecure = true\n')
     root = images.make_busybox(BASE / "busybox")
     image, _ = public.push("busybox", root)
     imitate_gpus()
-    daemon = machine.Daemon()
+    daemon = machine.Daemon(DRIVER)
 
 
 def imitate_gpus():
@@ -42,19 +54,19 @@ def imitate_gpus():
     Path("/etc/cdi/nvidia.json").write_text(json.dumps({"cdiVersion": "0.5.0", "kind": "nvidia.com/gpu", "devices": devices}))
 
 
-class EngineTest(unittest.TestCase):
+class EngineTest:
     """Calls the driver as an agent of root does for the user. After each test, `clean` must leave nothing."""
 
-    def setUp(self):
-        self.attempt = self.id().split(".test_")[1].replace("_", "-")
+    @pytest.fixture(autouse=True)
+    def work_directory(self, driver, request):
+        self.attempt = request.function.__name__.removeprefix("test_").replace("_", "-")
         self.work = self.directory(BASE / "work" / self.attempt, UID)
         self.report = BASE / "work" / f"{self.attempt}.error"
-
-    def tearDown(self):
+        yield
         self.output(self.start("clean", self.attempt))
-        self.assertEqual(daemon.containers(), [])
-        self.assertEqual(list(BASE.glob("cache/*/*")), [])
-        self.assertNotIn(str(self.work), Path("/proc/mounts").read_text())
+        assert daemon.containers() == []
+        assert list(BASE.glob("cache/*/*")) == []
+        assert str(self.work) not in Path("/proc/mounts").read_text()
 
     def directory(self, path, owner, mode=0o755):
         path.mkdir(parents=True)
@@ -80,25 +92,25 @@ class EngineTest(unittest.TestCase):
         """Returns a task whose command runs until its input ends."""
         task = self.shell("echo started; cat", **settings)
         if task.stdout.readline() != "started\n":
-            self.fail(self.finish(task))
+            pytest.fail(str(self.finish(task)))
         return task
 
     def finish(self, process):
-        output, errors = process.communicate(timeout=machine.PATIENCE_SECONDS)
+        output, errors = process.communicate(timeout=PATIENCE_SECONDS)
         return process.returncode, output, errors
 
     def output(self, process):
         code, output, errors = self.finish(process)
-        self.assertEqual(code, 0, output + errors)
+        assert code == 0, output + errors
         return output
 
     def expect_failure(self, process, reason, *parts):
         code, output, errors = self.finish(process)
-        self.assertEqual(code, 125, output + errors)
-        self.assertEqual(errors, "")
-        self.assertRegex(self.report.read_text(), f"^{reason} .*\n$")
+        assert code == 125, output + errors
+        assert errors == ""
+        assert re.search(f"^{reason} .*\n$", self.report.read_text())
         for part in parts:
-            self.assertIn(part, self.report.read_text())
+            assert part in self.report.read_text()
 
     def variant(self, name, change):
         """Offers an image with changed files."""
@@ -107,7 +119,7 @@ class EngineTest(unittest.TestCase):
         return public.push(name, copy)[0]
 
 
-class HostileUsers(EngineTest):
+class TestHostileUsers(EngineTest):
     def test_links_into_closed_directories(self):
         closed = self.directory(self.work / "closed", 0, 0o700)
         inner = self.directory(closed / "inner", 0)
@@ -129,7 +141,7 @@ class HostileUsers(EngineTest):
             (self.work / "source").symlink_to(self.work / "closed/inner")
         finally:
             daemon.process.send_signal(signal.SIGCONT)
-        self.assertEqual(self.output(task), "own\n")
+        assert self.output(task) == "own\n"
 
     def test_no_mount_point_in_a_directory_of_root(self):
         foreign = self.directory(self.work / "foreign", 0)
@@ -137,24 +149,24 @@ class HostileUsers(EngineTest):
         for target in ["/data/nologin", "/link/nologin"]:
             task = self.shell("true", using=linked, mounts=[(foreign, "/data"), (self.work, target)])
             self.expect_failure(task, "could-not-start", f"at {target}: the target is missing")
-        self.assertEqual(list(foreign.iterdir()), [])
+        assert list(foreign.iterdir()) == []
 
     def test_inner_mount_stays_in_the_container(self):
         shared = self.directory(self.work / "shared", UID)
-        machine.call("mount", "-t", "tmpfs", "--make-shared", "tmpfs", shared)
+        output_of("mount", "-t", "tmpfs", "--make-shared", "tmpfs", shared)
         try:
             task = self.started(mounts=[(shared, "/data"), (self.work, "/data/inner")])
-            self.assertNotIn(f"{shared}/inner", Path("/proc/mounts").read_text())
-            self.assertEqual((shared / "inner").stat().st_uid, UID)
+            assert f"{shared}/inner" not in Path("/proc/mounts").read_text()
+            assert (shared / "inner").stat().st_uid == UID
             self.output(task)
         finally:
-            machine.call("umount", "--recursive", shared)
+            output_of("umount", "--recursive", shared)
 
     def test_image_with_a_numeric_group_name(self):
         hostile = self.variant("groups", lambda files: (files / "etc/group").write_text(f"{TEAM}:x:0:\n"))
         code, output, errors = self.finish(self.shell("id -G", using=hostile))
         # Newer engines ignore such names.
-        self.assertTrue(output == f"{GID} {TEAM}\n" or (code == 125 and "/etc/group" in self.report.read_text()), output + errors)
+        assert output == f"{GID} {TEAM}\n" or (code == 125 and "/etc/group" in self.report.read_text()), output + errors
 
     def test_passwords_of_another_user(self):
         secret = self.directory(self.work / "closed", 0, 0o700) / "config.json"
@@ -169,24 +181,24 @@ class HostileUsers(EngineTest):
             self.expect_failure(self.start("remove", name), "image-missing", "invalid image")
 
 
-class Containers(EngineTest):
+class TestContainers(EngineTest):
     def test_signal_differs_from_exit_code(self):
-        self.assertEqual(self.finish(self.shell("exit 137"))[0], 137)
-        self.assertEqual(self.finish(self.shell("kill -KILL $$"))[0], -signal.SIGKILL)
+        assert self.finish(self.shell("exit 137"))[0] == 137
+        assert self.finish(self.shell("kill -KILL $$"))[0] == -signal.SIGKILL
 
     def test_labels_and_no_secrets(self):
         task = self.started(variables={"TOKEN": "very-secret"})
-        self.assertEqual(self.output(self.start("list")), f"{self.attempt}\n")
-        self.assertEqual(self.output(self.start("list", NODE="n2")), "")
+        assert self.output(self.start("list")) == f"{self.attempt}\n"
+        assert self.output(self.start("list", NODE="n2")) == ""
         self.output(self.start("clean", self.attempt, NODE="n2"))
-        description = images.output_of(DRIVER, "inspect", daemon.containers()[0][0].strip("/"))
-        self.assertIn(self.attempt, description)
-        self.assertNotIn("very-secret", description)
+        description = output_of(DRIVER, "inspect", daemon.containers()[0][0].strip("/"))
+        assert self.attempt in description
+        assert "very-secret" not in description
         self.output(task)
 
     def test_container_of_the_same_attempt_is_replaced(self):
         first = self.started()
-        self.assertEqual(self.output(self.shell("echo second")), "second\n")
+        assert self.output(self.shell("echo second")) == "second\n"
         self.expect_failure(first, "driver-failed", "killed from outside")
 
     def test_start_while_the_engine_is_down(self):
@@ -196,7 +208,7 @@ class Containers(EngineTest):
         finally:
             task = self.shell("echo ran")
             daemon.start()
-        self.assertEqual(self.output(task), "ran\n")
+        assert self.output(task) == "ran\n"
 
     def test_end_while_the_engine_is_down(self):
         task = self.started()
@@ -204,8 +216,8 @@ class Containers(EngineTest):
         try:
             task.terminate()
             # Its input must stay open until then.
-            task.wait(machine.PATIENCE_SECONDS)
-            self.assertEqual(self.finish(task)[0], -signal.SIGTERM)
+            task.wait(PATIENCE_SECONDS)
+            assert self.finish(task)[0] == -signal.SIGTERM
         finally:
             daemon.start()
 
@@ -217,55 +229,55 @@ class Containers(EngineTest):
 
     def test_missing_directory(self):
         self.expect_failure(self.shell("true", DIRECTORY=self.work / "missing"), "could-not-start", "cannot enter")
-        self.assertFalse((self.work / "missing").exists())
+        assert not (self.work / "missing").exists()
 
-    def test_agent_without_root(self):
+    def test_agent_without_root(self, request):
         # The engine then mounts the files and limits the memory.
         os.chmod(daemon.socket, 0o666)
-        self.addCleanup(os.chmod, daemon.socket, 0o660)
+        request.addfinalizer(lambda: os.chmod(daemon.socket, 0o660))
         settings = {"account": machine.AS_USER, "CACHE": self.work / "cache", "MEMORY": 64 << 20}
         odd = self.directory(self.work / "a, b", UID)
-        self.assertEqual(self.output(self.shell("id -G; touch /data/made", mounts=[(odd, "/data")], **settings)), f"{GID} {TEAM}\n")
-        self.assertEqual((odd / "made").stat().st_uid, UID)
+        assert self.output(self.shell("id -G; touch /data/made", mounts=[(odd, "/data")], **settings)) == f"{GID} {TEAM}\n"
+        assert (odd / "made").stat().st_uid == UID
         if not any(Path("/sys/fs/cgroup", name).exists() for name in ["memory", "memory.stat"]):
-            self.skipTest("this machine can't limit memory")
+            pytest.skip("this machine can't limit memory")
         self.finish(self.shell("dd if=/dev/zero of=/dev/null bs=300M count=1", **settings))
-        self.assertRegex(self.report.read_text(), "^out-of-memory ")
+        assert re.search("^out-of-memory ", self.report.read_text())
 
     def test_gpus(self):
         script = "env | grep -E 'GPU|VISIBLE' | sort"
-        self.assertEqual(self.output(self.shell(script)), "NVIDIA_VISIBLE_DEVICES=void\n")
+        assert self.output(self.shell(script)) == "NVIDIA_VISIBLE_DEVICES=void\n"
         output = self.output(self.shell(script, GPUS="1,3", variables={"CUDA_VISIBLE_DEVICES": "1,3"}))
         devices = "HAS_GPU_1=yes\nHAS_GPU_3=yes\n" * (DRIVER == "podman")
-        self.assertEqual(output, f"CUDA_VISIBLE_DEVICES=0,1\n{devices}NVIDIA_VISIBLE_DEVICES=1,3\n")
+        assert output == f"CUDA_VISIBLE_DEVICES=0,1\n{devices}NVIDIA_VISIBLE_DEVICES=1,3\n"
 
 
-class Registries(EngineTest):
+class TestRegistries(EngineTest):
     def test_moved_tag(self):
         name, old = public.push("moving", root, Cmd=["echo", "old"])
-        self.assertRegex(self.output(self.start("fetch", name)), rf"{old} \d+ new\n$")
-        self.assertRegex(self.output(self.start("fetch", name, PULL="always")), rf"{old} \d+\n$")
+        assert re.search(rf"{old} \d+ new\n$", self.output(self.start("fetch", name)))
+        assert re.search(rf"{old} \d+\n$", self.output(self.start("fetch", name, PULL="always")))
         _, new = public.push("moving", root, Cmd=["echo", "new"])
-        self.assertRegex(self.output(self.start("fetch", name, PULL="always")), rf"{new} \d+ new\n$")
-        self.assertEqual(self.output(self.start("run", name, DIGEST=old)), "old\n")
+        assert re.search(rf"{new} \d+ new\n$", self.output(self.start("fetch", name, PULL="always")))
+        assert self.output(self.start("run", name, DIGEST=old)) == "old\n"
         self.output(self.start("clean", self.attempt))
         for digest in [old, new]:
             self.output(self.start("remove", digest))
         self.expect_failure(self.start("run", name, DIGEST=old), "image-missing", "was replaced")
-        self.assertEqual(self.output(self.start("run", name, DIGEST=new, PULL="never")), "new\n")
+        assert self.output(self.start("run", name, DIGEST=new, PULL="never")) == "new\n"
         self.output(self.start("clean", self.attempt))
         self.output(self.start("remove", name))
         self.expect_failure(self.start("fetch", name, PULL="never"), "image-missing", "pull policy")
 
-    def test_real_registry_with_a_password(self):
+    def test_real_registry_with_a_password(self, request):
         (self.work / "passwords").write_text(f"{PASSWORD_FILE}\n")
         configuration = {"version": "0.1", "http": {"addr": SECURED}, "storage": {"inmemory": {}}}
         configuration["auth"] = {"htpasswd": {"realm": "tests", "path": str(self.work / "passwords")}}
         (self.work / "registry.yaml").write_text(json.dumps(configuration))
         quiet = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
         registry = subprocess.Popen(["docker-registry", "serve", self.work / "registry.yaml"], **quiet)
-        self.addCleanup(registry.wait)
-        self.addCleanup(registry.kill)
+        request.addfinalizer(registry.wait)
+        request.addfinalizer(registry.kill)
         name = f"{SECURED}/team/tool"
         copy = ["skopeo", "copy", "--dest-creds", f"ada:{PASSWORD}", f"docker://{image}", f"docker://{name}"]
         wait_for("the upload", lambda: subprocess.run(copy, **quiet).returncode == 0)
@@ -282,9 +294,5 @@ class Registries(EngineTest):
             return self.start("fetch", name, HOME=self.work, PULL="always")
 
         digest = self.output(fetch(PASSWORD)).splitlines()[-1].split()[0]
-        self.assertEqual(self.output(self.shell("echo pinned", using=f"{name}@{digest}", HOME=self.work)), "pinned\n")
+        assert self.output(self.shell("echo pinned", using=f"{name}@{digest}", HOME=self.work)) == "pinned\n"
         self.expect_failure(fetch("wrong"), "image-missing", "check the password")
-
-
-if __name__ == "__main__":
-    machine.run_tests(failfast=True)

@@ -3,15 +3,21 @@
 import os
 import re
 import signal
-import sys
-import time
-import traceback
-from concurrent.futures import ThreadPoolExecutor
 
-from login_node import BASE, OTHER, LoginNode, prepare, wait_for
+import pytest
+from login_node import OTHER, LoginNode, account, prepare
+from support import TOOLS, wait_for
+
+pytestmark = [pytest.mark.slurm, pytest.mark.isolated, pytest.mark.own_process, pytest.mark.needs(TOOLS / "slurm/usr/bin/sbatch")]
 
 # It notes its node, and runs until the file `done` exists.
 WAITS = 'echo $REEVE_NODE >>~/starts; until [ -e ~/done ]; do sleep 0.2; done'
+
+
+@pytest.fixture
+def login():
+    prepare()
+    return LoginNode()
 
 
 def submit(login, name, script, *options):
@@ -24,8 +30,8 @@ def finish(login, name):
 
 
 def wait_until_empty(login):
-    wait_for("the end of all pilots", lambda: not login.pilots() and not login.rows("pools", "--machines"))
-    assert login.rows("nodes") == []
+    wait_for("the end of all pilots", lambda: not login.pilots() and not login.json("pools", "--machines"))
+    assert login.json("nodes") == []
     assert not any(login.processes_of(pilot) for pilot in login.pilots("all"))
 
 
@@ -47,8 +53,8 @@ def test_grows_from_zero_and_shrinks(login):
     script = login.output("scontrol", "write", "batch_script", pilots[0], "-")
     secret = re.search("REEVE_JOIN=(.*)", script)[1].strip("'")
     look = f"scontrol show job; scontrol write batch_script {pilots[0]} -; cat /proc/*/cmdline /proc/*/environ | tr -cd '[:print:]'"
-    assert secret not in login.run("sh", "-c", look, user=OTHER).stdout
-    assert login.run("grep", "-rlsF", secret, login.home.parent, user=OTHER).stdout == ""
+    assert secret not in login.run("sh", "-c", look, **account(OTHER)).stdout
+    assert login.run("grep", "-rlsF", secret, login.home.parent, **account(OTHER)).stdout == ""
 
     finish(login, "a")
     wait_until_empty(login)
@@ -63,7 +69,7 @@ def test_a_task_continues_after_the_end_of_its_allocation(login):
     first = wait_for("the first start", lambda: login.lines("starts"))[0]
 
     def is_too_old():
-        left = [node["attributes"]["time-left"] for node in login.rows("nodes") if node["name"] == first]
+        left = [node["attributes"]["time-left"] for node in login.json("nodes") if node["name"] == first]
         return not left or int(left[0].rstrip("s")) < 8
 
     wait_for("a node with less than 8s", is_too_old)
@@ -77,7 +83,7 @@ def test_a_task_continues_after_the_end_of_its_allocation(login):
     assert pilot in login.pilots("COMPLETED,CANCELLED"), login.output("squeue", "-t", "all")
     wait_for("the end of its processes", lambda: not login.processes_of(pilot))
 
-    rejected = login.run(BASE / "bin/reeve", "submit", "--time=1m", "--", "true")
+    rejected = login.try_reeve("submit", "--time=1m", "--", "true")
     assert "the task needs 1m" in rejected.stderr, rejected.stderr
 
 
@@ -85,7 +91,7 @@ def test_a_pilot_ends_by_itself_without_its_master(login):
     login.set_pool("--time=40s", "--max=1")
     submit(login, "a", WAITS)
     pilot = wait_for("the start", lambda: login.lines("starts"))[0].removeprefix("p-")
-    login.stop_reeve()
+    login.stop()
     wait_for("the end of the pilot", lambda: not login.pilots())
     assert pilot in login.pilots("COMPLETED"), login.output("squeue", "-t", "all")
     wait_for("the end of its processes", lambda: not login.processes_of(pilot))
@@ -98,7 +104,7 @@ def test_a_pilot_that_is_cancelled_during_its_clean_up_removes_its_directory(log
     login.set_pool("--max=1", setup=slow)
     submit(login, "a", WAITS)
     pilot = wait_for("the start", lambda: login.lines("starts"))[0].removeprefix("p-")
-    login.stop_reeve()
+    login.stop()
     os.kill(login.agent_of(pilot), signal.SIGKILL)
     wait_for("the clean-up", (login.home / "removing").exists)
     login.output("scancel", pilot)
@@ -137,7 +143,7 @@ def test_wrong_settings_are_reported(login):
     ]:
         ended = login.run(*login.pool_command(*words, **options))
         assert ended.returncode != 0 and message in ended.stderr, ended.stderr
-    assert login.rows("pools") == []
+    assert login.json("pools") == []
 
     login.set_pool(setup="no-such-module")
     submit(login, "a", "true")
@@ -145,17 +151,17 @@ def test_wrong_settings_are_reported(login):
     log = re.search(r"ended before its node joined \(.*see (.*)\)", reason)
     assert log and "no-such-module" in login.output("cat", log[1]), reason
 
-    login.output("scontrol", "update", "partition=batch", "state=drain", user=0)
+    login.output("scontrol", "update", "partition=batch", "state=drain", **account(0))
     login.set_pool()
     wait_for("the drained partition", lambda: login.pool()["error"] == "capacity")
     assert "partition not available" in login.reeve("explain", "a")
-    login.output("scontrol", "update", "partition=batch", "state=up", user=0)
+    login.output("scontrol", "update", "partition=batch", "state=up", **account(0))
     login.set_pool()
     login.reeve("wait", "a")
 
 
 def test_queued_pilots_outlast_restarts(login):
-    blocker = login.output("sbatch", "--parsable", "-c4", "-o/dev/null", "--wrap=sleep 999", user=OTHER).strip()
+    blocker = login.output("sbatch", "--parsable", "-c4", "-o/dev/null", "--wrap=sleep 999", **account(OTHER)).strip()
     login.set_pool()
     submit(login, "a", WAITS)
     wait_for("Slurm's reason", lambda: "queue: Resources" in " ".join(login.reeve("explain", "a").split()))
@@ -164,34 +170,13 @@ def test_queued_pilots_outlast_restarts(login):
     assert "queue: Resources" in login.pool()["reason"] and login.pool()["hours"] == 0
     login.set_pool("--join-within=3m", "--idle=3m")
 
-    login.stop_reeve()
+    login.stop()
     login.controller.terminate()
     login.controller.wait()
     login.start_reeve()
     wait_for("the missing controller", lambda: login.pool()["error"] == "busy")
     assert "Unable to contact slurm controller" in login.pool()["reason"]
     login.start_controller()
-    wait_for("the controller", lambda: login.run("scancel", blocker, user=OTHER).returncode == 0)
+    wait_for("the controller", lambda: login.run("scancel", blocker, **account(OTHER)).returncode == 0)
     wait_for("the task", lambda: login.lines("starts"))
     assert login.pilots("all") == pilots and login.lines("starts") == [f"p-{pilots[0]}"]
-
-
-def run(test):
-    started = time.monotonic()
-    login = LoginNode(str(TESTS.index(test)))
-    try:
-        test(login)
-        print(f"passed {test.__name__} in {time.monotonic() - started:.0f}s", file=sys.stderr)
-        return True
-    except Exception:
-        print(f"{login.logs()}\nFAILED {test.__name__}\n{traceback.format_exc()}", file=sys.stderr)
-        return False
-    finally:
-        login.close()
-
-
-PATTERN = "".join(sys.argv[1:])
-TESTS = [test for name, test in list(globals().items()) if name.startswith("test_") and PATTERN in name]
-prepare()
-with ThreadPoolExecutor() as threads:
-    sys.exit(0 if TESTS and all(list(threads.map(run, TESTS))) else 1)

@@ -1,32 +1,42 @@
-"""The same tests for every driver. `run` starts this program."""
+"""The same tests for every driver."""
 
+import functools
 import json
 import os
 import re
 import signal
 import subprocess
-import unittest
 from pathlib import Path
 
 import images
 import machine
-from machine import AS_USER, BASE, DRIVER, GID, HOME, RUNS_ALL, TEAM, UID, wait_for
+import pytest
+from machine import AS_USER, GID, HOME, TEAM, UID, WITH_DAEMON
+from support import BASE, PATIENCE_SECONDS, Cluster, output_of, processes, wait_for
 
-HAS_DAEMON = DRIVER in ["docker", "podman"]
-PULLS = DRIVER != "example"
-needs_registry = unittest.skipUnless(PULLS, "the driver takes only directories")
-needs_cache = unittest.skipUnless(PULLS and not HAS_DAEMON, "the driver has no cache of its own")
+pytestmark = pytest.mark.isolated
 
-
-def usually_with(*drivers):
-    """Marks a test that the other drivers run only with --all."""
-    return unittest.skipUnless(RUNS_ALL or DRIVER in drivers, "runs with --all")
-
-
+only_with, usually_with = pytest.mark.drivers, pytest.mark.usually_with
+WITH_CACHE = ["bubblewrap", "charliecloud", "apptainer"]
+needs_cache = only_with(*WITH_CACHE)
+# The example takes only directories, and doesn't report reasons.
+needs_registry = needs_reasons = only_with(*WITH_CACHE, *WITH_DAEMON)
 # Docker and Podman share most of their code, and so do the other built-in drivers.
 shared_code = usually_with("bubblewrap", "docker")
 # A script that says that it runs, and then waits for the test.
 PAUSE = "touch started; until [ -e continue ]; do sleep 0.05; done"
+
+
+def pytest_generate_tests(metafunc):
+    def drivers_of(marker):
+        mark = metafunc.definition.get_closest_marker(marker)
+        return mark.args if mark else machine.NEEDS
+
+    def case(name):
+        marks = [getattr(pytest.mark, "bubblewrap" if name == "example" else name), pytest.mark.needs(*machine.NEEDS[name])]
+        return pytest.param(name, marks=marks if name in drivers_of("usually_with") else [*marks, pytest.mark.long])
+
+    metafunc.parametrize("driver", [case(name) for name in drivers_of("drivers")], indirect=True)
 
 
 def mount_points():
@@ -37,9 +47,12 @@ def mount_points():
 earlier_mounts = mount_points()
 
 
-def setUpModule():
-    global public, private, root, image, digest, daemon, cluster
-    machine.prepare()
+@pytest.fixture(scope="module")
+def driver(request):
+    """Starts the engine, and two nodes with agents of root. Each driver has a process of its own."""
+    global DRIVER, HAS_DAEMON, PULLS, public, private, root, image, digest, daemon, cluster, groups
+    DRIVER, HAS_DAEMON, PULLS = request.param, request.param in WITH_DAEMON, request.param != "example"
+    machine.prepare(DRIVER)
     public, private = machine.start_registries()
     root = images.make_busybox(BASE / "busybox")
     image, digest = public.push("busybox", root, Entrypoint=["echo", "its own"], Cmd=["command"])
@@ -47,30 +60,42 @@ def setUpModule():
         image = str(root)
         # Then no driver of the nodes can pull images.
         if os.path.exists("/usr/bin/skopeo"):
-            machine.call("mount", "--bind", "/dev/null", "/usr/bin/skopeo")
-    daemon = machine.Daemon() if HAS_DAEMON else None
-    cluster = machine.Cluster()
+            output_of("mount", "--bind", "/dev/null", "/usr/bin/skopeo")
+    daemon = machine.Daemon(DRIVER) if HAS_DAEMON else None
+    cluster = Cluster(BASE, REEVE_DATA=BASE / "data")
+    example = [] if PULLS else ["--driver", f"example={BASE}/examples/driver/chroot"]
+    cluster.up("--nodes", "2", "--cpus", "2", "--memory", "4GiB", "--min-free-disk", "0B", *example)
+    groups = [Path(line) for file in BASE.glob("data/agent/*/groups") for line in file.read_text().split()]
+    wait_for_driver()
 
 
-class TaskTest(unittest.TestCase):
+def wait_for_driver():
+    def has_driver(node):
+        return node["state"] == "up" and DRIVER in str(node["attributes"].get("driver"))
+
+    wait_for(lambda: f"the driver on two nodes: {cluster.json('nodes')}", lambda: sum(map(has_driver, cluster.json("nodes"))) == 2)
+
+
+class TaskTest:
     """Submits as an ordinary user, from a new directory. After each test, nothing may be left of its containers."""
 
-    def setUp(self):
-        self.job = self.id().split(".test_")[1].replace("_", "-")[:40].strip("-")
+    @pytest.fixture(autouse=True)
+    def work_directory(self, driver, request):
+        self.job = request.function.__name__.removeprefix("test_").replace("_", "-")[:40].strip("-")
         self.work = BASE / "work" / self.job
         self.work.mkdir(parents=True)
         os.chown(self.work, UID, GID)
-
-    def tearDown(self):
-        self.reeve("cancel", self.job)
+        self.try_reeve = functools.partial(cluster.try_reeve, cwd=self.work, env=dict(os.environ, HOME=HOME), **AS_USER)
+        yield
+        self.try_reeve("cancel", self.job)
         wait_for(lambda: f"the removal of {self.remains()}", lambda: not self.remains())
 
     def remains(self):
-        found = [words for _, user, words in machine.processes() if user == UID]
+        found = [each.words for each in processes() if each.user == UID]
         mounts = sorted(mount_points() - earlier_mounts)
         found += [path for path in mounts if re.search(r"[0-9a-f]{64}|^/run/tests/(data|work)|^/run/reeve", path)]
         # The supervisor keeps the groups of tasks for later ones. Groups below them belong to containers.
-        found += [path for group in cluster.groups for path, _, _ in os.walk(group) if Path(path).parent.parent == group]
+        found += [path for group in groups for path, _, _ in os.walk(group) if Path(path).parent.parent == group]
         found += BASE.glob("data/**/apptainer/attempts/*")
         return found + (daemon.containers() if daemon else [])
 
@@ -80,15 +105,12 @@ class TaskTest(unittest.TestCase):
         return subprocess.Popen(command, cwd=self.work, env=environment, **streams, **AS_USER)
 
     def finish(self, process, text=None):
-        output, errors = process.communicate(text, timeout=machine.PATIENCE_SECONDS)
+        output, errors = process.communicate(text, timeout=PATIENCE_SECONDS)
         return subprocess.CompletedProcess(process.args, process.returncode, output, errors)
-
-    def reeve(self, *words):
-        return self.finish(self.start("reeve", *words))
 
     def output(self, process):
         ended = self.finish(process)
-        self.assertEqual(ended.returncode, 0, ended.stdout + ended.stderr)
+        assert ended.returncode == 0, ended.stdout + ended.stderr
         return ended.stdout
 
     def submit(self, script, *options, using=None, job=None):
@@ -99,25 +121,25 @@ class TaskTest(unittest.TestCase):
 
     def result(self, job=None):
         """Waits for the only task of a job, and returns its fields."""
-        self.reeve("wait", job or self.job)
-        name = self.reeve("ps", job or self.job, "-o", "name").stdout.strip()
+        self.try_reeve("wait", job or self.job)
+        name = self.try_reeve("ps", job or self.job, "-o", "name").stdout.strip()
         return json.loads(self.output(self.start("reeve", "show", name, "-o", "json")))
 
     def expect(self, job=None, **fields):
         task = self.result(job)
-        self.assertEqual({name: task[name] for name in fields}, fields, f"{task['message']} {task['stderrTail']}")
+        assert {name: task[name] for name in fields} == fields, f"{task['message']} {task['stderrTail']}"
         return task
 
     def expect_output(self, text, job=None):
         self.expect(job, state="completed")
-        self.assertEqual(self.reeve("logs", "--stdout", job or self.job).stdout, text)
+        assert self.try_reeve("logs", "--stdout", job or self.job).stdout == text
 
     def await_file(self, name="started"):
         def exists():
             return (self.work / name).exists()
 
         def has_ended():
-            return self.reeve("ps", self.job, "--state", "failed", "-o", "name").stdout
+            return self.try_reeve("ps", self.job, "--state", "failed", "-o", "name").stdout
 
         wait_for(f"the file {name}", lambda: exists() or has_ended())
         if not exists():
@@ -125,26 +147,27 @@ class TaskTest(unittest.TestCase):
 
     def node_of_task(self):
         def node():
-            return json.loads(self.reeve("ps", self.job, "-o", "json").stdout)[0]["node"]
+            return json.loads(self.try_reeve("ps", self.job, "-o", "json").stdout)[0]["node"]
 
         return wait_for("the node of the task", node)
 
     def kill(self, matches):
-        victims = [pid for pid, _, words in machine.processes() if matches(words)]
-        self.assertTrue(victims, "no process to kill")
+        victims = [each.pid for each in processes() if matches(each.words)]
+        assert victims, "no process to kill"
         for pid in victims:
             os.kill(pid, signal.SIGKILL)
 
 
-class Contract(TaskTest):
+class TestContract(TaskTest):
     def test_reeve_driver_test_passes(self):
         program = f"{BASE}/examples/driver/chroot" if DRIVER == "example" else DRIVER
         command = ["reeve", "driver", "test", program, "--image", image]
-        output = images.output_of(*command) if HAS_DAEMON else self.output(self.start(*command))
-        self.assertRegex(output, r"\n\d\d passed, 0 failed\n$")
+        output = output_of(*command) if HAS_DAEMON else self.output(self.start(*command))
+        assert re.search(r"\n\d\d passed, 0 failed\n$", output)
 
-    @unittest.skipUnless(DRIVER == "example", "one driver is enough")
-    @usually_with()
+    # One driver is enough.
+    @only_with("example")
+    @pytest.mark.long
     def test_reeve_driver_test_finds_defects(self):
         source = (BASE / "examples/driver/chroot").read_text()
         for right, wrong, claim in [
@@ -153,23 +176,23 @@ class Contract(TaskTest):
             ("setpriv --no-new-privs", "", "the command has the user"),
             ("exit 64", "exit 0", "an unknown verb"),
         ]:
-            self.assertIn(right, source)
+            assert right in source
             (self.work / "broken").write_text(source.replace(right, wrong))
             (self.work / "broken").chmod(0o755)
-            ended = self.reeve("driver", "test", "./broken", "--image", image)
-            self.assertEqual(ended.returncode, 1, ended.stdout)
-            self.assertIn(f"FAILED  {claim}", ended.stdout)
+            ended = self.try_reeve("driver", "test", "./broken", "--image", image)
+            assert ended.returncode == 1, ended.stdout
+            assert f"FAILED  {claim}" in ended.stdout
 
 
-class Commands(TaskTest):
+class TestCommands(TaskTest):
     def test_streams_and_exit_code(self):
         script = "cat - /etc/image-name; echo problem >&2; exit 7"
         command = ["reeve", "run", "--driver", DRIVER, "--image", image, "--", "sh", "-c", script]
         ended = self.finish(self.start(*command, stdin=subprocess.PIPE), "input\n")
-        self.assertEqual((ended.returncode, ended.stdout), (7, "input\nbusybox\n"), ended.stderr)
-        self.assertIn("problem\n", ended.stderr)
+        assert (ended.returncode, ended.stdout) == (7, "input\nbusybox\n"), ended.stderr
+        assert "problem\n" in ended.stderr
 
-    @unittest.skipIf(DRIVER == "example", "the example doesn't report reasons")
+    @needs_reasons
     @shared_code
     def test_exit_code_125_is_the_commands_own(self):
         self.submit("exit 125")
@@ -183,13 +206,13 @@ class Commands(TaskTest):
     def test_missing_command(self):
         self.submit(["no-such-command"])
         task = self.expect(state="failed")
-        self.assertEqual(self.reeve("wait", self.job).returncode, 127)
-        self.assertIn("no-such-command", f"{task['message']} {task['stderrTail']}")
+        assert self.try_reeve("wait", self.job).returncode == 127
+        assert "no-such-command" in f"{task['message']} {task['stderrTail']}"
         # The example leaves this to its shell.
         if DRIVER != "example":
-            self.assertEqual(task["reason"], "could-not-start")
-            ended = self.reeve("run", "--driver", DRIVER, "--image", image, "--", "no-such-command")
-            self.assertEqual(ended.stderr.count("not found"), 1, ended.stderr)
+            assert task["reason"] == "could-not-start"
+            ended = self.try_reeve("run", "--driver", DRIVER, "--image", image, "--", "no-such-command")
+            assert ended.stderr.count("not found") == 1, ended.stderr
 
     def test_user_and_rights(self):
         (self.work / "of-team").write_text("readable\n")
@@ -203,7 +226,7 @@ class Commands(TaskTest):
         )
         self.expect_output(f"{UID}\n{GID}\n{0:016}\n{0:016}\n1\nreadable\nbusybox\n")
         made = (self.work / "made").stat()
-        self.assertEqual((made.st_uid, made.st_gid), (UID, GID))
+        assert (made.st_uid, made.st_gid) == (UID, GID)
 
     @shared_code
     def test_mounts(self):
@@ -214,7 +237,7 @@ class Commands(TaskTest):
         mounts = ["--mount", f"{self.work}/a, b:/data/in:ro", "--mount", f"{self.work}/results:/mnt/out"]
         self.submit("cp /data/in/file /mnt/out; touch /data/in/new || echo protected", *mounts)
         self.expect_output("protected\n")
-        self.assertEqual((self.work / "results/file").read_text(), "content\n")
+        assert (self.work / "results/file").read_text() == "content\n"
 
     @shared_code
     def test_mounts_that_are_missing_or_closed(self):
@@ -224,10 +247,10 @@ class Commands(TaskTest):
         for job, source in [("missing-mount", f"{self.work}/missing"), ("closed-mount", f"{closed}/open")]:
             self.submit("touch started", "--mount", f"{source}:/data", job=job)
             task = self.expect(job, state="failed")
-            self.assertIn(source, f"{task['message']} {task['stderrTail']}")
-        self.assertFalse((self.work / "started").exists() or (self.work / "missing").exists())
+            assert source in f"{task['message']} {task['stderrTail']}"
+        assert not ((self.work / "started").exists() or (self.work / "missing").exists())
 
-    @unittest.skipIf(DRIVER == "example", "the example doesn't report reasons")
+    @needs_reasons
     def test_mounts_that_do_not_fit_the_image(self):
         (self.work / "file").touch()
         mounts = {"file-on-directory": (self.work / "file", "/etc"), "directory-on-file": (self.work, "/etc/image-name")}
@@ -235,7 +258,7 @@ class Commands(TaskTest):
             self.submit("true", "--mount", f"{source}:{target}", job=job)
         for job, (source, target) in mounts.items():
             message = self.expect(job, reason="could-not-start")["message"]
-            self.assertIn(f"cannot mount {source} at {target}: a file can only replace a file", message)
+            assert f"cannot mount {source} at {target}: a file can only replace a file" in message
 
     @shared_code
     def test_network(self):
@@ -246,10 +269,10 @@ class Commands(TaskTest):
         self.expect_output("unreachable\n", "no-network")
 
 
-class Limits(TaskTest):
+class TestLimits(TaskTest):
     def test_out_of_memory(self):
-        if not any(list(group.glob("memory.*")) for group in cluster.groups):
-            self.skipTest("this machine can't limit memory")
+        if not any(list(group.glob("memory.*")) for group in groups):
+            pytest.skip("this machine can't limit memory")
         self.submit("dd if=/dev/zero of=/dev/null bs=600M count=1", "--memory", "128MiB")
         self.expect(reason="out-of-memory")
 
@@ -261,26 +284,33 @@ class Limits(TaskTest):
     def test_cancel_waits_for_the_handler(self):
         self.submit("trap 'sleep 0.3; touch saved; exit 3' TERM; " + PAUSE, "--grace", "100s")
         self.await_file()
-        self.reeve("cancel", self.job)
+        self.try_reeve("cancel", self.job)
         self.expect(state="cancelled", exitCode=3)
-        self.assertTrue((self.work / "saved").exists())
+        assert (self.work / "saved").exists()
 
-    @unittest.skipIf(HAS_DAEMON or DRIVER == "example", "the command already leads its process group")
+    # With the other drivers, the command already leads its process group.
+    @only_with("bubblewrap", "charliecloud", "apptainer")
     @shared_code
     def test_signals_reach_a_command_in_its_own_process_group(self):
         self.submit(["setsid", "sh", "-c", "trap 'exit 3' TERM; " + PAUSE], "--grace", "100s")
         self.await_file()
-        self.reeve("cancel", self.job)
+        self.try_reeve("cancel", self.job)
         self.expect(state="cancelled", exitCode=3)
 
     def test_cancel_with_sigterm_ignored(self):
         self.submit("trap '' TERM; setsid sleep 1000 & " + PAUSE, "--grace", "300ms")
         self.await_file()
-        self.reeve("cancel", self.job)
+        self.try_reeve("cancel", self.job)
         self.expect(state="cancelled", signal=signal.SIGKILL)
 
-    def test_many_at_once(self):
-        count = 100 if RUNS_ALL else 30
+    def test_thirty_at_once(self):
+        self.run_at_once(30)
+
+    @pytest.mark.long
+    def test_hundred_at_once(self):
+        self.run_at_once(100)
+
+    def run_at_once(self, count):
         barrier = self.work / "barrier"
         os.mkfifo(barrier)
         os.chown(barrier, UID, GID)
@@ -293,15 +323,15 @@ class Limits(TaskTest):
             self.output(self.start("reeve", "wait", self.job))
 
 
-class Faults(TaskTest):
-    def test_agent_killed(self):
+class TestFaults(TaskTest):
+    def test_agent_killed(self, request):
         self.submit(f"echo before; {PAUSE}; echo after; exit 5")
         self.await_file()
         node = self.node_of_task()
         self.kill(lambda words: words[1:2] == ["agent"] and node in words)
         # The restarted agent cleans up unknown attempts. It has done so when it runs the next task.
-        cluster.operate("nodes", "drain", other := {"node-0": "node-1", "node-1": "node-0"}[node])
-        self.addCleanup(cluster.operate, "nodes", "resume", other)
+        cluster.reeve("nodes", "drain", other := {"node-0": "node-1", "node-1": "node-0"}[node])
+        request.addfinalizer(lambda: cluster.reeve("nodes", "resume", other))
         self.submit("true", "--allow-pending", job="after-restart")
         self.expect("after-restart", state="completed")
         (self.work / "continue").touch()
@@ -314,7 +344,7 @@ class Faults(TaskTest):
         self.kill(lambda words: words[1:3] == [DRIVER, "run"] if PULLS else words[-1] == PAUSE)
         self.expect(reason="signal", signal=signal.SIGKILL)
 
-    @unittest.skipUnless(HAS_DAEMON, "the engine has no daemon")
+    @only_with(*WITH_DAEMON)
     def test_engine_killed_and_restarted(self):
         # The output is larger than a pipe, so the task would block if it passed through the engine.
         self.submit(f"{PAUSE}; seq 100000; touch written; until [ -e end ]; do sleep 0.05; done; exit 5")
@@ -325,12 +355,13 @@ class Faults(TaskTest):
             self.await_file("written")
         finally:
             daemon.start()
-            cluster.wait_for_driver()
+            wait_for_driver()
         (self.work / "end").touch()
         self.expect(exitCode=5, attempts=1)
-        self.assertEqual(len(self.reeve("logs", "--stdout", self.job).stdout.split()), 100000)
+        assert len(self.try_reeve("logs", "--stdout", self.job).stdout.split()) == 100000
 
-    @unittest.skipUnless(DRIVER in ["bubblewrap", "apptainer"], "the engine has no process next to the command")
+    # The other engines have no process next to the command.
+    @only_with("bubblewrap", "apptainer")
     def test_engine_process_killed(self):
         self.submit(PAUSE)
         self.await_file()
@@ -341,7 +372,7 @@ class Faults(TaskTest):
         else:
             self.expect(reason="driver-failed")
 
-    def test_checkpoint_and_resume_on_another_node(self):
+    def test_checkpoint_and_resume_on_another_node(self, request):
         script = (
             'if cat "$REEVE_CHECKPOINT/step"; then exit; fi; echo "from $REEVE_NODE" >"$REEVE_CHECKPOINT/step";'
             f"reeve task checkpoint || exit; {PAUSE}"
@@ -349,26 +380,26 @@ class Faults(TaskTest):
         self.submit(script, "--checkpoint", "state", "--directory", ".", "--grace", "1s")
         self.await_file()
         first = self.node_of_task()
-        cluster.operate("nodes", "drain", first)
-        self.addCleanup(cluster.operate, "nodes", "resume", first)
+        cluster.reeve("nodes", "drain", first)
+        request.addfinalizer(lambda: cluster.reeve("nodes", "resume", first))
         self.expect_output(f"from {first}\n")
-        self.assertNotEqual(self.result()["node"], first)
+        assert self.result()["node"] != first
 
 
-class Images(TaskTest):
+class TestImages(TaskTest):
     @shared_code
     def test_missing_image(self):
         for job, name in [(self.job, image.replace("busybox", "missing")), ("no-registry", "localhost:1/busybox:1")]:
             self.submit("true", using=name, job=job)
             task = self.expect(job, reason="image-missing")
-            self.assertIn(name.removesuffix(":1"), task["message"])
+            assert name.removesuffix(":1") in task["message"]
 
     @usually_with("bubblewrap", "example")
     def test_image_without_a_driver(self):
-        self.assertEqual(self.reeve("run", "--image", image, "--", "cat", "/etc/image-name").stdout, "busybox\n")
+        assert self.try_reeve("run", "--image", image, "--", "cat", "/etc/image-name").stdout == "busybox\n"
         if not PULLS:
-            ended = self.reeve("submit", "--image", "python:3.13", "--", "true")
-            self.assertEqual(ended.returncode, 3, "no driver can pull, so the job must be rejected")
+            ended = self.try_reeve("submit", "--image", "python:3.13", "--", "true")
+            assert ended.returncode == 3, "no driver can pull, so the job must be rejected"
 
     @needs_registry
     def test_command_and_variables_of_the_image(self):
@@ -378,19 +409,19 @@ class Images(TaskTest):
         self.expect_output("its own command\n")
         self.expect_output("two words C.UTF-8\n", "image-variable")
         self.expect_output("mine\n", "own-variable")
-        self.assertIn(digest, json.dumps(self.result()))
+        assert digest in json.dumps(self.result())
 
     @needs_registry
     @shared_code
     def test_variables_of_the_image_precede_inherited_ones(self):
         command = ["reeve", "run", "--env-all", "--driver", DRIVER, "--image", image, "--", "sh", "-c", "echo $FROM_IMAGE $OTHER"]
-        self.assertEqual(self.output(self.start(*command, FROM_IMAGE="inherited", OTHER="kept")), "two words kept\n")
+        assert self.output(self.start(*command, FROM_IMAGE="inherited", OTHER="kept")) == "two words kept\n"
 
     @needs_registry
     @shared_code
     def test_no_command_in_the_image(self):
         self.submit(None, using=public.push("silent", root)[0])
-        self.assertIn("command", self.expect(state="failed")["message"])
+        assert "command" in self.expect(state="failed")["message"]
 
     @needs_registry
     @usually_with("bubblewrap")
@@ -409,7 +440,7 @@ class Images(TaskTest):
     def test_password_of_the_user(self):
         name, _ = private.push("private", root)
         ended = subprocess.run(["reeve", "run", "-n", "--driver", DRIVER, "--image", name, "--", "true"], capture_output=True)
-        self.assertEqual(ended.returncode, 125, "root has no password")
+        assert ended.returncode == 125, "root has no password"
         self.submit("echo allowed", using=name)
         self.expect_output("allowed\n")
 
@@ -420,15 +451,15 @@ class Images(TaskTest):
         cache = {"REEVE_DRIVER_CACHE": str(self.work), "REEVE_DRIVER_ATTEMPT": "direct"}
         fetches = [self.start("reeve-driver", DRIVER, "fetch", name, **cache) for _ in range(8)]
         lines = [self.output(fetch).split() for fetch in fetches]
-        self.assertEqual({line[0] for line in lines}, {expected})
-        self.assertEqual((sum("new" in line for line in lines), public.downloads["parallel"]), (1, 1))
+        assert {line[0] for line in lines} == {expected}
+        assert (sum("new" in line for line in lines), public.downloads["parallel"]) == (1, 1)
 
         task = self.start("reeve-driver", DRIVER, "run", name, "sh", "-c", "echo; cat", stdin=subprocess.PIPE, **cache)
         task.stdout.readline()
-        self.assertIn("a task uses", self.finish(self.start("reeve-driver", DRIVER, "remove", name, **cache)).stderr)
+        assert "a task uses" in self.finish(self.start("reeve-driver", DRIVER, "remove", name, **cache)).stderr
         self.output(task)
         self.output(self.start("reeve-driver", DRIVER, "remove", name, **cache))
-        self.assertEqual(list(self.work.glob("*/images/*")), [])
+        assert list(self.work.glob("*/images/*")) == []
 
     @needs_cache
     @usually_with("bubblewrap")
@@ -436,26 +467,26 @@ class Images(TaskTest):
         self.submit("cat /etc/image-name /bin/new/image-name", "--mount", f"{root}/etc:/bin/new:ro", using=str(root))
         self.expect_output("busybox\nbusybox\n")
 
-    @unittest.skipUnless(DRIVER == "apptainer", "only Apptainer takes these files")
-    @usually_with()
+    # Only Apptainer takes these files.
+    @only_with("apptainer")
+    @pytest.mark.long
     def test_sif_file_as_image(self):
-        machine.call("apptainer", "--silent", "build", self.work / "image.sif", f"docker://{image}")
+        output_of("apptainer", "--silent", "build", self.work / "image.sif", f"docker://{image}")
         self.submit(None, using=f"{self.work}/image.sif")
         self.expect_output("its own command\n")
 
-    @unittest.skipUnless(DRIVER == "bubblewrap", "the other drivers need an image")
+    # The other drivers need an image.
+    @only_with("bubblewrap")
+    @pytest.mark.needs(images.PYTHON)
     def test_no_image(self):
         script = "ls /run/tests/work; python3 -c 'print(6 * 7)'; touch /var/tmp/new || echo protected"
-        ended = self.reeve("run", "--driver", DRIVER, "--", "sh", "-c", script)
-        self.assertEqual(ended.stdout, f"{self.job}\n42\nprotected\n", ended.stderr)
+        ended = self.try_reeve("run", "--driver", DRIVER, "--", "sh", "-c", script)
+        assert ended.stdout == f"{self.job}\n42\nprotected\n", ended.stderr
 
     @needs_registry
     @usually_with("bubblewrap")
+    @pytest.mark.needs(images.PYTHON)
     def test_python_example(self):
         name, _ = public.push("python", images.make_python(BASE / "python"))
         output = self.output(self.start(f"{BASE}/examples/containers/run", name, DRIVER))
-        self.assertIn("78498 primes below 1000000", output)
-
-
-if __name__ == "__main__":
-    machine.run_tests()
+        assert "78498 primes below 1000000" in output
