@@ -126,7 +126,7 @@ class AccessTests(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         me, admin = getpass.getuser(), Client()
-        logins = [(me, "VIEWER"), ("nobody", "USER"), (me, "USER"), ("daemon", "OPERATOR")]
+        logins = [(me, "VIEWER"), ("bin" if me == "nobody" else "nobody", "USER"), (me, "USER"), ("daemon", "OPERATOR")]
         cls.clients = [Client(None)] + [admin.login(*each) for each in logins]
         owner = cls.clients[OWNER]
         for job_id, spec in {
