@@ -211,6 +211,5 @@ def generated_code():
 def s3():
     if not weed.PROGRAM:
         pytest.skip("SeaweedFS isn't installed")
-    with weed.Weed() as server:
-        support.remove_with_sandbox(*server.sockets)
+    with weed.Weed(register_sockets=support.remove_with_sandbox) as server:
         yield server

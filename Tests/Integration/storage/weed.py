@@ -49,9 +49,12 @@ def free_ports(count):
 
 
 class Weed:
-    def __init__(self, host="127.0.0.1"):
-        """`host` is the address of the S3 interface. The other services always use the loopback interface."""
-        self.host = host
+    def __init__(self, host="127.0.0.1", register_sockets=lambda *paths: None):
+        """`host` is the address of the S3 interface. The other services always use the loopback interface.
+
+        `register_sockets` gets the paths that would remain if this process were killed.
+        """
+        self.host, self.register_sockets = host, register_sockets
 
     def __enter__(self):
         self.directory = Path(tempfile.mkdtemp(prefix="reeve-weed-"))
@@ -93,6 +96,7 @@ class Weed:
         names = [f"{part}.port{kind}" for part in SERVICES for kind in ("", ".grpc")]
         self.ports = free_ports(len(names))
         self.port = self.ports[0]
+        self.register_sockets(*self.sockets)
         command = [PROGRAM, "server", "-s3", f"-dir={data}", "-ip=127.0.0.1", f"-s3.ip.bind={self.host}",
                    "-s3.config=s3.json", "-s3.port.iceberg=0", "-master.peers=none", "-master.telemetry=false",
                    "-master.volumeSizeLimitMB=1024", "-volume.max=100", "-volume.minFreeSpace=0",
