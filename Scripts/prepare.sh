@@ -1,5 +1,15 @@
 # The other scripts source this file. It checks the machine, installs Debian packages, and builds Reeve.
 
+default_suites=(style unit simulator cluster chaos etcd api libraries browser manual bubblewrap pools demo)
+optional_suites=(docker podman apptainer charliecloud kubernetes slurm s3 aws arm go packages)
+
+check_suite() { # NAME
+  local name
+  for name in "${default_suites[@]}" "${optional_suites[@]}"; do [ "$name" != "$1" ] || return 0; done
+  echo "${0##*/}: unknown suite \"$1\". Use one of: ${default_suites[*]} ${optional_suites[*]}" >&2
+  exit 2
+}
+
 reeve_missing=() reeve_problems=()
 
 # need COMMAND-OR-FILE PACKAGE...: marks the packages for `install_missing` if the command or file is missing.
