@@ -146,7 +146,7 @@ package nonisolated struct Reeve_V1_NumberedTemplate: Sendable {
   /// RoleNumber; 0: none
   package var role: UInt32 = 0
 
-  /// the owner of the job; empty: a job of an older version
+  /// the owner of the job
   package var user: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()

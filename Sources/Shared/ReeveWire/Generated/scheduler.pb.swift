@@ -5138,7 +5138,7 @@ nonisolated extension Reeve_V1_QueueQuery: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_V1_Answer: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Answer"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jobs\0\u{2}\u{2}next\0\u{1}nodes\0\u{1}racks\0\u{1}problem\0\u{2}\u{2}explanation\0\u{1}tasks\0\u{2}\u{b}frameworks\0\u{1}offers\0\u{1}roles\0\u{1}users\0\u{1}overview\0\u{2}\u{6}policy\0\u{4}2file_needs\0\u{2}(pools\0\u{c}\u{2}\u{1}\u{c}\u{7}\u{1}")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jobs\0\u{2}\u{2}next\0\u{1}nodes\0\u{1}racks\0\u{1}problem\0\u{2}\u{2}explanation\0\u{1}tasks\0\u{2}\u{b}frameworks\0\u{1}offers\0\u{1}roles\0\u{1}users\0\u{1}overview\0\u{2}\u{6}policy\0\u{4}2file_needs\0\u{2}(pools\0")
 
   fileprivate class _StorageClass {
     var _jobs: [Reeve_V1_JobProgress] = []
@@ -6138,7 +6138,7 @@ nonisolated extension Reeve_V1_UserView: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_V1_Explanation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Explanation"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\u{2}code\0\u{1}sentence\0\u{1}ahead\0\u{1}racks\0\u{3}waits_for\0\u{3}waits_for_count\0\u{1}task\0\u{1}terms\0\u{4})priority_source\0\u{c}\u{1}\u{1}")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\u{2}code\0\u{1}sentence\0\u{1}ahead\0\u{1}racks\0\u{3}waits_for\0\u{3}waits_for_count\0\u{1}task\0\u{1}terms\0\u{4})priority_source\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -7741,7 +7741,7 @@ nonisolated extension Reeve_V1_LogsRequest: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_LogsReply: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".LogsReply"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stderr\0\u{1}data\0\u{2}\u{2}problem\0\u{1}missing\0\u{1}ended\0\u{1}attempt\0\u{1}offset\0\u{1}size\0\u{2}=files\0\u{c}\u{3}\u{1}")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stderr\0\u{1}data\0\u{2}\u{2}problem\0\u{1}missing\0\u{1}ended\0\u{1}attempt\0\u{1}offset\0\u{1}size\0\u{2}=files\0")
 
   fileprivate class _StorageClass {
     var _stderr: Bool = false

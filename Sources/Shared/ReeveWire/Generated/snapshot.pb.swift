@@ -195,12 +195,6 @@ package nonisolated struct Reeve_V1_SnapshotHead: @unchecked Sendable {
     set {_uniqueStorage()._active = newValue}
   }
 
-  /// of the policy, up to version 3
-  package var order: UInt32 {
-    get {_storage._order}
-    set {_uniqueStorage()._order = newValue}
-  }
-
   package var policy: Reeve_V1_PolicySet {
     get {_storage._policy ?? Reeve_V1_PolicySet()}
     set {_uniqueStorage()._policy = newValue}
@@ -831,7 +825,7 @@ nonisolated extension Reeve_V1_SnapshotCancellations: SwiftProtobuf.Message, Swi
 
 nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotHead"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{3}next_attempt\0\u{3}last_generation\0\u{1}racks\0\u{1}nodes\0\u{1}jobs\0\u{1}tasks\0\u{3}wall_micros\0\u{1}active\0\u{1}order\0\u{2}\u{a}frameworks\0\u{1}roles\0\u{2}\u{9}policy\0\u{3}run_times\0\u{4};last_job_id\0\u{2}\u{a}credentials\0\u{3}blocked_names\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{3}next_attempt\0\u{3}last_generation\0\u{1}racks\0\u{1}nodes\0\u{1}jobs\0\u{1}tasks\0\u{3}wall_micros\0\u{1}active\0\u{2}\u{b}frameworks\0\u{1}roles\0\u{2}\u{9}policy\0\u{3}run_times\0\u{4};last_job_id\0\u{2}\u{a}credentials\0\u{3}blocked_names\0")
 
   fileprivate class _StorageClass {
     var _term: UInt32 = 0
@@ -843,7 +837,6 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
     var _tasks: UInt64 = 0
     var _wallMicros: Int64 = 0
     var _active: UInt64 = 0
-    var _order: UInt32 = 0
     var _policy: Reeve_V1_PolicySet? = nil
     var _runTimes: Reeve_V1_RunTimes? = nil
     var _frameworks: [Reeve_V1_SnapshotFramework] = []
@@ -870,7 +863,6 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
       _tasks = source._tasks
       _wallMicros = source._wallMicros
       _active = source._active
-      _order = source._order
       _policy = source._policy
       _runTimes = source._runTimes
       _frameworks = source._frameworks
@@ -905,7 +897,6 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
         case 7: try { try decoder.decodeSingularUInt64Field(value: &_storage._tasks) }()
         case 8: try { try decoder.decodeSingularInt64Field(value: &_storage._wallMicros) }()
         case 9: try { try decoder.decodeSingularUInt64Field(value: &_storage._active) }()
-        case 10: try { try decoder.decodeSingularUInt32Field(value: &_storage._order) }()
         case 20: try { try decoder.decodeRepeatedMessageField(value: &_storage._frameworks) }()
         case 21: try { try decoder.decodeRepeatedMessageField(value: &_storage._roles) }()
         case 30: try { try decoder.decodeSingularMessageField(value: &_storage._policy) }()
@@ -952,9 +943,6 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
       if _storage._active != 0 {
         try visitor.visitSingularUInt64Field(value: _storage._active, fieldNumber: 9)
       }
-      if _storage._order != 0 {
-        try visitor.visitSingularUInt32Field(value: _storage._order, fieldNumber: 10)
-      }
       if !_storage._frameworks.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._frameworks, fieldNumber: 20)
       }
@@ -994,7 +982,6 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
         if _storage._tasks != rhs_storage._tasks {return false}
         if _storage._wallMicros != rhs_storage._wallMicros {return false}
         if _storage._active != rhs_storage._active {return false}
-        if _storage._order != rhs_storage._order {return false}
         if _storage._policy != rhs_storage._policy {return false}
         if _storage._runTimes != rhs_storage._runTimes {return false}
         if _storage._frameworks != rhs_storage._frameworks {return false}
