@@ -80,7 +80,7 @@ class Demo:
         job = subprocess.check_output([ROOT / "Examples/mandelbrot/make-job", self.directory / "picture", PAUSE_SECONDS])
         (self.directory / "picture.json").write_bytes(job)
         reeve("submit", "--id", "picture", "-f", "picture.json")
-        self.show(f"Submitted a job that computes a picture. Its {len(rows('ps', 'picture'))} tasks wait in the queue.")
+        self.show(f"Submitted a job that computes a picture. The queue starts its {len(rows('ps', 'picture'))} tasks.")
 
     def start_framework(self):
         texts = sorted((ROOT / "Sources").rglob("*.swift"))

@@ -41,10 +41,12 @@ class Process:
 
     def read_results(self, status):
         """A lane also fails if it ran no test, or if its exit code contradicts its report."""
-        lane = self.lane
-        results = lane.read_report() if lane.read_report else [Result(lane.suite, lane.name, "passed")] * (status == 0)
+        lane, report = self.lane, suites.report_path(self.lane.name)
+        results = lane.reader(report) if report.exists() else []
+        if not lane.reader and status == 0:
+            results = [Result(lane.suite, lane.name, "passed")]
         if (status != 0 or not results) and not any(result.outcome == "failed" for result in results):
-            reason = f"exit code {status}" if results or not lane.read_report else "no test ran"
+            reason = f"exit code {status}" if results or not lane.reader else "no test ran"
             results.append(Result(lane.suite, lane.name, "failed", reason))
         if any(result.outcome == "failed" for result in results):
             lines = [line for line in self.log.read_text(errors="replace").splitlines() if not line.startswith(("◇", "✔"))]
@@ -57,7 +59,7 @@ def run_lanes(lanes):
     waiting, running, results, start = list(lanes), {}, collections.defaultdict(list), time.monotonic()
     while waiting or running:
         for lane in list(waiting):
-            if suites.can_start(lane, waiting, [process.lane for process in running.values()]):
+            if suites.can_start(lane, [process.lane for process in running.values()]):
                 waiting.remove(lane)
                 process = Process(lane)
                 running[process.child.pid] = process

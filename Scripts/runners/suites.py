@@ -1,0 +1,164 @@
+"""The lanes of each suite, and their order. A lane is one process that runs tests."""
+
+import os
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from results import read_junit, read_swift_events
+from workspace import ROOT
+
+LOGS = ROOT / ".build/test-logs"
+# Tests that fail leave the logs of their clusters here.
+ATTACHMENTS = ROOT / ".build/test-attachments"
+
+# The needs of the suites that run only on request.
+OPTIONAL = {
+    "docker": "Docker and root",
+    "podman": "Podman and root",
+    "apptainer": "Apptainer and root",
+    "charliecloud": "Charliecloud and root",
+    "kubernetes": "Kubernetes and root",
+    "slurm": "Slurm and root",
+    "s3": "an S3 server",
+    "aws": "an emulator of AWS and root",
+    "arm": "a compiler and an emulator for ARM",
+    "go": "Go",
+    "packages": "debootstrap, systemd-nspawn and root",
+}
+
+# Each Swift test belongs to the first lane whose pattern matches its ID.
+SWIFT_PATTERNS = {
+    "simulator": r"^ReeveSimulationTests\.",
+    "chaos": r"^ChaosTests\.",
+    "libraries": r"^ClusterTests\.ClusterTests/(FrameworkLibrary|CClient)Tests",
+    "browser": r"^ClusterTests\.ClusterTests/BrowserTests",
+    "manual-timed": r"^ClusterTests\.ClusterTests/TimedManualTests",
+    "manual": r"^ClusterTests\.ClusterTests/ParallelTests/Manual",
+    "cluster": r"^ClusterTests\.ClusterTests/ParallelTests",
+    "cluster-timed": r"^ClusterTests\.",
+    "etcd": r"^ReeveReplicationTests\.Etcd(Store|Security)Tests",
+    "s3-client": r"^ReeveCloudTests\.S3ClientTests",
+    # Their short timeouts expire if long synchronous tests occupy all threads of the process.
+    "unit-calls": r"^Reeve(Cloud|Gateway|Master)Tests\.",
+    "unit-files": r"^Reeve(Node|Replication)Tests\.",
+    "style-commands": r"^TidyTests\.(BadInput|Completion|Help|JobStep|LabProgram|Linking|LongCommandLine|Manual|"
+    r"ReferenceSchedule|Trace)Tests",
+    "style": r"^TidyTests\.",
+    "unit": ".",
+}
+ARM_PATTERN = r"^ReeveNodeTests\..*(exit codes and signals|a failed start reports|five hundred tasks|a known attempt)"
+QUICK_LANES = {"simulator", "unit", "unit-calls", "unit-files", "style", "style-format"}
+
+
+@dataclass
+class Lane:
+    name: str
+    """The suite, or the suite with a suffix after a hyphen."""
+    command: list
+    """The arguments of `env`."""
+    reader: Callable | None = None
+    """The reader of the report. `None`: the command is one test."""
+    stage: int | None = None
+    track: int | None = None
+
+    @property
+    def suite(self):
+        return self.name.partition("-")[0]
+
+
+def report_path(name):
+    return LOGS / f"{name}.report"
+
+
+def swift(name, *prefix, pattern=None, width=4):
+    """Runs `width` tests at a time. Without a width, cluster tests run one after the other."""
+    # `swift test` would plan the build again, and lock it against a second call.
+    command = [*prefix, ".build/release/reevePackageTests.xctest", "--testing-library", "swift-testing"]
+    command += ["--attachments-path", ATTACHMENTS, "--filter", pattern or SWIFT_PATTERNS[name]]
+    command += ["--event-stream-version", "6.3", "--event-stream-output-path", report_path(name)]
+    if not pattern:
+        for earlier in list(SWIFT_PATTERNS.values())[: list(SWIFT_PATTERNS).index(name)]:
+            command += ["--skip", earlier]
+    variables = [f"SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH={width}"] if width else []
+    return Lane(name, variables + command, read_swift_events)
+
+
+def shell(name, script):
+    return Lane(name, ["bash", "-c", script])
+
+
+def stages(mode):
+    """Stages run one after the other. The tracks of a stage run at the same time, and each runs its lanes in order."""
+
+    def pytest(name, jobs=4):
+        marker = f"{name} and not long" if mode == "default" else name
+        options = ["-m", marker, f"--jobs={jobs}", f"--junitxml={report_path(name)}"]
+        return Lane(name, [".build/integration-tools/bin/pytest", "Tests/Integration", *options], read_junit)
+
+    chaos, long_chaos = [swift("chaos", width=None)], []
+    # A long run mostly waits for its next fault, so both stores run at once. They leave too little CPU time for other tests.
+    if mode == "all" and "REEVE_CHAOS_STORE" not in os.environ:
+        chaos = []
+        for store in "files", "etcd":
+            long_chaos.append([swift(f"chaos-{store}", f"REEVE_CHAOS_STORE={store}", pattern=SWIFT_PATTERNS["chaos"], width=None)])
+    return [
+        [
+            [swift(name) for name in ("style", "style-commands", "unit", "unit-files", "unit-calls", "etcd")],
+            [
+                shell("style-format", "swift format lint --strict -r Package.swift Sources Tests"),
+                shell("style-warnings", "Scripts/runners/check-warnings"),
+                shell("style-proto", "Scripts/generate --check && Scripts/check-api"),
+                # These tests build in directories that other cluster tests use.
+                swift("libraries", width=None),
+            ],
+        ],
+        [
+            [swift("cluster")],
+            chaos,
+            [
+                swift("manual", width=2),
+                pytest("api", jobs=2),
+                pytest("bubblewrap", jobs=2),
+                pytest("pools"),
+                shell("manual-rendered", "Scripts/docs && Tests/Integration/manual/run"),
+                shell("demo", "Scripts/demo"),
+            ],
+        ],
+        [
+            [pytest(name) for name in ("docker", "podman", "apptainer", "charliecloud", "go")],
+            [pytest("kubernetes"), pytest("slurm", jobs=7), pytest("s3", jobs=6), swift("s3-client")],
+        ],
+        long_chaos,
+        # These tests measure times, so they run one at a time.
+        [[*(swift(name, width=None) for name in ("browser", "manual-timed", "cluster-timed")), pytest("aws")]],
+        [
+            [swift("arm", "Scripts/runners/on-arm", pattern=ARM_PATTERN)],
+            [shell("packages", "Scripts/package && Tests/PackageTests/run .build/packages")],
+        ],
+    ]
+
+
+def select_lanes(mode, pattern, suites):
+    if mode == "all":
+        os.environ.setdefault("REEVE_SIMULATION_SEEDS", "2000")
+        os.environ.setdefault("REEVE_CHAOS_FAULTS", "1000")
+    elif mode == "quick":
+        os.environ.setdefault("REEVE_SIMULATION_SEEDS", "90")
+    if pattern:
+        return [swift("filter", pattern=pattern)]
+    # The simulator only computes. It belongs to no stage, and gets the CPU time that the other tests leave.
+    lanes = [swift("simulator", "chrt", "--idle", "0", width=None)]
+    for stage, tracks in enumerate(stages(mode)):
+        for track, members in enumerate(tracks):
+            for lane in members:
+                lane.stage, lane.track = stage, track
+            lanes += members
+    if missing := set(suites) - {lane.suite for lane in lanes}:
+        raise SystemExit(f"the suites {missing} have no lane")
+    return [lane for lane in lanes if (lane.name in QUICK_LANES if mode == "quick" else lane.suite in suites)]
+
+
+def can_start(lane, running):
+    """Whether a lane may start beside the running ones. Ask for the waiting lanes in their order."""
+    others = [other for other in running if other.stage is not None]
+    return all(other.stage == lane.stage and other.track != lane.track for other in others)
