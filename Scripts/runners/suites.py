@@ -47,6 +47,8 @@ SWIFT_PATTERNS = {
     "unit": ".",
 }
 ARM_PATTERN = r"^ReeveNodeTests\..*(exit codes and signals|a failed start reports|five hundred tasks|a known attempt)"
+# The kernel may divide the CPUs between sessions first, so the session needs the lowest priority, too.
+WHEN_IDLE = ["setsid", "--wait", "sh", "-c", 'echo 19 >/proc/self/autogroup; exec chrt --idle 0 "$@"', "sh"]
 QUICK_LANES = {"simulator", "unit", "unit-calls", "unit-files", "style", "style-format"}
 
 
@@ -121,7 +123,8 @@ def stages(mode):
                 pytest("bubblewrap", jobs=2),
                 pytest("pools"),
                 shell("manual-rendered", "Scripts/docs && Tests/Integration/manual/run"),
-                shell("demo", "Scripts/demo"),
+                pytest("scripts"),
+                shell("scripts-demo", "Scripts/demo"),
             ],
         ],
         [
@@ -147,7 +150,7 @@ def select_lanes(mode, pattern, suites):
     if pattern:
         return [swift("filter", pattern=pattern)]
     # The simulator only computes. It belongs to no stage, and gets the CPU time that the other tests leave.
-    lanes = [swift("simulator", "chrt", "--idle", "0", width=None)]
+    lanes = [swift("simulator", *WHEN_IDLE, width=None)]
     for stage, tracks in enumerate(stages(mode)):
         for track, members in enumerate(tracks):
             for lane in members:
