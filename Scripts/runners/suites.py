@@ -115,7 +115,7 @@ def stages(mode):
             ],
         ],
         [
-            [swift("cluster")],
+            [swift("cluster", width=6)],
             chaos,
             [
                 swift("manual", width=2),
