@@ -171,8 +171,11 @@ import Testing
       // Simulates that `a` didn't reach the disk: its size and time are right, but its bytes are wrong.
       var times = stat()
       stat("\(sandbox)/a", &times)
+      // Published files are read-only.
+      chmod("\(sandbox)/a", 0o600)
       let file = open("\(sandbox)/a", O_WRONLY)
-      pwrite(file, "xxx", 3, 0)
+      fchmod(file, times.st_mode & 0o777)
+      #expect(pwrite(file, "xxx", 3, 0) == 3)
       _ = [times.st_atim, times.st_mtim].withUnsafeBufferPointer { futimens(file, $0.baseAddress) }
       close(file)
       #expect(try DataStore(directory: node.directory).held == stored)

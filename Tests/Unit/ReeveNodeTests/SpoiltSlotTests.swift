@@ -44,6 +44,8 @@ import Testing
         #expect(output.hasPrefix("x\n\(node.directory)/slots/"), "\(output) \(errors)")
       }
       #expect(try FileManager.default.contentsOfDirectory(atPath: target).isEmpty)
+      // Otherwise only root could remove the files of the test.
+      try await run("chmod -R u+rwX '\(node.directory)/finished'", 15, &pool, node, supervisor, events)
     }
   }
 
