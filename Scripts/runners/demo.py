@@ -159,7 +159,8 @@ def main(programs, *options):
         try:
             demo.run()
             if "--keep" in options:
-                print(f"The cluster keeps running. Its web page: {reeve('ui', '--print').strip()}")
+                print(f"The cluster keeps running without {VICTIM}, so you need no `reeve up`.")
+                print(f"Web page: {reeve('ui', '--print').strip()} (works once; `reeve ui` makes a new link)")
                 print(f"Use it:   {export} REEVE_DATA={demo.data}")
                 print(f"Stop it:  kill {demo.up.pid}\nIts files and the picture stay in {workspace.path}.", flush=True)
                 workspace.is_kept = True
