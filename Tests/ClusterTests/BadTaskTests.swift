@@ -66,11 +66,14 @@ extension ClusterTests.ParallelTests {
           let reason = one.reason.isEmpty ? #""reason":null"# : #""reason":"\#(one.reason)""#
           #expect(shown.stdout.contains(reason), "\(one.command): \(shown.stdout)")
         }
-        for i in cases.indices {
+        // Only a control group finds a process that has left the session of its task.
+        let hasGroups = !cluster.log("node-0").contains("task limits not enforced")
+        for i in cases.indices where hasGroups || !cases[i].command.joined().contains("setsid") {
           let left = cluster.processes(of: "bad-\(i)")
           #expect(left.isEmpty, "\(left.map(Processes.describe))")
         }
         #expect(try await cluster.reeve("run", "--", "echo", "well").stdout == "well\n")
+        if !hasGroups { try Test.cancel("this user can't create control groups") }
       }
     }
   }

@@ -155,7 +155,7 @@ extension ClusterTests.ParallelTests {
         let target = "\(cluster.directory)/target"
         try FileManager.default.createDirectory(atPath: target, withIntermediateDirectories: false)
         for spoiler in [
-          "rm -rf \"$REEVE_SANDBOX\"", "chmod 000 .", "chmod 000 .. ../..", "rm -rf ../*", "rm -rf ../../*",
+          "rm -rf \"$REEVE_SANDBOX\"", "chmod 000 .", "chmod 000 ../.. ..", "rm -rf ../*", "rm -rf ../../*",
           "cd ..; rm stdout; mkfifo stdout", "cd ..; mv work old; ln -s \(target) work",
         ] {
           let ended = try await cluster.reeve("run", "--sandbox", "--", "sh", "-c", spoiler)
