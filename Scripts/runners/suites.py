@@ -115,7 +115,7 @@ def stages(mode):
             ],
         ],
         [
-            [swift("cluster", width=6)],
+            [swift("cluster")],
             chaos,
             [
                 swift("manual", width=2),
