@@ -130,7 +130,7 @@ build_programs() { # PRODUCT...
 # Prints the modules whose compilers run now. The output of `swift build` names a module only after its end.
 current_modules() {
   grep -lsF -- "$build_directory/" /proc/[0-9]*/cmdline | xargs -r cat 2>/dev/null | tr '\0' '\n' |
-    sed -nE '/^-module-name$/{n;p}; s,.*/([^/]+)\.build/.*\.(c|cc|S)\.o$,\1,p' | sort -u | head -n 2 | paste -sd ' ' || true
+    sed -nE '/^-module-name$/{n;p}; /^-o$/{n;s,.*/([^/]+)\.build/.*\.o$,\1,p}' | sort -u | head -n 2 | paste -sd ' ' || true
 }
 
 # Shows the elapsed time and the current modules until its input ends. A terminal has one line, and a log one per minute.
