@@ -1,7 +1,7 @@
-import ReeveModel
-import ReeveWire
 import Glibc
+import ReeveModel
 import ReeveNode
+import ReeveWire
 
 /// A node of this machine, as its directory shows it to other processes than its agent.
 package struct LocalNode: Sendable {

@@ -1,9 +1,9 @@
-import ReeveWire
 import Foundation
 import ReeveCore
 import ReeveModel
 import ReeveNode
 import ReeveRuntime
+import ReeveWire
 
 // Handles the events of the supervisor, on its reader's thread.
 extension ProcessExecutor {

@@ -1,10 +1,10 @@
-import ReeveWire
 import Foundation
 import Logging
 import ReeveCore
-import ReeveNode
 import ReeveModel
+import ReeveNode
 import ReeveRuntime
+import ReeveWire
 import Synchronization
 
 /// Runs tasks as processes under the supervisor, each in its own slot.

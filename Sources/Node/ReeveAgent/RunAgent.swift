@@ -1,12 +1,12 @@
-import ReeveWire
 import Foundation
 import GRPCCore
 import GRPCNIOTransportHTTP2
 import Logging
 import ReeveCore
-import ReeveNode
 package import ReeveModel
+import ReeveNode
 import ReeveRuntime
+import ReeveWire
 import Synchronization
 
 /// The resources of this machine. An agent offers them by default.
