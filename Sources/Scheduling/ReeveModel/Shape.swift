@@ -14,6 +14,9 @@ package struct Shape: Hashable, Sendable {
     self.constraints = constraints
     self.placement = placement
   }
+
+  /// The resources that count towards shares.
+  package var amounts: ResourceSet { ResourceSet(resources, placement.units) }
 }
 
 extension TaskTemplate {

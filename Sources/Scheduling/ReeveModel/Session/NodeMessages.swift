@@ -26,6 +26,8 @@ package struct NodeRegistration: Hashable, Sendable {
     package var resources: Resources
     /// Placement needs of the attempt, such as custom resources and exclusive use.
     package var claim: PlacementRequest
+    /// Index of the GPU of which the attempt has a fraction. `nil`: it has no fraction.
+    package var sharedGPU: Int?
 
     package init(start: TaskStart, resources: Resources, claim: PlacementRequest = .none) {
       self.start = start
@@ -80,6 +82,8 @@ package struct NodeReport: Hashable, Sendable {
   package var refused: [TaskAttempt]
   /// Attempts whose resources changed since the launch or the last report.
   package var resized: [ResizedAttempt] = []
+  /// Attempts that got a fraction of a GPU.
+  package var sharedGPUs: [SharedGPUGrant] = []
   package var data = NodeData()
   /// `nil`: unchanged.
   package var health: NodeHealth?
@@ -104,13 +108,25 @@ package struct NodeReport: Hashable, Sendable {
 
   package var isEmpty: Bool {
     starts.isEmpty && ends.isEmpty && refused.isEmpty && data.isEmpty && health == nil
-      && use == nil && resized.isEmpty && attributes == nil && awaitingDriver == nil
+      && use == nil && resized.isEmpty && attributes == nil && awaitingDriver == nil && sharedGPUs.isEmpty
   }
 
   /// Sets the node of all attempts, so that an agent can't speak for another node.
   package mutating func attribute(to sender: NodeNumber) {
     for i in starts.indices { starts[i].node = sender }
     for i in ends.indices { ends[i].node = sender }
+  }
+}
+
+/// The GPU of which an attempt has a fraction. The agent chooses it, and the rack counts what is left of it.
+package struct SharedGPUGrant: Hashable, Sendable {
+  package var attempt: AttemptID
+  /// Index among the node's GPUs.
+  package var device: Int
+
+  package init(attempt: AttemptID, device: Int) {
+    self.attempt = attempt
+    self.device = device
   }
 }
 

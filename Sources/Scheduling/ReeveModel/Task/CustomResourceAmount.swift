@@ -4,6 +4,20 @@ package struct CustomResourceAmount: Hashable, Sendable {
   package var count: Int64
   /// IDs of the units, as many as `count`. Empty in requests, and for units without IDs.
   package var ids: [String]
+  /// Thousandths of each unit. Only a request for one GPU can have less than 1,000.
+  package var millisPerUnit: Int64 = 1_000
+
+  /// The name of the resource whose devices tasks can share.
+  package static let gpuName = "gpu"
+
+  /// The whole amount in thousandths of a unit.
+  package var millis: Int64 { count.saturatingMultiply(millisPerUnit) }
+
+  /// Creates a request for a fraction of one GPU, or for whole GPUs. `gpuMillis` is in thousandths.
+  package init(gpuMillis: Int64) {
+    self.init(Self.gpuName, max(1, gpuMillis / 1_000))
+    millisPerUnit = min(gpuMillis, 1_000)
+  }
 
   package init(_ name: String, _ count: Int64) {
     self.name = name

@@ -24,8 +24,10 @@ package enum QueueOrder: UInt8, Sendable, CaseIterable {
 /// The scheduling policy: queue order, backfilling, preemption and placement.
 package struct PolicySetting: Hashable, Sendable {
   package var order: QueueOrder
-  /// Reserves resources for the first task that doesn't fit. Others may pass only if they don't delay it.
+  /// Reserves nodes for tasks that don't fit. Others may pass only if they don't delay these tasks.
   package var backfills: Bool
+  /// The most nodes that backfilling reserves at a time. 1: EASY backfilling. `nil`: no limit.
+  package var reservationsMax: Int?
   /// Preempts tasks of lower priority for the first task that doesn't fit. Only with `priority`.
   package var preempts: Bool
   /// The formula for `priority`, and the users' shares for `priority` and `fair`.

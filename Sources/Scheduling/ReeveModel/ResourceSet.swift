@@ -1,0 +1,75 @@
+/// Amounts of all resources: CPU, memory and disk, and custom ones such as GPUs.
+///
+/// Shares, guarantees and limits count these sums. Whether a task fits on a node also depends on single
+/// devices. Without custom resources, a set has no heap storage.
+package struct ResourceSet: Hashable, Sendable {
+  package var standard: Resources
+  /// Sorted by name, without repeats or zeros.
+  package private(set) var custom: [CustomSum] = []
+
+  package struct CustomSum: Hashable, Sendable {
+    package var name: String
+    /// Thousandths of a unit.
+    package var millis: Int64
+  }
+
+  package init(_ standard: Resources = .zero, _ units: [CustomResourceAmount] = []) {
+    self.standard = standard
+    for unit in units { self[unit.name] = unit.millis }
+  }
+
+  package static var zero: ResourceSet { ResourceSet() }
+
+  /// The amount of a custom resource, in thousandths of a unit.
+  package subscript(name: String) -> Int64 {
+    get { custom.first { $0.name == name }?.millis ?? 0 }
+    set {
+      if let index = custom.firstIndex(where: { $0.name == name }) {
+        if newValue == 0 { custom.remove(at: index) } else { custom[index].millis = newValue }
+      } else if newValue != 0 {
+        custom.insert(
+          CustomSum(name: name, millis: newValue),
+          at: custom.partitioningIndex { $0.name > name }
+        )
+      }
+    }
+  }
+
+  package static func += (a: inout ResourceSet, b: ResourceSet) {
+    a.standard += b.standard
+    for sum in b.custom { a[sum.name] = a[sum.name].saturatingAdd(sum.millis) }
+  }
+
+  package static func -= (a: inout ResourceSet, b: ResourceSet) {
+    a.standard -= b.standard
+    for sum in b.custom { a[sum.name] = a[sum.name].saturatingSubtract(sum.millis) }
+  }
+
+  package static func + (a: ResourceSet, b: ResourceSet) -> ResourceSet {
+    var sum = a
+    sum += b
+    return sum
+  }
+
+  package static func - (a: ResourceSet, b: ResourceSet) -> ResourceSet {
+    var difference = a
+    difference -= b
+    return difference
+  }
+
+  package static func * (a: ResourceSet, n: Int) -> ResourceSet {
+    var product = ResourceSet(a.standard * n)
+    for sum in a.custom { product[sum.name] = sum.millis.saturatingMultiply(Int64(n)) }
+    return product
+  }
+
+  /// The largest fraction of `total` among all resources. Resources that `total` lacks don't count.
+  ///
+  /// See Ghodsi et al., "Dominant Resource Fairness", NSDI 2011.
+  package func dominantShare(of total: ResourceSet) -> Double {
+    custom.reduce(standard.dominantShare(of: total.standard)) { largest, sum in
+      let all = total[sum.name]
+      return all > 0 ? max(largest, Double(sum.millis) / Double(all)) : largest
+    }
+  }
+}
