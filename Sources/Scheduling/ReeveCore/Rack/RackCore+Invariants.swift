@@ -18,15 +18,15 @@ extension RackCore {
       held[stray.node] += stray.resources
       count[stray.node] += 1
     }
-    var reserved = nodes.rooms.map { _ in Resources.zero }
+    var preemptors = nodes.rooms.map { _ in 0 }
     for row in reservations.rows {
       guard let node = row.node else { continue }
-      if row.isHeld { held[node] += row.resources } else { reserved[node] += row.resources }
+      if row.isHeld { held[node] += row.resources } else { preemptors[node] += 1 }
     }
     return nodes.indices.compactMap { node in
       let room = nodes.rooms[node]
-      guard nodes[node].reserved == reserved[node] else {
-        return "node \(room.number): \(nodes[node].reserved) reserved, not \(reserved[node])"
+      guard nodes[node].preemptors == preemptors[node] else {
+        return "node \(room.number): \(nodes[node].preemptors) preemptors, not \(preemptors[node])"
       }
       guard room.free + held[node] != room.total || nodes[node].running != count[node] else { return nil }
       return "node \(room.number): \(room.free) free of \(room.total), \(count[node]) hold \(held[node])"
@@ -36,13 +36,13 @@ extension RackCore {
   /// Each claimant must hold resources on the node of its claim.
   private func claimDisagreements() -> [String] {
     guard !nodes.claims.isEmpty else { return [] }
-    var holders: Set<NodeClaims.Claimant> = []
+    var holders: Set<Claimant> = []
     attempts.forEachHeld { holders.insert(.attempt($0.name.attempt, node: $0.node)) }
     for stray in attempts.strays { holders.insert(.attempt(stray.attempt, node: stray.node)) }
     for case let (row, node?) in reservations.rows.map({ ($0, $0.node) }) where row.isHeld {
       holders.insert(.hold(row.id, node: node))
     }
-    let idle = nodes.claims.claimants.subtracting(holders)
+    let idle = Set(nodes.claims.keys).subtracting(holders)
     return idle.isEmpty ? [] : ["claims without room: \(idle)"]
   }
 

@@ -11,7 +11,6 @@ extension RackCore {
     let before = master.generation
     guard master.open(session, assignment, at: now) else { return }
     dropReservations()
-    locality.reported = ReportedDatasets()
     launches.templates.beginSession()
     nodes.constraints.keep(only: launches.templates.constraints.union(attempts.constraints))
     nodes.constraints.rename(rack: assignment.name)
@@ -55,10 +54,15 @@ extension RackCore {
     for node in commands.departures { removeNode(node, into: &effects) }
     for node in commands.arrivals { expect(node, at: now, into: &effects) }
     for node in commands.removals { expel(node, into: &effects) }
-    if let shapes = commands.shapes { ask(about: shapes) }
-    for known in commands.known { attempts.learn(known, at: now) }
+    for shape in commands.shapes { define(shape) }
+    for known in commands.known { attempts.learn(known) }
     for change in commands.services { apply(change) }
     if let rule = commands.placement { nodes.rule = rule }
+    if let reserved = commands.reservedNodes {
+      // The master has counted on these nodes for its earlier launches.
+      placeWaiting(at: now, into: &effects)
+      nodes.reserve(reserved)
+    }
     accept(commands.launches)
     // Requests come before releases. The master can request and release a reservation in one turn.
     for reservation in commands.reservations { apply(reservation) }
@@ -66,6 +70,7 @@ extension RackCore {
     master.count(commands.batch)
     for kill in commands.kills { apply(kill) }
     for attempt in commands.acknowledged { acknowledge(attempt) }
+    for suggestion in commands.suggestions { followSuggestion(suggestion, at: now, into: &effects) }
     for recall in commands.recalls { apply(recall) }
     for message in commands.messages.all { pass(message) }
     if !commands.data.isEmpty { apply(commands.data) }
@@ -108,17 +113,9 @@ extension RackCore {
 
   static let removalReason = "the node was removed from the cluster"
 
-  private mutating func ask(about shapes: [NumberedShape]) {
-    let own = shapes.map { asked in
-      (
-        asked.number,
-        RackShape(
-          asked.shape.resources,
-          nodes.constraints.number(of: asked.shape.constraints, asked.shape.placement)
-        )
-      )
-    }
-    master.ask(own)
+  private mutating func define(_ new: NumberedShape) {
+    let constraints = nodes.constraints.number(of: new.shape.constraints, new.shape.placement)
+    master.define(new.number, as: RackShape(new.shape.resources, constraints))
   }
 
   private mutating func accept(_ arrived: LaunchBatch) {

@@ -73,6 +73,7 @@ extension RackCore {
     if let awaitingDriver = report.awaitingDriver { nodes.note(awaitingDriver: awaitingDriver, of: node) }
     if let use = report.use { nodes.note(use, of: node) }
     if !report.data.isEmpty { take(report.data, from: node, at: now.boot) }
+    for grant in report.sharedGPUs { nodes.confirmSharedGPU(grant, on: node) }
     for start in report.starts { take(start, from: node, at: now) }
     for resized in report.resized { take(resized, from: node) }
     for end in report.ends { take(end, from: node, at: now) }
@@ -178,7 +179,7 @@ extension RackCore {
   private mutating func reconcile(_ held: NodeRegistration.HeldAttempt, on node: Int, at now: Now) {
     nodes.hold(held.resources, on: node)
     // Must run last, because `free` releases the previous claim of the same attempt.
-    defer { nodes.claim(held.claim, by: .attempt(held.start.attempt, node: node), on: node) }
+    defer { nodes.claim(TaskNeeds(held.resources, held.claim), device: held.sharedGPU, by: .attempt(held.start.attempt, node: node), on: node) }
     guard let index = attempts.index(of: held.start.attempt) else {
       attempts.adopt(held, on: node)
       return master.started(held.start)

@@ -14,7 +14,6 @@ extension RackCore {
     backlog.hasGrown = false
     if backlog.hasInputs, settings.locality == .prefer { placeWhereDataAre(at: now, into: &effects) }
     backlog.beginRound()
-    var fillings = fillings(at: now)
     // Constraints of shapes that don't fit yet. Nodes that meet them get no launches in advance, because
     // these would take all resources that become free.
     var awaited: [ConstraintNumber] = []
@@ -35,11 +34,6 @@ extension RackCore {
         )
         fill(node, nodes.run(of: head.shape, on: node), with: head, because: reason, at: now, into: &effects)
         backlog.keep(head)
-      } else if let (i, end) = filling(for: head, among: fillings, at: now) {
-        fillings[i].reservation.take(head.shape.resources, until: end)
-        let reason = PlacementReason(.beside, choices: fillings.count)
-        fill(fillings[i].node, 1, with: head, because: reason, at: now, into: &effects)
-        backlog.keep(head)
       } else if let (node, room) = nodes.aheadNode(
         for: head.shape,
         besides: awaited,
@@ -51,12 +45,35 @@ extension RackCore {
         fill(node, (room + 1) / 2, with: head, because: PlacementReason(.ahead), at: now, into: &effects)
         backlog.keep(head)
       } else if nodes.mayFit(head.shape) {
-        awaited.append(head.shape.constraints)
+        if !awaited.contains(head.shape.constraints) { awaited.append(head.shape.constraints) }
+        backlog.block(head, at: now)
       } else if master.isSynchronized {
         // No node of this rack can ever run this shape. The master may know another rack that can.
         for index in backlog.takeLast(.max, of: head.shape) { forget(index, returned: true) }
       }
     }
+  }
+
+  /// Starts a launch on the node that the master suggests, or on a free one with more of its input.
+  ///
+  /// If the suggested node is full, the launch stays in the backlog.
+  mutating func followSuggestion(_ suggestion: NodeSuggestion, at now: Instant, into effects: inout [RackEffect]) {
+    guard let index = attempts.index(of: suggestion.attempt), attempts[index].phase == .waiting,
+      let suggested = nodes.index(ofSuggested: suggestion.node, for: attempts[index].shape)
+    else { return }
+    let nearer = nodeWithMoreInput(of: attempts[index], than: suggested)
+    let node = nearer ?? suggested
+    leaveBacklog(attempts[index])
+    send(index, to: node, because: PlacementReason(nearer == nil ? suggestion.cause : .nearData), at: now)
+    if outbox.isFull(node) { sendCommands(to: node, at: now, into: &effects) }
+  }
+
+  /// Returns launches that can't start soon. The master can try another rack, reserve a node or preempt.
+  ///
+  /// Without a master, the rack keeps its whole backlog.
+  mutating func returnStalled(at now: Instant) {
+    guard master.isSynchronized else { return }
+    for index in backlog.stalled(at: now) { handBack(index) }
   }
 
   /// Sends up to `room` launches of one shape to a node, until another shape has an earlier launch.
@@ -85,10 +102,10 @@ extension RackCore {
     locality.catalogue.expect(payload.inputs, on: node)
     nodes.hold(row.resources, on: node)
     if row.constraints != .none {
-      let claim = nodes.constraints.placement(row.constraints)
-      nodes.claim(claim, by: .attempt(row.name.attempt, node: node), on: node)
+      nodes.claim(nodes.needs(of: row.shape), by: .attempt(row.name.attempt, node: node), on: node)
     }
-    attempts.send(index, to: node, because: reason, at: now, endsBy: endsBy(index, from: now))
+    attempts.send(index, to: node, because: reason, at: now)
+    backlog.noteStart(ofLaunch: row.sequence)
     outbox.launch(payload, from: &launches.payloads, sharing: launches.templates, on: node)
     if nodes[node].trust == .onTrial {
       nodes.trust(.trying(attempts[index].name.attempt, since: now), in: node)

@@ -13,7 +13,6 @@ extension RackCore {
       nodes.hasGrown = true  // From now on, launches that never fit can be returned.
       effects.append(.state(session, registration(at: now)))
     } else if master.isSynchronized {
-      reportDatasets()
       master.gatherUntil = backlog.isEmpty ? nil : master.mayGather(at: now, for: settings.gatherInterval)
       guard master.gatherUntil == nil else { return }
       addNodes(at: now)
@@ -40,7 +39,7 @@ extension RackCore {
     report.ends = attempts.unacknowledged
     nodes.repeatImages()
     report.nodes = nodes.indices.filter { !nodes[$0].isStruckOff }.map { nodes.takeStatus($0) }
-    let offer = makeOffer(at: now)
+    let offer = takeOffer(ofAllNodes: true)
     _ = master.offerReporter.isNews(offer, countedIn: master.countedIn, as: versions, at: now)
     master.offerReporter.reportedFigures(at: now)
     report.offer = offer
@@ -69,48 +68,21 @@ extension RackCore {
     guard let due = master.offerReporter.offerDue(versions, every: settings.offerInterval),
       master.hasNews || due <= now
     else { return nil }
-    let offer = makeOffer(at: now)
+    let offer = takeOffer(ofAllNodes: false)
     let isNews = master.offerReporter.isNews(offer, countedIn: master.countedIn, as: versions, at: now)
     return isNews ? offer : nil
   }
 
-  private func makeOffer(at now: Instant) -> RackOffer {
-    var offer = RackOffer(largest: nodes.largest)
-    for node in nodes.indices where nodes.isInService(node) {
-      offer.total += nodes.rooms[node].total
-      if nodes[node].reservations == 0 { offer.free += freeToLaunch(on: node) }
+  private mutating func takeOffer(ofAllNodes: Bool) -> RackOffer {
+    let waiting = backlog.countsByShape.compactMap { shape, count in
+      master.number(of: shape).map { RackOffer.ShapeBacklog(shape: $0, count: count) }
     }
-    let fillings = fillings(at: now)
-    if let first = fillings.map(\.reservation.start).min() { offer.fillsWithin = first - now }
-    offer.uses = attempts.uses.lowest
-    offer.fits = master.asked.map { number, shape in
-      RackOffer.ShapeFit(
-        shape: number,
-        fits: nodes.fits(shape),
-        fills: fillings.reduce(0) { $0 + nodes.fits(shape, on: $1.node) },
-        waiting: backlog.waiting(of: shape),
-        mayFit: nodes.mayFit(shape)
-      )
-    }
-    for (number, shape) in master.asked where nodes.spreads(shape) {
-      offer.loads.append(RackOffer.ShapeLoads(shape: number, thousandths: nodes.loads(with: shape)))
-    }
-    return offer
-  }
-
-  /// The free resources of a node that count in an offer.
-  ///
-  /// A node on trial takes one task, so it offers at most the largest shape that the master asked about.
-  private func freeToLaunch(on node: Int) -> Resources {
-    let free = nodes.rooms[node].free.orZero
-    switch nodes[node].trust {
-    case .trusted: return free
-    case .onTrial:
-      return master.asked.reduce(.zero) { most, one in
-        one.shape.resources.fits(in: free) ? most.maximum(one.shape.resources) : most
-      }
-    case .resting, .trying: return .zero
-    }
+    return RackOffer(
+      nodes: nodes.takeOffers(ofAll: ofAllNodes),
+      backlog: waiting.sorted { $0.shape < $1.shape },
+      lowestPriorities: attempts.uses.lowest,
+      localityWait: settings.locality == .prefer ? settings.localityWait : nil
+    )
   }
 
   private var versions: OfferReporter.OfferInputs {
@@ -118,7 +90,7 @@ extension RackCore {
       nodes: nodes.version,
       backlog: backlog.version,
       master: master.version,
-      limits: attempts.limitsVersion
+      priorities: attempts.prioritiesVersion
     )
   }
 

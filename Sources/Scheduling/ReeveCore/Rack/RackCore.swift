@@ -56,6 +56,7 @@ package struct RackCore: Core {
     placeWaiting(at: now.boot, into: &effects)
     settleReservations(at: now)
     placeWaiting(at: now.boot, into: &effects)
+    returnStalled(at: now.boot)
     sendCommands(at: now.boot, into: &effects)
     sendReport(at: now.boot, into: &effects)
     clock.tick(at: now.boot, every: settings.lateTurn)
@@ -66,7 +67,7 @@ package struct RackCore: Core {
   package var nextDeadline: Instant? {
     [
       silenceDeadline.map(clock.step), pauseDeadline, trustDeadline, reportDeadline, outbox.nextDeadline,
-      locality.delayedUntil,
+      locality.delayedUntil, master.isSynchronized ? backlog.nextStallCheck : nil,
     ].compactMap(\.self).min()
   }
 

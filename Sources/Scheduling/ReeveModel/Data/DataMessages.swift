@@ -34,23 +34,42 @@ package struct DataExchange: Hashable, Sendable {
   /// Files that the sender is looking for on other racks.
   package var sought: [DataName] = []
   package var located: [DataLocation] = []
-  /// From the master: data sets whose size the rack must report, now and after each change.
-  package var sets: [String] = []
-  /// From a rack: the sizes of these data sets.
-  package var held: [HeldSet] = []
+  /// From the master: inputs of queued tasks. The rack answers each query once.
+  package var queries: [InputQuery] = []
+  /// From a rack: the nodes that have some of these inputs.
+  package var holders: [InputHolder] = []
+  /// From a rack: the ID of the last query that it has answered. 0: none in this message.
+  package var lastAnswered: UInt64 = 0
 
   package init() {}
 
-  package var isEmpty: Bool { sought.isEmpty && located.isEmpty && sets.isEmpty && held.isEmpty }
+  package var isEmpty: Bool {
+    sought.isEmpty && located.isEmpty && queries.isEmpty && holders.isEmpty && lastAnswered == 0
+  }
 }
 
-/// The amount of data that a rack has of a data set.
-package struct HeldSet: Hashable, Sendable {
-  package var set: String
+/// Asks a rack which of its nodes have the inputs of a task.
+package struct InputQuery: Hashable, Sendable {
+  /// Counted from 1 by the leader.
+  package var id: UInt64
+  /// At least one file, or a single image.
+  package var names: [DataName]
+
+  package init(id: UInt64, names: [DataName]) {
+    self.id = id
+    self.names = names
+  }
+}
+
+/// A node that has some of the inputs of a query, or is fetching them.
+package struct InputHolder: Hashable, Sendable {
+  package var query: UInt64
+  package var node: NodeNumber
   package var bytes: Int64
 
-  package init(_ set: String, bytes: Int64) {
-    self.set = set
+  package init(query: UInt64, node: NodeNumber, bytes: Int64) {
+    self.query = query
+    self.node = node
     self.bytes = bytes
   }
 }

@@ -134,73 +134,6 @@ package struct LostAttempt: Hashable, Sendable {
   }
 }
 
-/// The total and free resources of a rack, and how many tasks fit.
-package struct RackOffer: Hashable, Sendable {
-  /// Sum over all nodes that are up.
-  package var total: Resources
-  package var free: Resources
-  /// Number of fitting tasks for each shape that the master asked about.
-  package var fits: [ShapeFit]
-  /// Total resources of the largest nodes. Nodes that another one equals or exceeds are left out.
-  package var largest: [Resources]
-  /// How long a backfilled task may run next to a pending reservation.
-  package var fillsWithin: TimeSpan
-  /// Resources in use at the lowest priorities of each role, ascending.
-  package var uses: [PriorityUse]
-  /// Node loads for those requested shapes that use `spread`.
-  package var loads: [ShapeLoads] = []
-
-  package struct ShapeFit: Hashable, Sendable {
-    package var shape: ShapeNumber
-    /// Number of tasks that could start now if no other shape did.
-    package var fits: Int
-    /// Number of additional tasks that could start on nodes with a pending reservation.
-    ///
-    /// They must end within `fillsWithin`.
-    package var fills: Int
-    /// Number of tasks in the backlog.
-    package var waiting: Int
-    /// Whether at least one node would fit a task if it were empty.
-    package var mayFit: Bool
-
-    package init(shape: ShapeNumber, fits: Int, fills: Int = 0, waiting: Int, mayFit: Bool = true) {
-      self.shape = shape
-      self.fits = fits
-      self.fills = fills
-      self.waiting = waiting
-      self.mayFit = mayFit
-    }
-  }
-
-  /// Loads of the nodes for the next tasks of a shape, each including its task.
-  package struct ShapeLoads: Hashable, Sendable {
-    package var shape: ShapeNumber
-    /// Ascending.
-    package var thousandths: [Int]
-
-    package init(shape: ShapeNumber, thousandths: [Int]) {
-      self.shape = shape
-      self.thousandths = thousandths
-    }
-  }
-
-  package init(
-    total: Resources = .zero,
-    free: Resources = .zero,
-    fits: [ShapeFit] = [],
-    largest: [Resources] = [],
-    fillsWithin: TimeSpan = .zero,
-    uses: [PriorityUse] = []
-  ) {
-    self.total = total
-    self.free = free
-    self.fits = fits
-    self.largest = largest
-    self.fillsWithin = fillsWithin
-    self.uses = uses
-  }
-}
-
 package struct NodeStatus: Hashable, Sendable {
   package enum Liveness: String, Sendable, CaseIterable {
     case up
@@ -275,14 +208,18 @@ package struct RackCommands: Hashable, Sendable {
   /// Results that are journaled or no longer count.
   package var acknowledged: [AttemptID]
   package var recalls: [Recall]
-  /// The shapes to report on from now on. `nil`: unchanged.
-  package var shapes: [NumberedShape]?
-  /// New reservations, and known ones with new limits on preemption.
+  /// Shapes that this session hasn't defined yet.
+  package var shapes: [NumberedShape] = []
+  /// All nodes that are reserved for tasks that don't fit yet. Only suggested launches may start there.
+  ///
+  /// `nil`: unchanged. A session starts with none.
+  package var reservedNodes: [NodeNumber]?
+  package var suggestions: [NodeSuggestion] = []
   package var reservations: [ReservationRequest]
   /// Launches in this message that use a reservation. Resources that they leave over become free.
   package var uses: [ReservationClaim]
   package var releases: [ReservationID]
-  /// Role, time limit and priority of running attempts: after a registration, and after changes.
+  /// Role and priority of running attempts: after a registration, and after changes.
   package var known: [AttemptFacts]
   /// Drained and resumed nodes, in order.
   package var services: [ServiceChange]
@@ -317,7 +254,7 @@ package struct RackCommands: Hashable, Sendable {
 
   /// Whether the commands have no content except acknowledgements.
   package var isOnlyAcknowledgements: Bool {
-    launches.isEmpty && kills.isEmpty && recalls.isEmpty && shapes == nil && reservations.isEmpty
+    launches.isEmpty && kills.isEmpty && recalls.isEmpty && shapes.isEmpty && reservedNodes == nil && suggestions.isEmpty && reservations.isEmpty
       && releases.isEmpty
       && known.isEmpty && services.isEmpty && arrivals.isEmpty && departures.isEmpty && placement == nil
       && messages.isEmpty && uses.isEmpty && data.isEmpty && removals.isEmpty

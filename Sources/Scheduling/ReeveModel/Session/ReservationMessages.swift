@@ -1,13 +1,13 @@
 /// Asks a rack to reserve resources for one task of a shape.
 ///
-/// The rack chooses the node. If none fits now and `mayGather` is set, the rack picks one and waits until
-/// enough attempts end there. Meanwhile, the node only takes tasks that end in time or fit next to the
-/// reservation. On the rack, a reservation ends by use, by release or with the session, never by a timer.
+/// The rack chooses the node. If none fits now, it preempts attempts as far as the request allows, or refuses.
+/// On the rack, a reservation ends by use, by release or with the session, never by a timer.
 package struct ReservationRequest: Hashable, Sendable {
   package var id: ReservationID
-  /// A shape that the master has asked the rack about.
+  /// A shape that the session has defined.
   package var shape: ShapeNumber
-  package var mayGather: Bool
+  /// The node that the master has kept free for the task. `nil`: none.
+  package var suggestedNode: NodeNumber?
   /// Limits on the resources that may be reclaimed from other roles.
   package var takes: [Take]
   /// Additional preemption by priority. `nil`: none.
@@ -15,7 +15,7 @@ package struct ReservationRequest: Hashable, Sendable {
 
   /// The most that may be reclaimed from a role on this rack.
   ///
-  /// This is a level to reach, so repeating the command is safe.
+  /// All pending reservations of the rack share this amount.
   package struct Take: Hashable, Sendable {
     package var role: RoleNumber
     package var most: Resources
@@ -35,18 +35,21 @@ package struct ReservationRequest: Hashable, Sendable {
       self.role = role
       self.below = below
     }
+
+    /// Whether an attempt may be preempted.
+    package func allows(role: RoleNumber, priority: Int32) -> Bool { role == self.role && priority < below }
   }
 
   package init(
     id: ReservationID,
     shape: ShapeNumber,
-    mayGather: Bool,
+    suggestedNode: NodeNumber? = nil,
     takes: [Take] = [],
     preemption: Preemption? = nil
   ) {
     self.id = id
     self.shape = shape
-    self.mayGather = mayGather
+    self.suggestedNode = suggestedNode
     self.takes = takes
     self.preemption = preemption
   }
@@ -63,16 +66,18 @@ package struct PreemptedAttempt: Hashable, Sendable {
   }
 }
 
-/// Resources in use by a role at one priority.
-package struct PriorityUse: Hashable, Sendable {
-  package var role: RoleNumber
-  package var priority: Int32
-  package var resources: Resources
+/// The node for a launch whose place depends on other tasks of the queue, which the rack doesn't know.
+///
+/// The rack chooses another node if this one is full, or if another has more of the task's input.
+package struct NodeSuggestion: Hashable, Sendable {
+  package var attempt: AttemptID
+  package var node: NodeNumber
+  package var cause: PlacementReason.Cause
 
-  package init(role: RoleNumber, priority: Int32, resources: Resources) {
-    self.role = role
-    self.priority = priority
-    self.resources = resources
+  package init(attempt: AttemptID, node: NodeNumber, cause: PlacementReason.Cause) {
+    self.attempt = attempt
+    self.node = node
+    self.cause = cause
   }
 }
 
@@ -101,14 +106,11 @@ package struct ReservationClaim: Hashable, Sendable {
 package struct AttemptFacts: Hashable, Sendable {
   package var attempt: AttemptID
   package var role: RoleNumber
-  /// Counted from the start of the attempt. A duration, because the clocks of two machines differ.
-  package var timeLimit: TimeSpan?
   package var priority: Int32
 
-  package init(attempt: AttemptID, role: RoleNumber, timeLimit: TimeSpan? = nil, priority: Int32 = 0) {
+  package init(attempt: AttemptID, role: RoleNumber, priority: Int32 = 0) {
     self.attempt = attempt
     self.role = role
-    self.timeLimit = timeLimit
     self.priority = priority
   }
 }

@@ -29,12 +29,6 @@ package struct PlacementRequest: Hashable, Sendable {
   /// Whether the task occupies custom resources, a whole node or an anti-affinity name.
   package var claims: Bool { !units.isEmpty || isExclusive || !antiAffinity.isEmpty }
 
-  /// Whether ending a task with this request would free part of what `lack` needs.
-  package func relieves(_ lack: PlacementRequest) -> Bool {
-    !lack.antiAffinity.isEmpty && antiAffinity == lack.antiAffinity
-      || lack.units.contains { units[$0.name] != nil }
-  }
-
   /// The part of the request that occupies the node while an attempt runs.
   package var claimed: PlacementRequest {
     PlacementRequest(

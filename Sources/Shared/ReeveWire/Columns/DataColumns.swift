@@ -82,22 +82,55 @@ extension Array where Element == DataLocation {
   }
 }
 
-extension Reeve_V1_SetColumns {
-  init(_ held: [HeldSet]) {
+extension Reeve_V1_InputQueryColumns {
+  init(_ queries: [InputQuery]) {
     self.init()
-    sets = Reeve_V1_PackedStrings(PackedStrings(held.lazy.map(\.set)))
-    bytes = held.map(\.bytes)
+    var (fileNames, imageNames) = ([DataName](), PackedStrings())
+    for query in queries {
+      if let image = query.names.first, image.isImage { imageNames.append(image.set) } else { fileNames += query.names }
+      ids.append(query.id)
+      ends.append(UInt32(fileNames.count))
+    }
+    (files, images) = (Reeve_V1_PackedStrings(fileNames), Reeve_V1_PackedStrings(imageNames))
   }
 }
 
-extension Array where Element == HeldSet {
-  init(_ field: String, wire: Reeve_V1_SetColumns) throws(WireError) {
+extension [InputQuery] {
+  init(_ field: String, wire: Reeve_V1_InputQueryColumns) throws(WireError) {
     self = try part(field) { () throws(WireError) in
-      let sets = try PackedStrings("sets", wire: wire.sets)
-      let bytes = wire.bytes
-      try check("bytes", length: bytes.count, is: sets.count)
-      try check("bytes", amounts: bytes)
-      return bytes.indices.map { HeldSet(sets[$0], bytes: bytes[$0]) }
+      let files = try [DataName]("files", wire: wire.files)
+      var images = try PackedStrings("images", wire: wire.images).strings[...]
+      try check("ends", length: wire.ends.count, is: wire.ids.count)
+      try check("ends", ends: wire.ends, of: files.count)
+      return try wire.ids.indices.map { i throws(WireError) in
+        let names = files[(i == 0 ? 0 : Int(wire.ends[i - 1]))..<Int(wire.ends[i])]
+        guard names.isEmpty else { return InputQuery(id: wire.ids[i], names: [DataName](names)) }
+        guard let image = images.popFirst(), let colon = image.firstIndex(of: ":") else {
+          throw WireError("images", "query \(wire.ids[i]) has neither files nor an image")
+        }
+        let name = DataName(image: String(image[colon...].dropFirst()), driver: String(image[..<colon]))
+        return InputQuery(id: wire.ids[i], names: [name])
+      }
+    }
+  }
+}
+
+extension Reeve_V1_InputHolderColumns {
+  init(_ holders: [InputHolder]) {
+    self.init()
+    queries = holders.map(\.query)
+    nodes = holders.map(\.node.rawValue)
+    bytes = holders.map(\.bytes)
+  }
+}
+
+extension [InputHolder] {
+  init(_ field: String, wire: Reeve_V1_InputHolderColumns) throws(WireError) {
+    self = try part(field) { () throws(WireError) in
+      let bytes = try check("bytes", amounts: wire.bytes)
+      try check("nodes", length: wire.nodes.count, is: wire.queries.count)
+      try check("bytes", length: bytes.count, is: wire.queries.count)
+      return bytes.indices.map { InputHolder(query: wire.queries[$0], node: NodeNumber(wire.nodes[$0]), bytes: bytes[$0]) }
     }
   }
 }

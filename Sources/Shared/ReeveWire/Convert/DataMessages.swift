@@ -49,8 +49,9 @@ extension Reeve_V1_DataExchange {
     self.init()
     if !exchange.sought.isEmpty { sought = Reeve_V1_PackedStrings(exchange.sought) }
     if !exchange.located.isEmpty { located = Reeve_V1_LocationColumns(exchange.located) }
-    if !exchange.sets.isEmpty { sets = Reeve_V1_PackedStrings(PackedStrings(exchange.sets)) }
-    if !exchange.held.isEmpty { held = Reeve_V1_SetColumns(exchange.held) }
+    if !exchange.queries.isEmpty { queries = Reeve_V1_InputQueryColumns(exchange.queries) }
+    if !exchange.holders.isEmpty { holders = Reeve_V1_InputHolderColumns(exchange.holders) }
+    lastAnswered = exchange.lastAnswered
   }
 }
 
@@ -60,8 +61,9 @@ extension DataExchange {
       var exchange = DataExchange()
       exchange.sought = try [DataName]("sought", wire: wire.sought)
       exchange.located = try [DataLocation]("located", wire: wire.located)
-      exchange.sets = try PackedStrings("sets", wire: wire.sets).strings
-      exchange.held = try [HeldSet]("held", wire: wire.held)
+      exchange.queries = try [InputQuery]("queries", wire: wire.queries)
+      exchange.holders = try [InputHolder]("holders", wire: wire.holders)
+      exchange.lastAnswered = wire.lastAnswered
       return exchange
     }
   }

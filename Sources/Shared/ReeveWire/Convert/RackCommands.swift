@@ -8,7 +8,9 @@ extension Reeve_V1_RackOrders {
     if !commands.kills.isEmpty { kills = Reeve_V1_KillColumns(commands.kills) }
     acknowledged = commands.acknowledged.map { $0.rawValue }
     recalls = commands.recalls.map { Reeve_V1_Recall($0) }
-    if let asked = commands.shapes { shapes.shapes = asked.map { Reeve_V1_Shape($0) } }
+    shapes = commands.shapes.map { Reeve_V1_Shape($0) }
+    if let nodes = commands.reservedNodes { reserved.nodes = nodes.map(\.rawValue) }
+    if !commands.suggestions.isEmpty { suggestions = Reeve_V1_SuggestionColumns(commands.suggestions) }
     holds = commands.reservations.map { Reeve_V1_HoldRoom($0) }
     if !commands.uses.isEmpty { uses = Reeve_V1_HoldUses(commands.uses) }
     releases = commands.releases.map(\.rawValue)
@@ -44,7 +46,9 @@ extension RackCommands {
     placement = try PlacementRule.numbered("placement", wire.placement)
     messages = try TaskMessages("messages", wire: wire.messages)
     if wire.hasData { data = try DataExchange("data", wire: wire.data) }
-    if wire.hasShapes { shapes = try parts("shapes", wire.shapes.shapes, NumberedShape.init(wire:)) }
+    shapes = try parts("shapes", wire.shapes, NumberedShape.init(wire:))
+    if wire.hasReserved { reservedNodes = wire.reserved.nodes.map { NodeNumber($0) } }
+    if wire.hasSuggestions { suggestions = try [NodeSuggestion]("suggestions", wire: wire.suggestions) }
   }
 }
 

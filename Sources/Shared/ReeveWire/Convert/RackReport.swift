@@ -44,65 +44,6 @@ extension RackReport {
   }
 }
 
-extension Reeve_V1_RackOffer {
-  package init(_ offer: RackOffer) {
-    self.init()
-    total = Reeve_V1_Resources(offer.total)
-    free = Reeve_V1_Resources(offer.free)
-    fits = offer.fits.map { Reeve_V1_ShapeFit($0) }
-    largest = offer.largest.map { Reeve_V1_Resources($0) }
-    fillsWithinMicros = offer.fillsWithin.microseconds
-    uses = offer.uses.map { Reeve_V1_PriorityUse($0) }
-    loads = offer.loads.map { loads in
-      var wire = Reeve_V1_ShapeLoads()
-      (wire.shape, wire.thousandths) = (loads.shape.rawValue, loads.thousandths.map(UInt32.init(clamping:)))
-      return wire
-    }
-  }
-}
-
-extension RackOffer {
-  package init(wire: Reeve_V1_RackOffer) throws(WireError) {
-    self.init(
-      total: try Resources("total", wire: wire.total, in: Limits.amounts),
-      free: try Resources("free", wire: wire.free, in: Limits.freeAmounts),
-      fits: wire.fits.map { ShapeFit(wire: $0) },
-      largest: try parts("largest", wire.largest) { one throws(WireError) in
-        try Resources(wire: one, in: Limits.nodeAmounts)
-      },
-      fillsWithin: try TimeSpan("fills_within_micros", wire: wire.fillsWithinMicros),
-      uses: try parts("uses", wire.uses, PriorityUse.init(wire:))
-    )
-    loads = wire.loads.map { loads in
-      ShapeLoads(shape: ShapeNumber(loads.shape), thousandths: loads.thousandths.map { Int($0) })
-    }
-  }
-}
-
-extension Reeve_V1_ShapeFit {
-  /// Limits the counts to 32 bits. A shape without resources fits any number of times.
-  package init(_ fit: RackOffer.ShapeFit) {
-    self.init()
-    shape = fit.shape.rawValue
-    fits = UInt32(clamping: fit.fits)
-    fills = UInt32(clamping: fit.fills)
-    waiting = UInt32(clamping: fit.waiting)
-    mayFit = fit.mayFit
-  }
-}
-
-extension RackOffer.ShapeFit {
-  package init(wire: Reeve_V1_ShapeFit) {
-    self.init(
-      shape: ShapeNumber(wire.shape),
-      fits: Int(wire.fits),
-      fills: Int(wire.fills),
-      waiting: Int(wire.waiting),
-      mayFit: wire.mayFit
-    )
-  }
-}
-
 extension Reeve_V1_NodeState {
   package init(_ status: NodeStatus) {
     self.init()

@@ -5,7 +5,7 @@ extension Reeve_V1_HoldRoom {
     self.init()
     id = request.id.rawValue
     shape = request.shape.rawValue
-    gather = request.mayGather
+    suggestedNode = request.suggestedNode?.rawValue ?? 0
     takes = request.takes.map { take in
       var wire = Reeve_V1_HoldTake()
       wire.role = take.role.rawValue
@@ -23,7 +23,7 @@ extension ReservationRequest {
     self.init(
       id: ReservationID(try check("id", number: wire.id)),
       shape: ShapeNumber(wire.shape),
-      mayGather: wire.gather,
+      suggestedNode: wire.suggestedNode == 0 ? nil : NodeNumber(wire.suggestedNode),
       takes: try parts("takes", wire.takes) { take throws(WireError) in
         Take(
           role: RoleNumber(take.role),
@@ -62,7 +62,6 @@ extension Reeve_V1_KnownAttempts {
     self.init()
     attempts = known.map(\.attempt.rawValue)
     roles = known.map(\.role.rawValue)
-    timeLimitsMicros = known.map { $0.timeLimit?.microseconds ?? 0 }
     priorities = sparse(known) { $0.priority }
   }
 }
@@ -70,20 +69,17 @@ extension Reeve_V1_KnownAttempts {
 extension [AttemptFacts] {
   init(_ field: String, wire: Reeve_V1_KnownAttempts) throws(WireError) {
     self = try part(field) { () throws(WireError) in
-      let (attempts, roles, limits) = (wire.attempts, wire.roles, wire.timeLimitsMicros)
+      let (attempts, roles) = (wire.attempts, wire.roles)
       try check("roles", length: roles.count, is: attempts.count)
-      try check("time_limits_micros", length: limits.count, is: attempts.count)
       let priorities = wire.priorities
       try check("priorities", sparse: priorities.count, is: attempts.count)
       var known: [AttemptFacts] = []
       known.reserveCapacity(attempts.count)
       for i in attempts.indices {
-        let limit = try TimeSpan.limit("time_limits_micros", wire: limits[i])
         known.append(
           AttemptFacts(
             attempt: AttemptID(attempts[i]),
             role: RoleNumber(roles[i]),
-            timeLimit: limit,
             priority: entry(i, of: priorities)
           )
         )
@@ -135,21 +131,26 @@ extension [PreemptedAttempt] {
   }
 }
 
-extension Reeve_V1_PriorityUse {
-  init(_ use: PriorityUse) {
+extension Reeve_V1_SuggestionColumns {
+  init(_ suggestions: [NodeSuggestion]) {
     self.init()
-    role = use.role.rawValue
-    priority = use.priority
-    resources = Reeve_V1_Resources(use.resources)
+    attempts = suggestions.map(\.attempt.rawValue)
+    nodes = suggestions.map(\.node.rawValue)
+    causes = suggestions.map { UInt32($0.cause.rawValue) }
   }
 }
 
-extension PriorityUse {
-  init(wire: Reeve_V1_PriorityUse) throws(WireError) {
-    self.init(
-      role: RoleNumber(wire.role),
-      priority: wire.priority,
-      resources: try Resources("resources", wire: wire.resources, in: Limits.amounts)
-    )
+extension [NodeSuggestion] {
+  init(_ field: String, wire: Reeve_V1_SuggestionColumns) throws(WireError) {
+    self = try part(field) { () throws(WireError) in
+      try check("nodes", length: wire.nodes.count, is: wire.attempts.count)
+      try check("causes", length: wire.causes.count, is: wire.attempts.count)
+      return try wire.attempts.indices.map { i throws(WireError) in
+        guard let cause = PlacementReason.Cause(rawValue: UInt8(clamping: wire.causes[i])) else {
+          throw WireError("causes", "unknown cause \(wire.causes[i])")
+        }
+        return NodeSuggestion(attempt: AttemptID(wire.attempts[i]), node: NodeNumber(wire.nodes[i]), cause: cause)
+      }
+    }
   }
 }

@@ -526,82 +526,117 @@ package nonisolated struct Reeve_V1_LocationColumns: Sendable {
 }
 
 /// Questions and answers about data, which the master relays between racks.
-package nonisolated struct Reeve_V1_DataExchange: Sendable {
+package nonisolated struct Reeve_V1_DataExchange: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// SET:PATH of files to locate on other racks
   package var sought: Reeve_V1_PackedStrings {
-    get {_sought ?? Reeve_V1_PackedStrings()}
-    set {_sought = newValue}
+    get {_storage._sought ?? Reeve_V1_PackedStrings()}
+    set {_uniqueStorage()._sought = newValue}
   }
   /// Returns true if `sought` has been explicitly set.
-  package var hasSought: Bool {self._sought != nil}
+  package var hasSought: Bool {_storage._sought != nil}
   /// Clears the value of `sought`. Subsequent reads from it will return its default value.
-  package mutating func clearSought() {self._sought = nil}
+  package mutating func clearSought() {_uniqueStorage()._sought = nil}
 
   package var located: Reeve_V1_LocationColumns {
-    get {_located ?? Reeve_V1_LocationColumns()}
-    set {_located = newValue}
+    get {_storage._located ?? Reeve_V1_LocationColumns()}
+    set {_uniqueStorage()._located = newValue}
   }
   /// Returns true if `located` has been explicitly set.
-  package var hasLocated: Bool {self._located != nil}
+  package var hasLocated: Bool {_storage._located != nil}
   /// Clears the value of `located`. Subsequent reads from it will return its default value.
-  package mutating func clearLocated() {self._located = nil}
+  package mutating func clearLocated() {_uniqueStorage()._located = nil}
 
-  /// to a rack: data sets whose size it reports now and after each change
-  package var sets: Reeve_V1_PackedStrings {
-    get {_sets ?? Reeve_V1_PackedStrings()}
-    set {_sets = newValue}
+  /// to a rack
+  package var queries: Reeve_V1_InputQueryColumns {
+    get {_storage._queries ?? Reeve_V1_InputQueryColumns()}
+    set {_uniqueStorage()._queries = newValue}
   }
-  /// Returns true if `sets` has been explicitly set.
-  package var hasSets: Bool {self._sets != nil}
-  /// Clears the value of `sets`. Subsequent reads from it will return its default value.
-  package mutating func clearSets() {self._sets = nil}
+  /// Returns true if `queries` has been explicitly set.
+  package var hasQueries: Bool {_storage._queries != nil}
+  /// Clears the value of `queries`. Subsequent reads from it will return its default value.
+  package mutating func clearQueries() {_uniqueStorage()._queries = nil}
 
   /// from a rack
-  package var held: Reeve_V1_SetColumns {
-    get {_held ?? Reeve_V1_SetColumns()}
-    set {_held = newValue}
+  package var holders: Reeve_V1_InputHolderColumns {
+    get {_storage._holders ?? Reeve_V1_InputHolderColumns()}
+    set {_uniqueStorage()._holders = newValue}
   }
-  /// Returns true if `held` has been explicitly set.
-  package var hasHeld: Bool {self._held != nil}
-  /// Clears the value of `held`. Subsequent reads from it will return its default value.
-  package mutating func clearHeld() {self._held = nil}
+  /// Returns true if `holders` has been explicitly set.
+  package var hasHolders: Bool {_storage._holders != nil}
+  /// Clears the value of `holders`. Subsequent reads from it will return its default value.
+  package mutating func clearHolders() {_uniqueStorage()._holders = nil}
+
+  /// from a rack: the ID of the last query that it has answered
+  package var lastAnswered: UInt64 {
+    get {_storage._lastAnswered}
+    set {_uniqueStorage()._lastAnswered = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _sought: Reeve_V1_PackedStrings? = nil
-  fileprivate var _located: Reeve_V1_LocationColumns? = nil
-  fileprivate var _sets: Reeve_V1_PackedStrings? = nil
-  fileprivate var _held: Reeve_V1_SetColumns? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-/// The stored sizes of data sets.
-package nonisolated struct Reeve_V1_SetColumns: Sendable {
+/// The inputs of queued tasks.
+package nonisolated struct Reeve_V1_InputQueryColumns: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var sets: Reeve_V1_PackedStrings {
-    get {_sets ?? Reeve_V1_PackedStrings()}
-    set {_sets = newValue}
+  package var ids: [UInt64] = []
+
+  /// of each query's names in `files`
+  package var ends: [UInt32] = []
+
+  /// SET:PATH
+  package var files: Reeve_V1_PackedStrings {
+    get {_files ?? Reeve_V1_PackedStrings()}
+    set {_files = newValue}
   }
-  /// Returns true if `sets` has been explicitly set.
-  package var hasSets: Bool {self._sets != nil}
-  /// Clears the value of `sets`. Subsequent reads from it will return its default value.
-  package mutating func clearSets() {self._sets = nil}
+  /// Returns true if `files` has been explicitly set.
+  package var hasFiles: Bool {self._files != nil}
+  /// Clears the value of `files`. Subsequent reads from it will return its default value.
+  package mutating func clearFiles() {self._files = nil}
+
+  /// DRIVER:IMAGE, one for each query without files
+  package var images: Reeve_V1_PackedStrings {
+    get {_images ?? Reeve_V1_PackedStrings()}
+    set {_images = newValue}
+  }
+  /// Returns true if `images` has been explicitly set.
+  package var hasImages: Bool {self._images != nil}
+  /// Clears the value of `images`. Subsequent reads from it will return its default value.
+  package mutating func clearImages() {self._images = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _files: Reeve_V1_PackedStrings? = nil
+  fileprivate var _images: Reeve_V1_PackedStrings? = nil
+}
+
+/// Nodes that have some of the inputs of queries.
+package nonisolated struct Reeve_V1_InputHolderColumns: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var queries: [UInt64] = []
+
+  package var nodes: [UInt32] = []
 
   package var bytes: [Int64] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
-
-  fileprivate var _sets: Reeve_V1_PackedStrings? = nil
 }
 
 /// The recent usage of a node's whole machine.
@@ -1622,56 +1657,105 @@ nonisolated extension Reeve_V1_LocationColumns: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Reeve_V1_DataExchange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DataExchange"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sought\0\u{1}located\0\u{1}sets\0\u{1}held\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sought\0\u{1}located\0\u{1}queries\0\u{1}holders\0\u{3}last_answered\0")
+
+  fileprivate class _StorageClass {
+    var _sought: Reeve_V1_PackedStrings? = nil
+    var _located: Reeve_V1_LocationColumns? = nil
+    var _queries: Reeve_V1_InputQueryColumns? = nil
+    var _holders: Reeve_V1_InputHolderColumns? = nil
+    var _lastAnswered: UInt64 = 0
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _sought = source._sought
+      _located = source._located
+      _queries = source._queries
+      _holders = source._holders
+      _lastAnswered = source._lastAnswered
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._sought) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._located) }()
-      case 3: try { try decoder.decodeSingularMessageField(value: &self._sets) }()
-      case 4: try { try decoder.decodeSingularMessageField(value: &self._held) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._sought) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._located) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._queries) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._holders) }()
+        case 5: try { try decoder.decodeSingularUInt64Field(value: &_storage._lastAnswered) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._sought {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    try { if let v = self._located {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    } }()
-    try { if let v = self._sets {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    } }()
-    try { if let v = self._held {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-    } }()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._sought {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      try { if let v = _storage._located {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      try { if let v = _storage._queries {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
+      try { if let v = _storage._holders {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
+      if _storage._lastAnswered != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._lastAnswered, fieldNumber: 5)
+      }
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_DataExchange, rhs: Reeve_V1_DataExchange) -> Bool {
-    if lhs._sought != rhs._sought {return false}
-    if lhs._located != rhs._located {return false}
-    if lhs._sets != rhs._sets {return false}
-    if lhs._held != rhs._held {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._sought != rhs_storage._sought {return false}
+        if _storage._located != rhs_storage._located {return false}
+        if _storage._queries != rhs_storage._queries {return false}
+        if _storage._holders != rhs_storage._holders {return false}
+        if _storage._lastAnswered != rhs_storage._lastAnswered {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
 }
 
-nonisolated extension Reeve_V1_SetColumns: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".SetColumns"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sets\0\u{1}bytes\0")
+nonisolated extension Reeve_V1_InputQueryColumns: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".InputQueryColumns"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}ids\0\u{1}ends\0\u{1}files\0\u{1}images\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1679,8 +1763,10 @@ nonisolated extension Reeve_V1_SetColumns: SwiftProtobuf.Message, SwiftProtobuf.
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._sets) }()
-      case 2: try { try decoder.decodeRepeatedInt64Field(value: &self.bytes) }()
+      case 1: try { try decoder.decodeRepeatedUInt64Field(value: &self.ids) }()
+      case 2: try { try decoder.decodeRepeatedUInt32Field(value: &self.ends) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._files) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._images) }()
       default: break
       }
     }
@@ -1691,17 +1777,65 @@ nonisolated extension Reeve_V1_SetColumns: SwiftProtobuf.Message, SwiftProtobuf.
     // allocates stack space for every if/case branch local when no optimizations
     // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
     // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._sets {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    if !self.ids.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.ids, fieldNumber: 1)
+    }
+    if !self.ends.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.ends, fieldNumber: 2)
+    }
+    try { if let v = self._files {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
     } }()
+    try { if let v = self._images {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_InputQueryColumns, rhs: Reeve_V1_InputQueryColumns) -> Bool {
+    if lhs.ids != rhs.ids {return false}
+    if lhs.ends != rhs.ends {return false}
+    if lhs._files != rhs._files {return false}
+    if lhs._images != rhs._images {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_InputHolderColumns: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".InputHolderColumns"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}queries\0\u{1}nodes\0\u{1}bytes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedUInt64Field(value: &self.queries) }()
+      case 2: try { try decoder.decodeRepeatedUInt32Field(value: &self.nodes) }()
+      case 3: try { try decoder.decodeRepeatedInt64Field(value: &self.bytes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.queries.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.queries, fieldNumber: 1)
+    }
+    if !self.nodes.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.nodes, fieldNumber: 2)
+    }
     if !self.bytes.isEmpty {
-      try visitor.visitPackedInt64Field(value: self.bytes, fieldNumber: 2)
+      try visitor.visitPackedInt64Field(value: self.bytes, fieldNumber: 3)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Reeve_V1_SetColumns, rhs: Reeve_V1_SetColumns) -> Bool {
-    if lhs._sets != rhs._sets {return false}
+  package static func ==(lhs: Reeve_V1_InputHolderColumns, rhs: Reeve_V1_InputHolderColumns) -> Bool {
+    if lhs.queries != rhs.queries {return false}
+    if lhs.nodes != rhs.nodes {return false}
     if lhs.bytes != rhs.bytes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true

@@ -393,10 +393,86 @@ package nonisolated struct Reeve_V1_PreemptionColumns: Sendable {
   package init() {}
 }
 
+/// The nodes that have changed; in the first offer of a session, all nodes. Fields 1 to 6 have one entry per node.
 package nonisolated struct Reeve_V1_RackOffer: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
+
+  package var nodes: [UInt32] = []
+
+  /// NodeOffer.Availability
+  package var availabilities: [UInt32] = []
+
+  package var freeCpuMillis: [Int64] = []
+
+  package var freeMemory: [Int64] = []
+
+  package var freeDisk: [Int64] = []
+
+  package var occupants: [UInt32] = []
+
+  /// of the nodes that have some
+  package var claims: [Reeve_V1_ClaimedResources] = []
+
+  /// of the nodes whose profile may have changed
+  package var profiles: [Reeve_V1_NodeProfile] = []
+
+  package var backlogShapes: [UInt32] = []
+
+  package var backlogCounts: [UInt32] = []
+
+  /// RoleNumber
+  package var roles: [UInt32] = []
+
+  package var lowestPriorities: [Int32] = []
+
+  package var prefersData: Bool = false
+
+  package var localityWaitMicros: Int64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_ClaimedResources: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// in the offer's nodes
+  package var index: UInt32 = 0
+
+  package var wholeGpus: UInt32 = 0
+
+  /// negative: predicted
+  package var sharedGpus: [Int32] = []
+
+  package var sharedGpuMillis: [UInt32] = []
+
+  /// other custom resources in use
+  package var units: [Reeve_V1_Units] = []
+
+  /// anti-affinity names
+  package var groups: [String] = []
+
+  package var exclusiveCount: UInt32 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_NodeProfile: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// in the offer's nodes
+  package var index: UInt32 = 0
+
+  package var name: String = String()
 
   package var total: Reeve_V1_Resources {
     get {_total ?? Reeve_V1_Resources()}
@@ -407,100 +483,15 @@ package nonisolated struct Reeve_V1_RackOffer: Sendable {
   /// Clears the value of `total`. Subsequent reads from it will return its default value.
   package mutating func clearTotal() {self._total = nil}
 
-  package var free: Reeve_V1_Resources {
-    get {_free ?? Reeve_V1_Resources()}
-    set {_free = newValue}
-  }
-  /// Returns true if `free` has been explicitly set.
-  package var hasFree: Bool {self._free != nil}
-  /// Clears the value of `free`. Subsequent reads from it will return its default value.
-  package mutating func clearFree() {self._free = nil}
+  package var units: [Reeve_V1_Units] = []
 
-  package var fits: [Reeve_V1_ShapeFit] = []
-
-  /// nodes that no other node exceeds in everything
-  package var largest: [Reeve_V1_Resources] = []
-
-  /// a task that ends within this time may use reserved resources
-  package var fillsWithinMicros: Int64 = 0
-
-  /// usage of the lowest priorities, ascending for each role
-  package var uses: [Reeve_V1_PriorityUse] = []
-
-  /// of shapes that are spread
-  package var loads: [Reeve_V1_ShapeLoads] = []
+  package var attributes: [Reeve_V1_Variable] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _total: Reeve_V1_Resources? = nil
-  fileprivate var _free: Reeve_V1_Resources? = nil
-}
-
-/// For the next tasks of a shape, the load of the node after the task is placed; ascending.
-package nonisolated struct Reeve_V1_ShapeLoads: Sendable {
-  // SwiftProtobuf.Message conformance is added in an extension below. See the
-  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
-  // methods supported on all messages.
-
-  package var shape: UInt32 = 0
-
-  package var thousandths: [UInt32] = []
-
-  package var unknownFields = SwiftProtobuf.UnknownStorage()
-
-  package init() {}
-}
-
-package nonisolated struct Reeve_V1_PriorityUse: Sendable {
-  // SwiftProtobuf.Message conformance is added in an extension below. See the
-  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
-  // methods supported on all messages.
-
-  /// RoleNumber
-  package var role: UInt32 = 0
-
-  package var priority: Int32 = 0
-
-  package var resources: Reeve_V1_Resources {
-    get {_resources ?? Reeve_V1_Resources()}
-    set {_resources = newValue}
-  }
-  /// Returns true if `resources` has been explicitly set.
-  package var hasResources: Bool {self._resources != nil}
-  /// Clears the value of `resources`. Subsequent reads from it will return its default value.
-  package mutating func clearResources() {self._resources = nil}
-
-  package var unknownFields = SwiftProtobuf.UnknownStorage()
-
-  package init() {}
-
-  fileprivate var _resources: Reeve_V1_Resources? = nil
-}
-
-package nonisolated struct Reeve_V1_ShapeFit: Sendable {
-  // SwiftProtobuf.Message conformance is added in an extension below. See the
-  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
-  // methods supported on all messages.
-
-  package var shape: UInt32 = 0
-
-  /// how many of it could start now
-  package var fits: UInt32 = 0
-
-  /// how many of it wait here
-  package var waiting: UInt32 = 0
-
-  /// how many more could start if they end in time
-  package var fills: UInt32 = 0
-
-  /// some node would take one if it were empty
-  package var mayFit: Bool = false
-
-  package var unknownFields = SwiftProtobuf.UnknownStorage()
-
-  package init() {}
 }
 
 package nonisolated struct Reeve_V1_NodeState: @unchecked Sendable {
@@ -670,15 +661,11 @@ package nonisolated struct Reeve_V1_RackOrders: @unchecked Sendable {
     set {_uniqueStorage()._recalls = newValue}
   }
 
-  /// present: replaces the shapes that the rack reports on
-  package var shapes: Reeve_V1_ShapeList {
-    get {_storage._shapes ?? Reeve_V1_ShapeList()}
+  /// shapes that this session hasn't defined yet
+  package var shapes: [Reeve_V1_Shape] {
+    get {_storage._shapes}
     set {_uniqueStorage()._shapes = newValue}
   }
-  /// Returns true if `shapes` has been explicitly set.
-  package var hasShapes: Bool {_storage._shapes != nil}
-  /// Clears the value of `shapes`. Subsequent reads from it will return its default value.
-  package mutating func clearShapes() {_uniqueStorage()._shapes = nil}
 
   package var holds: [Reeve_V1_HoldRoom] {
     get {_storage._holds}
@@ -742,6 +729,25 @@ package nonisolated struct Reeve_V1_RackOrders: @unchecked Sendable {
   /// Clears the value of `messages`. Subsequent reads from it will return its default value.
   package mutating func clearMessages() {_uniqueStorage()._messages = nil}
 
+  /// absent: unchanged
+  package var reserved: Reeve_V1_ReservedNodes {
+    get {_storage._reserved ?? Reeve_V1_ReservedNodes()}
+    set {_uniqueStorage()._reserved = newValue}
+  }
+  /// Returns true if `reserved` has been explicitly set.
+  package var hasReserved: Bool {_storage._reserved != nil}
+  /// Clears the value of `reserved`. Subsequent reads from it will return its default value.
+  package mutating func clearReserved() {_uniqueStorage()._reserved = nil}
+
+  package var suggestions: Reeve_V1_SuggestionColumns {
+    get {_storage._suggestions ?? Reeve_V1_SuggestionColumns()}
+    set {_uniqueStorage()._suggestions = newValue}
+  }
+  /// Returns true if `suggestions` has been explicitly set.
+  package var hasSuggestions: Bool {_storage._suggestions != nil}
+  /// Clears the value of `suggestions`. Subsequent reads from it will return its default value.
+  package mutating func clearSuggestions() {_uniqueStorage()._suggestions = nil}
+
   /// nodes that were removed from the cluster
   package var removals: [UInt32] {
     get {_storage._removals}
@@ -779,7 +785,7 @@ package nonisolated struct Reeve_V1_ServiceChange: Sendable {
   package init() {}
 }
 
-/// Reserves room for one task of a shape on one node. For a known ID, it updates the resources that may be preempted.
+/// Reserves room for one task of a shape on one node.
 package nonisolated struct Reeve_V1_HoldRoom: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -788,11 +794,11 @@ package nonisolated struct Reeve_V1_HoldRoom: Sendable {
   /// HoldID; counted by the master
   package var id: UInt64 = 0
 
-  /// one of the shapes that the rack reports on
+  /// defined in this session
   package var shape: UInt32 = 0
 
-  /// if it fits nowhere now, wait until running tasks free the room
-  package var gather: Bool = false
+  /// 0: none
+  package var suggestedNode: UInt32 = 0
 
   package var takes: [Reeve_V1_HoldTake] = []
 
@@ -829,7 +835,7 @@ package nonisolated struct Reeve_V1_Preemption: Sendable {
   package init() {}
 }
 
-/// The total resources that may be preempted from a role on this rack. It replaces the previous total.
+/// The total resources that may be preempted from a role on this rack.
 package nonisolated struct Reeve_V1_HoldTake: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -881,9 +887,6 @@ package nonisolated struct Reeve_V1_KnownAttempts: Sendable {
   /// RoleNumber
   package var roles: [UInt32] = []
 
-  /// from the start; 0: none
-  package var timeLimitsMicros: [Int64] = []
-
   /// empty if all are 0
   package var priorities: [Int32] = []
 
@@ -906,12 +909,30 @@ package nonisolated struct Reeve_V1_Recall: Sendable {
   package init() {}
 }
 
-package nonisolated struct Reeve_V1_ShapeList: Sendable {
+/// Nodes on which only suggested launches may start.
+package nonisolated struct Reeve_V1_ReservedNodes: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var shapes: [Reeve_V1_Shape] = []
+  package var nodes: [UInt32] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_SuggestionColumns: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var attempts: [UInt64] = []
+
+  package var nodes: [UInt32] = []
+
+  /// PlacementReason.Cause
+  package var causes: [UInt32] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1605,7 +1626,7 @@ nonisolated extension Reeve_V1_PreemptionColumns: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Reeve_V1_RackOffer: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RackOffer"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}total\0\u{1}free\0\u{1}fits\0\u{1}largest\0\u{3}fills_within_micros\0\u{1}uses\0\u{1}loads\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}nodes\0\u{1}availabilities\0\u{3}free_cpu_millis\0\u{3}free_memory\0\u{3}free_disk\0\u{1}occupants\0\u{1}claims\0\u{1}profiles\0\u{3}backlog_shapes\0\u{3}backlog_counts\0\u{1}roles\0\u{3}lowest_priorities\0\u{3}prefers_data\0\u{3}locality_wait_micros\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1613,63 +1634,94 @@ nonisolated extension Reeve_V1_RackOffer: SwiftProtobuf.Message, SwiftProtobuf._
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._total) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._free) }()
-      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.fits) }()
-      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.largest) }()
-      case 5: try { try decoder.decodeSingularInt64Field(value: &self.fillsWithinMicros) }()
-      case 6: try { try decoder.decodeRepeatedMessageField(value: &self.uses) }()
-      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.loads) }()
+      case 1: try { try decoder.decodeRepeatedUInt32Field(value: &self.nodes) }()
+      case 2: try { try decoder.decodeRepeatedUInt32Field(value: &self.availabilities) }()
+      case 3: try { try decoder.decodeRepeatedSInt64Field(value: &self.freeCpuMillis) }()
+      case 4: try { try decoder.decodeRepeatedSInt64Field(value: &self.freeMemory) }()
+      case 5: try { try decoder.decodeRepeatedSInt64Field(value: &self.freeDisk) }()
+      case 6: try { try decoder.decodeRepeatedUInt32Field(value: &self.occupants) }()
+      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.claims) }()
+      case 8: try { try decoder.decodeRepeatedMessageField(value: &self.profiles) }()
+      case 9: try { try decoder.decodeRepeatedUInt32Field(value: &self.backlogShapes) }()
+      case 10: try { try decoder.decodeRepeatedUInt32Field(value: &self.backlogCounts) }()
+      case 11: try { try decoder.decodeRepeatedUInt32Field(value: &self.roles) }()
+      case 12: try { try decoder.decodeRepeatedSInt32Field(value: &self.lowestPriorities) }()
+      case 13: try { try decoder.decodeSingularBoolField(value: &self.prefersData) }()
+      case 14: try { try decoder.decodeSingularInt64Field(value: &self.localityWaitMicros) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._total {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    try { if let v = self._free {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    } }()
-    if !self.fits.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.fits, fieldNumber: 3)
+    if !self.nodes.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.nodes, fieldNumber: 1)
     }
-    if !self.largest.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.largest, fieldNumber: 4)
+    if !self.availabilities.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.availabilities, fieldNumber: 2)
     }
-    if self.fillsWithinMicros != 0 {
-      try visitor.visitSingularInt64Field(value: self.fillsWithinMicros, fieldNumber: 5)
+    if !self.freeCpuMillis.isEmpty {
+      try visitor.visitPackedSInt64Field(value: self.freeCpuMillis, fieldNumber: 3)
     }
-    if !self.uses.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.uses, fieldNumber: 6)
+    if !self.freeMemory.isEmpty {
+      try visitor.visitPackedSInt64Field(value: self.freeMemory, fieldNumber: 4)
     }
-    if !self.loads.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.loads, fieldNumber: 7)
+    if !self.freeDisk.isEmpty {
+      try visitor.visitPackedSInt64Field(value: self.freeDisk, fieldNumber: 5)
+    }
+    if !self.occupants.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.occupants, fieldNumber: 6)
+    }
+    if !self.claims.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.claims, fieldNumber: 7)
+    }
+    if !self.profiles.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.profiles, fieldNumber: 8)
+    }
+    if !self.backlogShapes.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.backlogShapes, fieldNumber: 9)
+    }
+    if !self.backlogCounts.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.backlogCounts, fieldNumber: 10)
+    }
+    if !self.roles.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.roles, fieldNumber: 11)
+    }
+    if !self.lowestPriorities.isEmpty {
+      try visitor.visitPackedSInt32Field(value: self.lowestPriorities, fieldNumber: 12)
+    }
+    if self.prefersData != false {
+      try visitor.visitSingularBoolField(value: self.prefersData, fieldNumber: 13)
+    }
+    if self.localityWaitMicros != 0 {
+      try visitor.visitSingularInt64Field(value: self.localityWaitMicros, fieldNumber: 14)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_RackOffer, rhs: Reeve_V1_RackOffer) -> Bool {
-    if lhs._total != rhs._total {return false}
-    if lhs._free != rhs._free {return false}
-    if lhs.fits != rhs.fits {return false}
-    if lhs.largest != rhs.largest {return false}
-    if lhs.fillsWithinMicros != rhs.fillsWithinMicros {return false}
-    if lhs.uses != rhs.uses {return false}
-    if lhs.loads != rhs.loads {return false}
+    if lhs.nodes != rhs.nodes {return false}
+    if lhs.availabilities != rhs.availabilities {return false}
+    if lhs.freeCpuMillis != rhs.freeCpuMillis {return false}
+    if lhs.freeMemory != rhs.freeMemory {return false}
+    if lhs.freeDisk != rhs.freeDisk {return false}
+    if lhs.occupants != rhs.occupants {return false}
+    if lhs.claims != rhs.claims {return false}
+    if lhs.profiles != rhs.profiles {return false}
+    if lhs.backlogShapes != rhs.backlogShapes {return false}
+    if lhs.backlogCounts != rhs.backlogCounts {return false}
+    if lhs.roles != rhs.roles {return false}
+    if lhs.lowestPriorities != rhs.lowestPriorities {return false}
+    if lhs.prefersData != rhs.prefersData {return false}
+    if lhs.localityWaitMicros != rhs.localityWaitMicros {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
 }
 
-nonisolated extension Reeve_V1_ShapeLoads: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".ShapeLoads"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}shape\0\u{1}thousandths\0")
+nonisolated extension Reeve_V1_ClaimedResources: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ClaimedResources"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}index\0\u{3}whole_gpus\0\u{3}shared_gpus\0\u{3}shared_gpu_millis\0\u{1}units\0\u{1}groups\0\u{3}exclusive_count\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1677,34 +1729,59 @@ nonisolated extension Reeve_V1_ShapeLoads: SwiftProtobuf.Message, SwiftProtobuf.
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.shape) }()
-      case 2: try { try decoder.decodeRepeatedUInt32Field(value: &self.thousandths) }()
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.index) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.wholeGpus) }()
+      case 3: try { try decoder.decodeRepeatedSInt32Field(value: &self.sharedGpus) }()
+      case 4: try { try decoder.decodeRepeatedUInt32Field(value: &self.sharedGpuMillis) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.units) }()
+      case 6: try { try decoder.decodeRepeatedStringField(value: &self.groups) }()
+      case 7: try { try decoder.decodeSingularUInt32Field(value: &self.exclusiveCount) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if self.shape != 0 {
-      try visitor.visitSingularUInt32Field(value: self.shape, fieldNumber: 1)
+    if self.index != 0 {
+      try visitor.visitSingularUInt32Field(value: self.index, fieldNumber: 1)
     }
-    if !self.thousandths.isEmpty {
-      try visitor.visitPackedUInt32Field(value: self.thousandths, fieldNumber: 2)
+    if self.wholeGpus != 0 {
+      try visitor.visitSingularUInt32Field(value: self.wholeGpus, fieldNumber: 2)
+    }
+    if !self.sharedGpus.isEmpty {
+      try visitor.visitPackedSInt32Field(value: self.sharedGpus, fieldNumber: 3)
+    }
+    if !self.sharedGpuMillis.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.sharedGpuMillis, fieldNumber: 4)
+    }
+    if !self.units.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.units, fieldNumber: 5)
+    }
+    if !self.groups.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.groups, fieldNumber: 6)
+    }
+    if self.exclusiveCount != 0 {
+      try visitor.visitSingularUInt32Field(value: self.exclusiveCount, fieldNumber: 7)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Reeve_V1_ShapeLoads, rhs: Reeve_V1_ShapeLoads) -> Bool {
-    if lhs.shape != rhs.shape {return false}
-    if lhs.thousandths != rhs.thousandths {return false}
+  package static func ==(lhs: Reeve_V1_ClaimedResources, rhs: Reeve_V1_ClaimedResources) -> Bool {
+    if lhs.index != rhs.index {return false}
+    if lhs.wholeGpus != rhs.wholeGpus {return false}
+    if lhs.sharedGpus != rhs.sharedGpus {return false}
+    if lhs.sharedGpuMillis != rhs.sharedGpuMillis {return false}
+    if lhs.units != rhs.units {return false}
+    if lhs.groups != rhs.groups {return false}
+    if lhs.exclusiveCount != rhs.exclusiveCount {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
 }
 
-nonisolated extension Reeve_V1_PriorityUse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".PriorityUse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}role\0\u{1}priority\0\u{1}resources\0")
+nonisolated extension Reeve_V1_NodeProfile: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".NodeProfile"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}index\0\u{1}name\0\u{1}total\0\u{1}units\0\u{1}attributes\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1712,9 +1789,11 @@ nonisolated extension Reeve_V1_PriorityUse: SwiftProtobuf.Message, SwiftProtobuf
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.role) }()
-      case 2: try { try decoder.decodeSingularSInt32Field(value: &self.priority) }()
-      case 3: try { try decoder.decodeSingularMessageField(value: &self._resources) }()
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.index) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._total) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.units) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.attributes) }()
       default: break
       }
     }
@@ -1725,72 +1804,30 @@ nonisolated extension Reeve_V1_PriorityUse: SwiftProtobuf.Message, SwiftProtobuf
     // allocates stack space for every if/case branch local when no optimizations
     // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
     // https://github.com/apple/swift-protobuf/issues/1182
-    if self.role != 0 {
-      try visitor.visitSingularUInt32Field(value: self.role, fieldNumber: 1)
+    if self.index != 0 {
+      try visitor.visitSingularUInt32Field(value: self.index, fieldNumber: 1)
     }
-    if self.priority != 0 {
-      try visitor.visitSingularSInt32Field(value: self.priority, fieldNumber: 2)
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
     }
-    try { if let v = self._resources {
+    try { if let v = self._total {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
     } }()
-    try unknownFields.traverse(visitor: &visitor)
-  }
-
-  package static func ==(lhs: Reeve_V1_PriorityUse, rhs: Reeve_V1_PriorityUse) -> Bool {
-    if lhs.role != rhs.role {return false}
-    if lhs.priority != rhs.priority {return false}
-    if lhs._resources != rhs._resources {return false}
-    if lhs.unknownFields != rhs.unknownFields {return false}
-    return true
-  }
-}
-
-nonisolated extension Reeve_V1_ShapeFit: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".ShapeFit"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}shape\0\u{1}fits\0\u{1}waiting\0\u{3}may_fit\0\u{1}fills\0")
-
-  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.shape) }()
-      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.fits) }()
-      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.waiting) }()
-      case 4: try { try decoder.decodeSingularBoolField(value: &self.mayFit) }()
-      case 5: try { try decoder.decodeSingularUInt32Field(value: &self.fills) }()
-      default: break
-      }
+    if !self.units.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.units, fieldNumber: 4)
     }
-  }
-
-  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if self.shape != 0 {
-      try visitor.visitSingularUInt32Field(value: self.shape, fieldNumber: 1)
-    }
-    if self.fits != 0 {
-      try visitor.visitSingularUInt32Field(value: self.fits, fieldNumber: 2)
-    }
-    if self.waiting != 0 {
-      try visitor.visitSingularUInt32Field(value: self.waiting, fieldNumber: 3)
-    }
-    if self.mayFit != false {
-      try visitor.visitSingularBoolField(value: self.mayFit, fieldNumber: 4)
-    }
-    if self.fills != 0 {
-      try visitor.visitSingularUInt32Field(value: self.fills, fieldNumber: 5)
+    if !self.attributes.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.attributes, fieldNumber: 5)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Reeve_V1_ShapeFit, rhs: Reeve_V1_ShapeFit) -> Bool {
-    if lhs.shape != rhs.shape {return false}
-    if lhs.fits != rhs.fits {return false}
-    if lhs.waiting != rhs.waiting {return false}
-    if lhs.fills != rhs.fills {return false}
-    if lhs.mayFit != rhs.mayFit {return false}
+  package static func ==(lhs: Reeve_V1_NodeProfile, rhs: Reeve_V1_NodeProfile) -> Bool {
+    if lhs.index != rhs.index {return false}
+    if lhs.name != rhs.name {return false}
+    if lhs._total != rhs._total {return false}
+    if lhs.units != rhs.units {return false}
+    if lhs.attributes != rhs.attributes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1980,7 +2017,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RackOrders"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}launches\0\u{1}kills\0\u{1}acknowledged\0\u{1}recalls\0\u{1}shapes\0\u{1}holds\0\u{1}uses\0\u{1}releases\0\u{1}known\0\u{1}services\0\u{1}arrivals\0\u{1}departures\0\u{1}placement\0\u{1}messages\0\u{2}\u{5}data\0\u{2}\u{a}removals\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}launches\0\u{1}kills\0\u{1}acknowledged\0\u{1}recalls\0\u{1}shapes\0\u{1}holds\0\u{1}uses\0\u{1}releases\0\u{1}known\0\u{1}services\0\u{1}arrivals\0\u{1}departures\0\u{1}placement\0\u{1}messages\0\u{1}reserved\0\u{1}suggestions\0\u{2}\u{3}data\0\u{2}\u{a}removals\0")
 
   fileprivate class _StorageClass {
     var _batch: UInt64 = 0
@@ -1988,7 +2025,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
     var _kills: Reeve_V1_KillColumns? = nil
     var _acknowledged: [UInt64] = []
     var _recalls: [Reeve_V1_Recall] = []
-    var _shapes: Reeve_V1_ShapeList? = nil
+    var _shapes: [Reeve_V1_Shape] = []
     var _holds: [Reeve_V1_HoldRoom] = []
     var _uses: Reeve_V1_HoldUses? = nil
     var _releases: [UInt64] = []
@@ -1998,6 +2035,8 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
     var _departures: [UInt32] = []
     var _placement: UInt32 = 0
     var _messages: Reeve_V1_MessageColumns? = nil
+    var _reserved: Reeve_V1_ReservedNodes? = nil
+    var _suggestions: Reeve_V1_SuggestionColumns? = nil
     var _removals: [UInt32] = []
     var _data: Reeve_V1_DataExchange? = nil
 
@@ -2025,6 +2064,8 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
       _departures = source._departures
       _placement = source._placement
       _messages = source._messages
+      _reserved = source._reserved
+      _suggestions = source._suggestions
       _removals = source._removals
       _data = source._data
     }
@@ -2050,7 +2091,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
         case 3: try { try decoder.decodeSingularMessageField(value: &_storage._kills) }()
         case 4: try { try decoder.decodeRepeatedFixed64Field(value: &_storage._acknowledged) }()
         case 5: try { try decoder.decodeRepeatedMessageField(value: &_storage._recalls) }()
-        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._shapes) }()
+        case 6: try { try decoder.decodeRepeatedMessageField(value: &_storage._shapes) }()
         case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._holds) }()
         case 8: try { try decoder.decodeSingularMessageField(value: &_storage._uses) }()
         case 9: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._releases) }()
@@ -2060,6 +2101,8 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
         case 13: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._departures) }()
         case 14: try { try decoder.decodeSingularUInt32Field(value: &_storage._placement) }()
         case 15: try { try decoder.decodeSingularMessageField(value: &_storage._messages) }()
+        case 16: try { try decoder.decodeSingularMessageField(value: &_storage._reserved) }()
+        case 17: try { try decoder.decodeSingularMessageField(value: &_storage._suggestions) }()
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._data) }()
         case 30: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._removals) }()
         default: break
@@ -2089,9 +2132,9 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
       if !_storage._recalls.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._recalls, fieldNumber: 5)
       }
-      try { if let v = _storage._shapes {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
-      } }()
+      if !_storage._shapes.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._shapes, fieldNumber: 6)
+      }
       if !_storage._holds.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._holds, fieldNumber: 7)
       }
@@ -2118,6 +2161,12 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
       }
       try { if let v = _storage._messages {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
+      } }()
+      try { if let v = _storage._reserved {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
+      } }()
+      try { if let v = _storage._suggestions {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
       } }()
       try { if let v = _storage._data {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
@@ -2149,6 +2198,8 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._departures != rhs_storage._departures {return false}
         if _storage._placement != rhs_storage._placement {return false}
         if _storage._messages != rhs_storage._messages {return false}
+        if _storage._reserved != rhs_storage._reserved {return false}
+        if _storage._suggestions != rhs_storage._suggestions {return false}
         if _storage._removals != rhs_storage._removals {return false}
         if _storage._data != rhs_storage._data {return false}
         return true
@@ -2197,7 +2248,7 @@ nonisolated extension Reeve_V1_ServiceChange: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Reeve_V1_HoldRoom: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".HoldRoom"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}shape\0\u{1}gather\0\u{1}takes\0\u{1}preemption\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}shape\0\u{3}suggested_node\0\u{1}takes\0\u{1}preemption\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2207,7 +2258,7 @@ nonisolated extension Reeve_V1_HoldRoom: SwiftProtobuf.Message, SwiftProtobuf._M
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.id) }()
       case 2: try { try decoder.decodeSingularUInt32Field(value: &self.shape) }()
-      case 3: try { try decoder.decodeSingularBoolField(value: &self.gather) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.suggestedNode) }()
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.takes) }()
       case 5: try { try decoder.decodeSingularMessageField(value: &self._preemption) }()
       default: break
@@ -2226,8 +2277,8 @@ nonisolated extension Reeve_V1_HoldRoom: SwiftProtobuf.Message, SwiftProtobuf._M
     if self.shape != 0 {
       try visitor.visitSingularUInt32Field(value: self.shape, fieldNumber: 2)
     }
-    if self.gather != false {
-      try visitor.visitSingularBoolField(value: self.gather, fieldNumber: 3)
+    if self.suggestedNode != 0 {
+      try visitor.visitSingularUInt32Field(value: self.suggestedNode, fieldNumber: 3)
     }
     if !self.takes.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.takes, fieldNumber: 4)
@@ -2241,7 +2292,7 @@ nonisolated extension Reeve_V1_HoldRoom: SwiftProtobuf.Message, SwiftProtobuf._M
   package static func ==(lhs: Reeve_V1_HoldRoom, rhs: Reeve_V1_HoldRoom) -> Bool {
     if lhs.id != rhs.id {return false}
     if lhs.shape != rhs.shape {return false}
-    if lhs.gather != rhs.gather {return false}
+    if lhs.suggestedNode != rhs.suggestedNode {return false}
     if lhs.takes != rhs.takes {return false}
     if lhs._preemption != rhs._preemption {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -2360,7 +2411,7 @@ nonisolated extension Reeve_V1_HoldUses: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_V1_KnownAttempts: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KnownAttempts"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempts\0\u{1}roles\0\u{3}time_limits_micros\0\u{1}priorities\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempts\0\u{1}roles\0\u{2}\u{2}priorities\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2370,7 +2421,6 @@ nonisolated extension Reeve_V1_KnownAttempts: SwiftProtobuf.Message, SwiftProtob
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedFixed64Field(value: &self.attempts) }()
       case 2: try { try decoder.decodeRepeatedUInt32Field(value: &self.roles) }()
-      case 3: try { try decoder.decodeRepeatedInt64Field(value: &self.timeLimitsMicros) }()
       case 4: try { try decoder.decodeRepeatedSInt32Field(value: &self.priorities) }()
       default: break
       }
@@ -2384,9 +2434,6 @@ nonisolated extension Reeve_V1_KnownAttempts: SwiftProtobuf.Message, SwiftProtob
     if !self.roles.isEmpty {
       try visitor.visitPackedUInt32Field(value: self.roles, fieldNumber: 2)
     }
-    if !self.timeLimitsMicros.isEmpty {
-      try visitor.visitPackedInt64Field(value: self.timeLimitsMicros, fieldNumber: 3)
-    }
     if !self.priorities.isEmpty {
       try visitor.visitPackedSInt32Field(value: self.priorities, fieldNumber: 4)
     }
@@ -2396,7 +2443,6 @@ nonisolated extension Reeve_V1_KnownAttempts: SwiftProtobuf.Message, SwiftProtob
   package static func ==(lhs: Reeve_V1_KnownAttempts, rhs: Reeve_V1_KnownAttempts) -> Bool {
     if lhs.attempts != rhs.attempts {return false}
     if lhs.roles != rhs.roles {return false}
-    if lhs.timeLimitsMicros != rhs.timeLimitsMicros {return false}
     if lhs.priorities != rhs.priorities {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -2438,9 +2484,9 @@ nonisolated extension Reeve_V1_Recall: SwiftProtobuf.Message, SwiftProtobuf._Mes
   }
 }
 
-nonisolated extension Reeve_V1_ShapeList: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".ShapeList"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}shapes\0")
+nonisolated extension Reeve_V1_ReservedNodes: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ReservedNodes"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}nodes\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2448,21 +2494,61 @@ nonisolated extension Reeve_V1_ShapeList: SwiftProtobuf.Message, SwiftProtobuf._
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.shapes) }()
+      case 1: try { try decoder.decodeRepeatedUInt32Field(value: &self.nodes) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if !self.shapes.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.shapes, fieldNumber: 1)
+    if !self.nodes.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.nodes, fieldNumber: 1)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Reeve_V1_ShapeList, rhs: Reeve_V1_ShapeList) -> Bool {
-    if lhs.shapes != rhs.shapes {return false}
+  package static func ==(lhs: Reeve_V1_ReservedNodes, rhs: Reeve_V1_ReservedNodes) -> Bool {
+    if lhs.nodes != rhs.nodes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_SuggestionColumns: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SuggestionColumns"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempts\0\u{1}nodes\0\u{1}causes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedFixed64Field(value: &self.attempts) }()
+      case 2: try { try decoder.decodeRepeatedUInt32Field(value: &self.nodes) }()
+      case 3: try { try decoder.decodeRepeatedUInt32Field(value: &self.causes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.attempts.isEmpty {
+      try visitor.visitPackedFixed64Field(value: self.attempts, fieldNumber: 1)
+    }
+    if !self.nodes.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.nodes, fieldNumber: 2)
+    }
+    if !self.causes.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.causes, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_SuggestionColumns, rhs: Reeve_V1_SuggestionColumns) -> Bool {
+    if lhs.attempts != rhs.attempts {return false}
+    if lhs.nodes != rhs.nodes {return false}
+    if lhs.causes != rhs.causes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

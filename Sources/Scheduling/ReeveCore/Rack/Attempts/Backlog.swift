@@ -21,6 +21,14 @@ package struct Backlog: Sendable {
   package private(set) var version: UInt64 = 0
   /// Whether a launch was added since the caller cleared this.
   package var hasGrown = false
+  /// The time at which a queue may count as stalled. `nil`: no queue is blocked.
+  private(set) var nextStallCheck: Instant?
+  /// The highest sequence number that has started since the last check for stalled queues.
+  private var lastStarted: UInt64 = 0
+
+  /// Time without a start after which a queue is stalled, and the shorter time if later launches pass it.
+  private static let stalledAfter = TimeSpan.seconds(2)
+  private static let passedAfter = TimeSpan.milliseconds(250)
 
   private struct QueueKey: Hashable, Sendable {
     var shape: RackShape
@@ -89,8 +97,34 @@ package struct Backlog: Sendable {
     return indices
   }
 
-  package func waiting(of shape: RackShape) -> Int {
-    queues(of: shape).reduce(0) { $0 + queues[$1].count }
+  /// Number of waiting launches of each shape that has some.
+  package var countsByShape: [RackShape: Int] {
+    queues.reduce(into: [:]) { if $1.count > 0 { $0[$1.shape, default: 0] += $1.count } }
+  }
+
+  /// Notes that the first launch of a queue fits on no node.
+  mutating func block(_ head: Head, at now: Instant) {
+    if queues[head.queue].blockedSince == nil { queues[head.queue].blockedSince = now }
+    if nextStallCheck == nil { (nextStallCheck, lastStarted) = (now + Self.passedAfter, 0) }
+  }
+
+  mutating func noteStart(ofLaunch sequence: UInt64) { lastStarted = max(lastStarted, sequence) }
+
+  /// The indices in `RackAttempts` of the launches in stalled queues. The caller must remove them.
+  mutating func stalled(at now: Instant) -> [Int] {
+    guard let due = nextStallCheck, due <= now else { return [] }
+    defer { lastStarted = 0 }
+    nextStallCheck = nil
+    var found: [Int] = []
+    for queue in queues {
+      guard let since = queue.blockedSince, let first = queue.firstSequence else { continue }
+      if since + (first < lastStarted ? Self.passedAfter : Self.stalledAfter) <= now {
+        found += queue.indices
+      } else {
+        nextStallCheck = now + Self.passedAfter
+      }
+    }
+    return found
   }
 
   private func queues(of shape: RackShape) -> [Int] {
@@ -194,6 +228,8 @@ struct ShapeQueue: Sendable {
   let inputs: InputsNumber
   /// Until when these launches wait for a node with their data. Reset when an empty queue gets a launch.
   var delayedUntil: Instant?
+  /// Since when the first launch has fitted on no node.
+  var blockedSince: Instant?
   private var items = Deque<QueuedAttempt>()
   private var removed = 0
 
@@ -210,7 +246,7 @@ struct ShapeQueue: Sendable {
   var indices: [Int] { items.lazy.map(\.index).filter { $0 >= 0 } }
 
   mutating func insert(_ item: QueuedAttempt) {
-    if items.isEmpty { delayedUntil = nil }
+    if items.isEmpty { (delayedUntil, blockedSince) = (nil, nil) }
     guard let last = items.last, item.sequence < last.sequence else { return items.append(item) }
     items.insert(item, at: index(of: item.sequence))
   }
@@ -227,6 +263,7 @@ struct ShapeQueue: Sendable {
   }
 
   mutating func popFirst() -> Int? {
+    blockedSince = nil
     let index = items.popFirst()?.index
     if removed > 0 { dropMarksAtTheEnds() }
     return index

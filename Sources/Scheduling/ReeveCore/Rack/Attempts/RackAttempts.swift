@@ -48,8 +48,6 @@ package struct RackAttempts: Sendable {
     package var priority: Int32 = 0
     /// Groups the attempts of one job and template. 0: unknown.
     package var kind: FailureTracker.Kind = 0
-    /// Latest end by the time limit, set when the launch is sent.
-    package var endsBy = Instant(microseconds: .max)
     /// Set only while the phase is `waiting` or `sent`.
     package var payload: PayloadRef?
     /// `.none`: not started.
@@ -75,10 +73,10 @@ package struct RackAttempts: Sendable {
   private var indexOf: [AttemptID: Int] = [:]
   private var ends = UnacknowledgedEnds()
   package private(set) var strays: [Stray] = []
-  /// Grows when a time limit becomes known, because offers depend on it.
-  package private(set) var limitsVersion: UInt64 = 0
+  /// Grows when the master changes a priority, because offers depend on it.
+  package private(set) var prioritiesVersion: UInt64 = 0
   private var launched: UInt64 = 0
-  /// Resources held by attempts, by role and priority.
+  /// Number of attempts that hold resources, by role and priority.
   package private(set) var uses = UsageByPriority()
 
   package init() {}
@@ -121,14 +119,12 @@ package struct RackAttempts: Sendable {
     _ index: Int,
     to node: Int,
     because reason: PlacementReason = .unknown,
-    at now: Instant = Instant(microseconds: 0),
-    endsBy: Instant = Instant(microseconds: .max)
+    at now: Instant = Instant(microseconds: 0)
   ) {
     rows[index].phase = .sent
     rows[index].node = node
     rows[index].placement = reason
     rows[index].sent = now
-    rows[index].endsBy = endsBy
     uses.add(rows[index])
   }
 
@@ -142,15 +138,13 @@ package struct RackAttempts: Sendable {
     return rows[index].placement
   }
 
-  /// Stores the role, priority and time limit that the master reports for an attempt.
-  package mutating func learn(_ known: AttemptFacts, at now: Instant) {
+  /// Stores the role and priority that the master reports for an attempt.
+  package mutating func learn(_ known: AttemptFacts) {
     guard let index = indexOf[known.attempt] else { return }
     uses.remove(rows[index])
     (rows[index].role, rows[index].priority) = (known.role, known.priority)
     uses.add(rows[index])
-    guard let limit = known.timeLimit, now + limit < rows[index].endsBy else { return }
-    rows[index].endsBy = now + limit
-    limitsVersion += 1
+    prioritiesVersion += 1
   }
 
   /// Marks a launch as waiting again, because it didn't arrive or was refused.

@@ -7,7 +7,6 @@ package struct RackReservations: Sendable {
   package struct RackReservation: Sendable {
     package let id: ReservationID
     package let shape: RackShape
-    package let mayGather: Bool
     package fileprivate(set) var takes: [ReservationRequest.Take]
     package let preemption: ReservationRequest.Preemption?
     /// Index in `NodeTable` of the node that grants the reservation or gathers resources for it.
@@ -34,7 +33,6 @@ package struct RackReservations: Sendable {
       RackReservation(
         id: request.id,
         shape: shape,
-        mayGather: request.mayGather,
         takes: request.takes,
         preemption: request.preemption
       )
@@ -42,22 +40,10 @@ package struct RackReservations: Sendable {
     hasGrown = true
   }
 
-  /// Updates the preemption limits of a reservation.
-  /// - Returns: `false` if the reservation is unknown.
-  package mutating func update(_ request: ReservationRequest) -> Bool {
-    guard let i = rows.firstIndex(where: { $0.id == request.id }) else { return false }
-    rows[i].takes = request.takes
-    hasGrown = true
-    return true
-  }
-
   package mutating func hold(_ i: Int, on node: Int) { (rows[i].node, rows[i].isHeld) = (node, true) }
 
-  /// Sets the node that gathers resources for a reservation. `nil`: none yet.
-  package mutating func gather(_ i: Int, on node: Int?) {
-    rows[i].node = node
-    hasGrown = true
-  }
+  /// Sets the node on which a reservation waits for its victims to end.
+  package mutating func gather(_ i: Int, on node: Int) { rows[i].node = node }
 
   /// Lowers the amounts that can still be preempted from a role.
   mutating func spend(_ resources: Resources, of role: RoleNumber) {
@@ -70,6 +56,4 @@ package struct RackReservations: Sendable {
   package mutating func remove(_ id: ReservationID) -> RackReservation? {
     rows.firstIndex { $0.id == id }.map { rows.remove(at: $0) }
   }
-
-  package var areGathering: Bool { rows.contains { $0.node != nil && !$0.isHeld } }
 }

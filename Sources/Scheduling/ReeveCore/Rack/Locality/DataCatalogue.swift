@@ -13,10 +13,6 @@ package struct DataCatalogue: Sendable {
   private var sets: [InputSet] = []
   private var vacantSets: [Int] = []
   private var setOf: [[DataName]: InputsNumber] = [:]
-  /// Total size of the files in each data set. Several copies of a file count once.
-  private var bytesOf: [String: Int64] = [:]
-  /// Data sets whose size has changed since the last `takeChangedSets`.
-  private var changedSets: Set<String> = []
 
   private struct CatalogueEntry: Sendable {
     var name: DataName
@@ -95,8 +91,6 @@ package struct DataCatalogue: Sendable {
   }
 
   private mutating func chooseBest(_ entry: Int) {
-    let before = entries[entry].best?.size ?? 0
-    defer { count(entries[entry].best?.size ?? 0, insteadOf: before, in: entries[entry].name.set) }
     let counts = entries[entry].copies.reduce(into: [DataItem: Int]()) { $0[$1.item, default: 0] += 1 }
     // Files in shared directories take precedence over files written by jobs.
     entries[entry].best =
@@ -105,20 +99,6 @@ package struct DataCatalogue: Sendable {
         if ofA != ofB { return ofB == .none || ofA != .none && ofA < ofB }
         return a.value != b.value ? a.value < b.value : a.key.checksum > b.key.checksum
       }?.key
-  }
-
-  private mutating func count(_ bytes: Int64, insteadOf before: Int64, in set: String) {
-    guard bytes != before else { return }
-    let sum = bytesOf[set, default: 0] + bytes - before
-    bytesOf[set] = sum > 0 ? sum : nil
-    changedSets.insert(set)
-  }
-
-  package func bytes(ofSet set: String) -> Int64 { bytesOf[set] ?? 0 }
-
-  package mutating func takeChangedSets() -> Set<String> {
-    defer { changedSets.removeAll() }
-    return changedSets
   }
 
   private mutating func entry(of name: DataName) -> Int {
@@ -202,9 +182,16 @@ package struct DataCatalogue: Sendable {
   /// Bytes of these inputs that each node has or will soon have, by node index. `nil`: none.
   /// - Complexity: O(nodes + copies).
   package func bytes(of number: InputsNumber, nodes count: Int) -> [Int64]? {
-    guard number != .none else { return nil }
+    number == .none ? nil : bytes(ofEntries: sets[number.rawValue].entries, nodes: count)
+  }
+
+  func bytes(of names: [DataName], nodes count: Int) -> [Int64]? {
+    bytes(ofEntries: names.compactMap { entryOf[$0] }, nodes: count)
+  }
+
+  private func bytes(ofEntries inputs: [Int], nodes count: Int) -> [Int64]? {
     var bytes: [Int64]?
-    for entry in sets[number.rawValue].entries {
+    for entry in inputs {
       // Empty files are no reason to prefer a node.
       guard let best = entries[entry].best, best.size > 0 else { continue }
       var sums = bytes ?? Array(repeating: 0, count: count)
@@ -246,8 +233,6 @@ package struct DataCatalogue: Sendable {
     if entries.reduce(0, { $0 + $1.copies.count }) != held.reduce(0, { $0 + $1.count }) {
       found.append("copies are miscounted")
     }
-    let sums = entries.reduce(into: [String: Int64]()) { $0[$1.name.set, default: 0] += $1.best?.size ?? 0 }
-    if sums.filter({ $0.value > 0 }) != bytesOf { found.append("the bytes of sets are miscounted") }
     return found.sorted()
   }
 }

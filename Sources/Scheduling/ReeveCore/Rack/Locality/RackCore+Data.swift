@@ -1,6 +1,6 @@
 import ReeveModel
 
-// Locates files for nodes and other racks, and reports data sets to the master.
+// Locates files for nodes, for other racks and for the master.
 extension RackCore {
   mutating func take(_ data: NodeData, from node: Int, at now: Instant) {
     for old in locality.catalogue.note(data.stored, on: node) where nodes[old.node].isConnected {
@@ -45,7 +45,7 @@ extension RackCore {
 
   /// Handles requests and answers from other racks, which arrive through the master.
   mutating func apply(_ exchange: DataExchange) {
-    locality.reported.ask(exchange.sets)
+    for query in exchange.queries { answer(query) }
     for name in exchange.sought {
       if let location = location(of: name, for: nil) { master.located(location) }
     }
@@ -56,9 +56,13 @@ extension RackCore {
     }
   }
 
-  /// Reports changed data sets, because the master uses their sizes to choose a rack.
-  mutating func reportDatasets() {
-    for held in locality.datasetNews() { master.holds(held) }
+  /// Tells the master which nodes have the inputs of a queued task, so that it can choose a rack.
+  private mutating func answer(_ query: InputQuery) {
+    let bytes = locality.catalogue.bytes(of: query.names, nodes: nodes.rooms.count) ?? []
+    let holders = bytes.indices.filter { bytes[$0] > 0 }.map {
+      InputHolder(query: query.id, node: nodes[$0].number, bytes: bytes[$0])
+    }
+    master.answerQuery(query.id, with: holders)
   }
 
   /// The inputs of a launch, with placeholders replaced, or its image.

@@ -29,7 +29,7 @@ extension RackCore {
       if head.inputs != .none, !locality.catalogue.isImage(head.inputs), !full.contains(head.shape) {
         if nodes.bestNode(for: head.shape) == nil {
           full.insert(head.shape)
-        } else if let near = Near(head, locality.catalogue, nodes), let node = near.bestWithRoom(nodes),
+        } else if let near = Near(head.shape, head.inputs, locality.catalogue, nodes), let node = near.bestWithRoom(nodes),
           near.isNear(node)
         {
           if !isKnown, head.launch != first.launch {
@@ -68,7 +68,7 @@ extension RackCore {
   ) -> LocalityDecision {
     guard settings.locality != .random else { return placeByChance(head, at: now, into: &effects) }
     guard settings.locality == .prefer, nodes.bestNode(for: head.shape) != nil,
-      let near = Near(head, locality.catalogue, nodes)
+      let near = Near(head.shape, head.inputs, locality.catalogue, nodes)
     else { return .anywhere }
     guard let node = near.bestWithRoom(nodes) else { return .anywhere }
     // No launch waits for a node with its image, because a pull serves all later launches, too.
@@ -85,6 +85,14 @@ extension RackCore {
     }
     send(head, near: node, at: now, into: &effects)
     return .placed
+  }
+
+  /// A node with free resources that has clearly more of a launch's input than another node. `nil`: none.
+  func nodeWithMoreInput(of launch: RackAttempts.RackAttempt, than other: Int) -> Int? {
+    guard settings.locality == .prefer, let near = Near(launch.shape, launch.inputs, locality.catalogue, nodes),
+      !near.isNear(other), let best = near.bestWithRoom(nodes)
+    else { return nil }
+    return Near.isNear(near.bytes[other], most: near.bytes[best]) ? nil : best
   }
 
   /// Places a launch by a hash of its attempt ID, so that runs are reproducible.
@@ -104,7 +112,7 @@ extension RackCore {
   /// Selects the nodes that can get a launch in advance: only those with its data.
   func mayGoAhead(_ head: Backlog.Head) -> (Int) -> Bool {
     guard head.inputs != .none, settings.locality == .prefer,
-      let near = Near(head, locality.catalogue, nodes)
+      let near = Near(head.shape, head.inputs, locality.catalogue, nodes)
     else { return { _ in true } }
     return near.isNear
   }
@@ -132,11 +140,11 @@ private struct Near {
   let nodes: [Int]
 
   /// - Returns: `nil` if no suitable node has any of the input.
-  init?(_ head: Backlog.Head, _ catalogue: DataCatalogue, _ table: NodeTable) {
-    guard let bytes = catalogue.bytes(of: head.inputs, nodes: table.rooms.count) else { return nil }
-    shape = head.shape
+  init?(_ shape: RackShape, _ inputs: InputsNumber, _ catalogue: DataCatalogue, _ table: NodeTable) {
+    guard let bytes = catalogue.bytes(of: inputs, nodes: table.rooms.count) else { return nil }
+    self.shape = shape
     self.bytes = bytes
-    let able = table.indices.filter { table.isInService($0) && table.wouldFit(head.shape, on: $0) }
+    let able = table.indices.filter { table.isInService($0) && table.wouldFit(shape, on: $0) }
     let most = able.map { bytes[$0] }.max() ?? 0
     guard most > 0 else { return nil }
     self.most = most
@@ -147,11 +155,11 @@ private struct Near {
 
   static func isNear(_ bytes: Int64, most: Int64) -> Bool { bytes >= most - most / 20 }
 
-  /// The node with the most input among those with free resources. Ties are decided by best fit.
+  /// The node with the most input among those with free resources. Ties are decided by the score.
   func bestWithRoom(_ table: NodeTable) -> Int? {
     var best: (node: Int, bytes: Int64, left: Double)?
     for node in table.indices where table.rooms[node].isOpen && table.fits(shape, on: node) > 0 {
-      let left = BestFit.score(of: table.rooms[node], for: shape.resources)
+      let left = table.rooms[node].score(for: table.needs(of: shape), by: table.rule(for: shape))
       if let best, (best.bytes, -best.left) >= (bytes[node], -left) { continue }
       best = (node, bytes[node], left)
     }

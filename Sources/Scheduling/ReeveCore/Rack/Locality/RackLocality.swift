@@ -4,7 +4,6 @@ import ReeveModel
 struct RackLocality: Sendable {
   var catalogue = DataCatalogue()
   var lookups = PendingDataLookups()
-  var reported = ReportedDatasets()
   var releaseRates = SlotReleaseRates()
   /// The launch that others can pass to run near their data, and until when.
   var overtaken: (launch: UInt64, until: Instant)?
@@ -15,10 +14,5 @@ struct RackLocality: Sendable {
   mutating func forget(_ node: Int) {
     catalogue.forget(node)
     lookups.forget(node)
-  }
-
-  /// Changed data sets, and first answers to the master.
-  mutating func datasetNews() -> [HeldSet] {
-    reported.news(changed: catalogue.takeChangedSets(), catalogue.bytes(ofSet:))
   }
 }

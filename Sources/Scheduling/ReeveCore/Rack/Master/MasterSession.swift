@@ -18,10 +18,9 @@ package struct MasterSession: Sendable {
   package private(set) var isSynchronized = false
   /// Number of the last launch batch in this session.
   package private(set) var countedIn: UInt64 = 0
-  /// Shapes for which an offer says how many tasks fit.
-  package private(set) var asked: [(number: ShapeNumber, shape: RackShape)] = []
-  /// Meaning of the session's shape numbers. Old ones are kept, because a recall can name them.
+  /// The shapes that the master has defined in this session, in both directions.
   private var shapes: [ShapeNumber: RackShape] = [:]
+  private var shapeNumbers: [RackShape: ShapeNumber] = [:]
   private var report = RackReport()
   /// Grows with each change that can affect an offer.
   package private(set) var version: UInt64 = 0
@@ -52,7 +51,7 @@ package struct MasterSession: Sendable {
     openedAt = now
     nodeTimeout = assignment.nodeTimeout
     countedIn = 0
-    asked = []
+    shapeNumbers = [:]
     shapes = [:]
     version += 1
     offerReporter = OfferReporter()
@@ -87,11 +86,13 @@ package struct MasterSession: Sendable {
     version += 1
   }
 
-  package mutating func ask(_ shapes: [(number: ShapeNumber, shape: RackShape)]) {
-    asked = shapes
-    for (number, shape) in shapes { self.shapes[number] = shape }
+  mutating func define(_ number: ShapeNumber, as shape: RackShape) {
+    shapes[number] = shape
+    shapeNumbers[shape] = number
     version += 1
   }
+
+  func number(of shape: RackShape) -> ShapeNumber? { shapeNumbers[shape] }
 
   package subscript(shape: ShapeNumber) -> RackShape? { shapes[shape] }
 
@@ -108,8 +109,11 @@ package struct MasterSession: Sendable {
     if isSynchronized { report.data.located.append(location) }
   }
 
-  package mutating func holds(_ set: HeldSet) { if isSynchronized { report.data.held.append(set) } }
-
+  mutating func answerQuery(_ id: UInt64, with holders: [InputHolder]) {
+    guard isSynchronized else { return }
+    report.data.holders += holders
+    report.data.lastAnswered = id
+  }
   package mutating func held(_ room: GrantedReservation) { if isSynchronized { report.held.append(room) } }
   package mutating func unheld(_ reservation: ReservationID) {
     if isSynchronized { report.unheld.append(reservation) }
@@ -131,7 +135,7 @@ package struct MasterSession: Sendable {
   package mutating func mayGather(at now: Instant, for interval: TimeSpan) -> Instant? {
     guard hasNews, report.returned.isEmpty, report.lost.isEmpty, report.held.isEmpty, report.unheld.isEmpty,
       report.preempted.isEmpty,
-      report.data.sought.isEmpty, report.data.located.isEmpty,
+      report.data.isEmpty,
       report.started.count + report.ends.count < Self.gatherMax
     else { return nil }
     let since = newsSince ?? now

@@ -2,7 +2,7 @@ package import ReeveModel
 
 /// Decides when the rack sends an offer: with any other report, otherwise at intervals.
 package struct OfferReporter: Sendable {
-  /// The last offer sent in this session.
+  /// The last offer sent in this session, without its nodes.
   private var offer: RackOffer?
   private var countedIn: UInt64 = 0
   private var offeredAt: Instant?
@@ -15,13 +15,13 @@ package struct OfferReporter: Sendable {
     package var nodes: UInt64 = 0
     package var backlog: UInt64 = 0
     package var master: UInt64 = 0
-    package var limits: UInt64 = 0
+    package var priorities: UInt64 = 0
 
-    package init(nodes: UInt64 = 0, backlog: UInt64 = 0, master: UInt64 = 0, limits: UInt64 = 0) {
+    package init(nodes: UInt64 = 0, backlog: UInt64 = 0, master: UInt64 = 0, priorities: UInt64 = 0) {
       self.nodes = nodes
       self.backlog = backlog
       self.master = master
-      self.limits = limits
+      self.priorities = priorities
     }
   }
 
@@ -49,6 +49,7 @@ package struct OfferReporter: Sendable {
     seen = versions
     guard offer != self.offer || countedIn != self.countedIn else { return false }
     self.offer = offer
+    self.offer?.nodes = []
     self.countedIn = countedIn
     offeredAt = now
     return true

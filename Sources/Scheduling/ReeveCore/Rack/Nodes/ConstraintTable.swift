@@ -38,6 +38,8 @@ package struct ConstraintTable: Sendable {
 
   private struct ConstraintRow: Sendable {
     var asked: Requirements
+    /// The claims of the placement request, without resources.
+    var needs: TaskNeeds
     /// By node index.
     var isMet: [Bool]
   }
@@ -51,16 +53,23 @@ package struct ConstraintTable: Sendable {
     guard !constraints.isEmpty || placement != .none else { return .none }
     let asked = Requirements(constraints: constraints, placement: placement)
     if let known = numbers[asked] { return known }
-    let record = ConstraintRow(asked: asked, isMet: nodes.map { constraints.areMet(by: $0) })
+    let record = ConstraintRow(asked: asked, needs: TaskNeeds(.zero, placement), isMet: nodes.map { constraints.areMet(by: $0) })
     let number = ConstraintNumber(rawValue: vacant.popLast() ?? records.count)
     if number.rawValue < records.count { records[number.rawValue] = record } else { records.append(record) }
     numbers[asked] = number
     return number
   }
 
-  /// The placement request that belongs to a set of constraints.
-  package func placement(_ number: ConstraintNumber) -> PlacementRequest {
-    number == .none ? .none : records[number.rawValue].asked.placement
+  /// The placement rule that belongs to a set of constraints. `nil`: the cluster's rule.
+  func rule(of number: ConstraintNumber) -> PlacementRule? {
+    number == .none ? nil : records[number.rawValue].asked.placement.rule
+  }
+
+  func needs(of shape: RackShape) -> TaskNeeds {
+    guard shape.constraints != .none else { return TaskNeeds(shape.resources) }
+    var needs = records[shape.constraints.rawValue].needs
+    needs.resources = shape.resources
+    return needs
   }
 
   /// Whether each node meets the constraints, by node index. `.none` isn't allowed.

@@ -1,19 +1,38 @@
 import ReeveModel
 
-// Claims on custom resources, exclusive nodes and anti-affinity.
+/// The owner of a claim. The node is part of it, because a stray has a claim of its own.
+enum Claimant: Hashable, Sendable {
+  case attempt(AttemptID, node: Int)
+  case hold(ReservationID, node: Int)
+}
+
+/// The custom resources, exclusive use and anti-affinity of an attempt or a reservation.
+struct NodeClaim: Sendable {
+  var needs: TaskNeeds
+  /// The GPU of a fraction.
+  var device: Int?
+}
+
+// Claims on custom resources, exclusive nodes and anti-affinity. Most attempts have none.
 extension NodeTable {
-  /// Replaces the claim of an attempt or reservation. An empty request only releases the old one.
-  mutating func claim(_ request: PlacementRequest, by claimant: NodeClaims.Claimant, on node: Int) {
-    if claims.claim(request, by: claimant) { refreshOpen(node) }
+  /// Replaces the claim of an attempt or reservation. `device` is the GPU that the agent chose for a fraction.
+  mutating func claim(_ needs: TaskNeeds, device: Int? = nil, by claimant: Claimant, on node: Int) {
+    unclaim(claimant, on: node)
+    guard needs.hasClaims else { return }
+    claims[claimant] = NodeClaim(needs: needs, device: rooms[node].claim(needs, device: device))
+    changed(node, .figures)
   }
 
-  mutating func unclaim(_ claimant: NodeClaims.Claimant, on node: Int) {
-    if claims.release(claimant) { refreshOpen(node) }
+  mutating func unclaim(_ claimant: Claimant, on node: Int) {
+    guard !claims.isEmpty, let claim = claims.removeValue(forKey: claimant) else { return }
+    rooms[node].unclaim(claim.needs, device: claim.device)
+    hasGrown = true
   }
 
-  /// Number of tasks with this request that still fit, apart from cores, memory and disk.
-  func room(for request: PlacementRequest, on node: Int) -> Int {
-    guard !request.isExclusive || self[node].running == 0 && self[node].asides == 0 else { return 0 }
-    return claims.room(for: request, on: node)
+  /// Moves the fraction of an attempt from the predicted GPU to the one that the agent has chosen.
+  mutating func confirmSharedGPU(_ grant: SharedGPUGrant, on node: Int) {
+    let claimant = Claimant.attempt(grant.attempt, node: node)
+    guard let known = claims[claimant], known.device != grant.device else { return }
+    claim(known.needs, device: grant.device, by: claimant, on: node)
   }
 }

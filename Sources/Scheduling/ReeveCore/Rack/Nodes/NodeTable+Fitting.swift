@@ -4,83 +4,60 @@ package import ReeveModel
 extension NodeTable {
   /// The best node on which the shape fits now, by its placement rule.
   package mutating func bestNode(for shape: RackShape) -> Int? {
-    guard shape.constraints != .none else { return rooms.bestNode(for: shape.resources, by: rule) }
-    let (isMet, asked) = (constraints.isMet(shape.constraints), constraints.placement(shape.constraints))
-    guard asked.claims else {
-      return rooms.bestNode(for: shape.resources, by: asked.rule ?? rule) { isMet[$0] }
-    }
-    let hasRoom = indices.reduce(into: isMet) { $0[$1] = $0[$1] && room(for: asked, on: $1) > 0 }
-    return rooms.bestNode(for: shape.resources, by: asked.rule ?? rule) { hasRoom[$0] }
+    let (needs, rule) = (needs(of: shape), rule(for: shape))
+    guard shape.constraints != .none else { return rooms.bestNode(for: needs, by: rule) }
+    let isMet = constraints.isMet(shape.constraints)
+    return rooms.bestNode(for: needs, by: rule) { isMet[$0] }
   }
 
+  func needs(of shape: RackShape) -> TaskNeeds { constraints.needs(of: shape) }
+
   /// The placement rule of a shape. The default is the rule of the cluster.
-  package func rule(for shape: RackShape) -> PlacementRule {
-    constraints.placement(shape.constraints).rule ?? rule
-  }
+  package func rule(for shape: RackShape) -> PlacementRule { constraints.rule(of: shape.constraints) ?? rule }
 
   /// Number of launches that go to a chosen node before the choice is repeated.
   func run(of shape: RackShape, on node: Int) -> Int {
-    rule(for: shape) == .pack ? fits(shape, on: node) : 1
+    rooms[node].runLength(of: needs(of: shape), by: rule(for: shape))
   }
 
   /// Number of nodes on which the shape fits now, up to `PlacementReason.choicesMax`.
   package func choices(for shape: RackShape) -> Int {
-    let most = Int(PlacementReason.choicesMax)
+    let (needs, most) = (needs(of: shape), Int(PlacementReason.choicesMax))
     var count = 0
-    for node in rooms.indices where rooms[node].isOpen && shape.resources.fits(in: rooms[node].free) {
-      if shape.constraints == .none || fits(shape, on: node) > 0 { count += 1 }
+    for node in rooms.indices where rooms[node].isOpen && rooms[node].fits(needs) {
+      if constraints.isMet(shape.constraints, by: node) { count += 1 }
       if count == most { break }
     }
     return count
   }
 
-  /// Number of tasks of this shape that can start now.
-  ///
-  /// The number is capped, because a shape without needs fits any number of times and sums could overflow.
-  package func fits(_ shape: RackShape) -> Int {
-    rooms.indices.reduce(0) { sum, node in
-      rooms[node].isOpen ? min(sum + fits(shape, on: node), Self.manyFits) : sum
-    }
-  }
-
+  /// Number of tasks of a shape that fit on a node now.
   func fits(_ shape: RackShape, on node: Int) -> Int {
-    guard constraints.isMet(shape.constraints, by: node), !claims.isTaken(node) else { return 0 }
-    let most = self[node].trust == .onTrial ? 1 : Self.manyFits
-    let count = min(shape.resources.count(in: rooms[node].free), most)
-    guard shape.constraints != .none else { return count }
-    return min(count, room(for: constraints.placement(shape.constraints), on: node))
+    guard constraints.isMet(shape.constraints, by: node) else { return 0 }
+    let count = rooms[node].count(of: needs(of: shape))
+    return count > 1 && rows[node].trust == .onTrial ? 1 : count
   }
 
-  /// Whether the node can gather resources for a reservation of this shape.
+  /// The index of a node that the master has suggested. `nil`: a task of the shape can't start there now.
+  func index(ofSuggested number: NodeNumber, for shape: RackShape) -> Int? {
+    guard let node = index(of: number), takesLaunches(node), rows[node].preemptors == 0 else { return nil }
+    return fits(shape, on: node) > 0 ? node : nil
+  }
+
+  /// Whether attempts on the node can be preempted for a task of this shape.
   func mayBeHeld(_ node: Int, for shape: RackShape) -> Bool {
-    isInService(node) && self[node].trust == .trusted
-      && constraints.isMet(shape.constraints, by: node) && mayClaim(shape, on: node)
-  }
-
-  private static let manyFits = 1_000_000
-
-  private func mayClaim(_ shape: RackShape, on node: Int) -> Bool {
-    shape.constraints == .none || claims.mayFit(constraints.placement(shape.constraints), on: node)
-  }
-
-  /// Resources of a node that one task needs. An exclusive task needs all of them.
-  func whole(_ shape: RackShape, on node: Int) -> Resources {
-    constraints.placement(shape.constraints).isExclusive ? rooms[node].total : shape.resources
+    isInService(node) && rows[node].trust == .trusted && wouldFit(shape, on: node)
   }
 
   /// Whether the shape would fit on the node if it were empty.
   func wouldFit(_ shape: RackShape, on node: Int) -> Bool {
-    constraints.isMet(shape.constraints, by: node) && mayClaim(shape, on: node)
-      && shape.resources.fits(in: rooms[node].total)
+    constraints.isMet(shape.constraints, by: node) && rooms[node].isLargeEnough(for: needs(of: shape))
   }
 
   /// Whether the shape would fit on any node in service if it were empty. Suspect nodes count.
   package func mayFit(_ shape: RackShape) -> Bool {
-    guard shape.constraints != .none || hasOutOfService else {
-      return largest.contains { shape.resources.fits(in: $0) }
-    }
-    return indices.contains { node in
-      [.up, .suspect].contains(self[node].state) && !isOutOfService(node) && wouldFit(shape, on: node)
+    indices.contains { node in
+      (rows[node].state == .up || rows[node].state == .suspect) && !isOutOfService(node) && wouldFit(shape, on: node)
     }
   }
 
@@ -93,7 +70,7 @@ extension NodeTable {
     where mayTake: (Int) -> Bool,
     at now: Instant
   ) -> (node: Int, room: Int)? {
-    guard !awaited.contains(.none), !constraints.placement(shape.constraints).claims else { return nil }
+    guard !awaited.contains(.none), !needs(of: shape).hasClaims else { return nil }
     var best: (node: Int, room: Int)?
     for node in indices where constraints.isMet(shape.constraints, by: node) && mayTake(node) {
       guard !awaited.contains(where: { constraints.isMet($0, by: node) }) else { continue }

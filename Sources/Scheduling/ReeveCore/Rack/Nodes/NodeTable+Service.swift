@@ -2,9 +2,6 @@ package import ReeveModel
 
 // Decides which nodes get launches. They must be up, healthy and not drained.
 extension NodeTable {
-  /// Whether any node is drained or unhealthy. Drained nodes count before they connect.
-  package var hasOutOfService: Bool { !drained.isEmpty || unwell > 0 }
-
   /// Drains a node or returns it to service.
   package mutating func serve(_ change: ServiceChange) {
     if change.isDrained { drained.insert(change.node) } else { drained.remove(change.node) }
@@ -25,7 +22,6 @@ extension NodeTable {
     let before = rows[node].health
     guard before != health else { return }
     rows[node].health = health
-    unwell += (health.isWell ? 0 : 1) - (before.isWell ? 0 : 1)
     changed(node, .state)
     refreshOpen(node)
     hasGrown = true
@@ -49,7 +45,7 @@ extension NodeTable {
     changed(node, .state)
   }
 
-  /// Whether the node can get launches. If it gathers resources, only backfilled ones can start.
+  /// Whether the node can get launches. If it is reserved, only suggested ones can start.
   package func takesLaunches(_ node: Int) -> Bool {
     rows[node].isConnected && isInService(node) && rows[node].pausedUntil == nil
       && rows[node].trust.takesLaunches

@@ -13,6 +13,41 @@ extension NodeTable {
     return status
   }
 
+  /// The offers of the nodes that have changed since the last call, or of all nodes.
+  mutating func takeOffers(ofAll isComplete: Bool) -> [NodeOffer] {
+    var offers: [NodeOffer] = []
+    for node in indices where isComplete || rows[node].offerChange != .none {
+      offers.append(
+        NodeOffer(
+          node: rows[node].number,
+          availability: availability(of: node),
+          free: rooms[node].free,
+          occupants: rooms[node].occupants,
+          claimed: rooms[node].claimed,
+          profile: isComplete || rows[node].offerChange == .state ? profile(of: node) : nil
+        )
+      )
+      rows[node].offerChange = .none
+    }
+    return offers
+  }
+
+  private func profile(of node: Int) -> NodeProfile {
+    NodeProfile(
+      name: rows[node].name,
+      total: rooms[node].total,
+      units: rows[node].units.map { CustomResourceAmount($0.name, $0.count) },
+      attributes: constraints.attributes(of: node)
+    )
+  }
+
+  private func availability(of node: Int) -> NodeOffer.Availability {
+    guard rows[node].state == .up || rows[node].state == .suspect else { return .absent }
+    guard isInService(node) else { return .outOfService }
+    guard takesLaunches(node) else { return .paused }
+    return rows[node].preemptors > 0 ? .preempting : rows[node].trust == .onTrial ? .onTrial : .open
+  }
+
   package func status(_ node: Int) -> NodeStatus {
     let row = rows[node]
     var status = NodeStatus(
@@ -26,8 +61,8 @@ extension NodeTable {
       attributes: constraints.attributes(of: node),
       health: row.health,
       doubt: row.state == .lost ? row.lostBecause : row.doubt,
-      units: claims.units(of: node),
-      unitsFree: row.state == .lost ? [] : claims.unitsFree(on: node)
+      units: row.units,
+      unitsFree: row.state == .lost ? [] : row.units.map { CustomResourceAmount($0.name, rooms[node].idleUnits(of: $0.name)) }
     )
     status.data = row.data
     status.awaitingDriver = row.state == .lost ? [] : row.awaitingDriver

@@ -10,17 +10,13 @@ package struct NodeTable: Sendable {
   var indexOf: [NodeNumber: Int] = [:]
   /// Drained nodes, including those that haven't connected yet.
   var drained: Set<NodeNumber> = []
-  /// Number of unhealthy nodes.
-  var unwell = 0
   /// Number of nodes that are excluded or on trial.
   package internal(set) var distrusted = 0
   var failures = FailureTracker()
   /// All node indices, sorted by node number. Effects are created in this order.
   package private(set) var indices: [Int] = []
-  /// Pareto front of the total resources of nodes that are up or suspect.
-  package private(set) var largest: [Resources] = []
   package var constraints = ConstraintTable()
-  package internal(set) var claims = NodeClaims()
+  var claims: [Claimant: NodeClaim] = [:]
   /// Placement rule of the cluster, for tasks without one of their own.
   package var rule = PlacementRule.pack
   /// Grows with each change that can affect an offer.
@@ -76,9 +72,14 @@ package struct NodeTable: Sendable {
     var isRefilled = true
     /// Resources freed by the last end.
     var endShape = Resources.zero
-    /// Resources being gathered, and the number of reservations that they are for.
-    package fileprivate(set) var reserved = Resources.zero
-    package fileprivate(set) var reservations = 0
+    /// Custom resources, as the agent has registered them.
+    var units: [CustomResourceAmount] = []
+    /// Number of reservations that wait for their victims on this node to end.
+    fileprivate(set) var preemptors = 0
+    /// Whether the master keeps the node for a task that doesn't fit yet.
+    fileprivate(set) var isReserved = false
+    /// The kind of change since the last offer.
+    var offerChange = StatusChange.none
     /// Number of granted reservations.
     ///
     /// The node then gets no launches in advance, because it doesn't know about reservations and would start
@@ -175,9 +176,9 @@ package struct NodeTable: Sendable {
     rows[node].address = said.address
     rows[node].awaitingDriver = []
     note(said.health, of: node)
-    rooms.resize(node, to: said.total)
+    rooms[node].resize(to: said.total, units: said.units)
     constraints.note(node, name: said.name, attributes: said.attributes)
-    claims.note(node, said.units)
+    rows[node].units = said.units
     become(.up, node)
     return node
   }
@@ -241,36 +242,39 @@ package struct NodeTable: Sendable {
   // MARK: Resources
 
   package mutating func hold(_ amount: Resources, on node: Int) {
-    rooms.hold(amount, on: node)
+    rooms.add(TaskNeeds(amount), to: node)
     rows[node].running += 1
     changed(node, .figures)
   }
 
   /// Sets resources aside for a granted reservation.
   package mutating func setAside(_ amount: Resources, on node: Int) {
-    rooms.hold(amount, on: node)
+    rooms.add(TaskNeeds(amount), to: node)
     rows[node].asides += 1
     changed(node, .figures)
   }
 
   package mutating func giveBack(_ amount: Resources, on node: Int) {
-    rooms.release(amount, on: node)
+    rooms[node].remove(TaskNeeds(amount))
     rows[node].asides -= 1
     hasGrown = true
     changed(node, .figures)
   }
 
-  /// Starts to gather resources for a reservation. Only backfilled launches can start there from now on.
-  package mutating func reserve(_ amount: Resources, on node: Int) {
-    rows[node].reserved += amount
-    rows[node].reservations += 1
+  /// Changes the number of reservations that wait for their victims. Meanwhile the node gets no launches.
+  mutating func addPreemptors(_ count: Int, on node: Int) {
+    rows[node].preemptors += count
     refreshOpen(node)
   }
 
-  package mutating func unreserve(_ amount: Resources, on node: Int) {
-    rows[node].reserved -= amount
-    rows[node].reservations -= 1
-    refreshOpen(node)
+  /// Replaces the reserved nodes. They get only the launches that the master suggests for them.
+  mutating func reserve(_ numbers: [NodeNumber]) {
+    var isReserved = Array(repeating: false, count: rows.count)
+    for case let node? in numbers.map(index(of:)) { isReserved[node] = true }
+    for node in indices where rows[node].isReserved != isReserved[node] {
+      rows[node].isReserved = isReserved[node]
+      refreshOpen(node)
+    }
   }
 
   /// Records the end of an attempt, because `aheadRoom` depends on the rate of ends.
@@ -287,7 +291,7 @@ package struct NodeTable: Sendable {
   ///
   /// All must have the same resources, and the last end must have freed enough for one of them.
   mutating func aheadRoom(for need: Resources, on node: Int, at now: Instant) -> Int {
-    guard rooms[node].isOpen, rows[node].trust == .trusted, rows[node].asides == 0,
+    guard rooms[node].isOpen, rows[node].trust == .trusted, rows[node].asides == 0, rooms[node].claimed.exclusiveCount == 0,
       need.fits(in: rows[node].endShape)
     else { return 0 }
     guard !rooms[node].free.isNonNegative else { return backlogTarget(on: node, waiting: 0, at: now) }
@@ -323,7 +327,7 @@ package struct NodeTable: Sendable {
   }
 
   package mutating func release(_ amount: Resources, on node: Int) {
-    rooms.release(amount, on: node)
+    rooms[node].remove(TaskNeeds(amount))
     rows[node].running -= 1
     hasGrown = true
     changed(node, .figures)
@@ -331,6 +335,7 @@ package struct NodeTable: Sendable {
 
   mutating func changed(_ node: Int, _ change: StatusChange) {
     version += 1
+    rows[node].offerChange = max(rows[node].offerChange, change)
     if !rows[node].isStruckOff { rows[node].statusChange = max(rows[node].statusChange, change) }
   }
 
@@ -341,7 +346,6 @@ package struct NodeTable: Sendable {
     rooms.append(NodeCapacity(number: number, total: .zero))
     let node = rows.count - 1
     constraints.note(node, name: name, attributes: [])
-    claims.note(node, [])
     indices.insert(node, at: indices.firstIndex { rows[$0].number > number } ?? indices.count)
     return node
   }
@@ -351,31 +355,19 @@ package struct NodeTable: Sendable {
     changed(node, .state)
     refreshOpen(node)
     hasGrown = true
-    largest = pareto(
-      indices.filter { rows[$0].state == .up || rows[$0].state == .suspect }.map { rooms[$0].total }
-    )
   }
 
   mutating func refreshOpen(_ node: Int) {
     let isOpen = isForAll(node)
     if isOpen { hasGrown = true }
-    rooms.setOpen(node, isOpen)
+    mayHold = true
+    rooms[node].isOpen = isOpen
+    rows[node].offerChange = max(rows[node].offerChange, .figures)
     version += 1
   }
 
   private func isForAll(_ node: Int) -> Bool {
-    takesLaunches(node) && rows[node].reservations == 0 && !claims.isTaken(node)
-  }
-
-  /// The Pareto front of some totals, the largest first.
-  private func pareto(_ totals: [Resources]) -> [Resources] {
-    let sorted = Set(totals).sorted {
-      ($0.cpuMillis, $0.memory, $0.disk) > ($1.cpuMillis, $1.memory, $1.disk)
-    }
-    // In this order, a total comes after all those that exceed it.
-    return sorted.reduce(into: []) { kept, total in
-      if !kept.contains(where: { total.fits(in: $0) }) { kept.append(total) }
-    }
+    takesLaunches(node) && rows[node].preemptors == 0 && !rows[node].isReserved
   }
 
   package func violations() -> [String] {

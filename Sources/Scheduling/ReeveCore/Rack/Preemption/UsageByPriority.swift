@@ -1,8 +1,8 @@
 import ReeveModel
 
-/// Resources held by attempts, by role and priority.
+/// Number of attempts that hold resources, by role and priority.
 ///
-/// The sums are updated with each start and end, so that offers needn't recompute them.
+/// The counts are updated with each start and end, so that offers needn't recompute them.
 package struct UsageByPriority: Equatable, Sendable {
   /// Sorted by role, then priority. There is usually one row.
   private var rows: [PriorityUsage] = []
@@ -10,7 +10,6 @@ package struct UsageByPriority: Equatable, Sendable {
   private struct PriorityUsage: Equatable, Sendable {
     var role: RoleNumber
     var priority: Int32
-    var resources = Resources.zero
     var count = 0
   }
 
@@ -22,14 +21,12 @@ package struct UsageByPriority: Equatable, Sendable {
     if i == rows.count || !isFor(row, i) {
       rows.insert(PriorityUsage(role: row.role, priority: row.priority), at: i)
     }
-    rows[i].resources += row.resources
     rows[i].count += 1
   }
 
   mutating func remove(_ row: RackAttempts.RackAttempt) {
     guard row.holds else { return }
     let i = index(of: row)
-    rows[i].resources -= row.resources
     rows[i].count -= 1
     if rows[i].count == 0 { rows.remove(at: i) }
   }
@@ -42,20 +39,10 @@ package struct UsageByPriority: Equatable, Sendable {
     rows[i].role == row.role && rows[i].priority == row.priority
   }
 
-  /// The lowest priorities of each role, up to `reportedMax`.
-  ///
-  /// Higher ones are omitted to keep messages small, because they are preempted last.
-  var lowest: [PriorityUse] {
-    var found: [PriorityUse] = []
-    var (role, count) = (RoleNumber(0), 0)
-    for row in rows {
-      count = found.isEmpty || row.role != role ? 1 : count + 1
-      role = row.role
-      guard count <= Self.reportedMax else { continue }
-      found.append(PriorityUse(role: row.role, priority: row.priority, resources: row.resources))
+  /// The lowest priority of each role.
+  var lowest: [RackOffer.RolePriority] {
+    rows.reduce(into: []) { found, row in
+      if found.last?.role != row.role { found.append(RackOffer.RolePriority(role: row.role, priority: row.priority)) }
     }
-    return found
   }
-
-  private static let reportedMax = 8
 }

@@ -40,16 +40,18 @@ class DataColumns(_message.Message):
     def __init__(self, names: _Optional[_Union[_job_pb2.PackedStrings, _Mapping]] = ..., sizes: _Optional[_Iterable[int]] = ..., checksums: _Optional[bytes] = ..., origins: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class DataExchange(_message.Message):
-    __slots__ = ["held", "located", "sets", "sought"]
-    HELD_FIELD_NUMBER: _ClassVar[int]
+    __slots__ = ["holders", "last_answered", "located", "queries", "sought"]
+    HOLDERS_FIELD_NUMBER: _ClassVar[int]
+    LAST_ANSWERED_FIELD_NUMBER: _ClassVar[int]
     LOCATED_FIELD_NUMBER: _ClassVar[int]
-    SETS_FIELD_NUMBER: _ClassVar[int]
+    QUERIES_FIELD_NUMBER: _ClassVar[int]
     SOUGHT_FIELD_NUMBER: _ClassVar[int]
-    held: SetColumns
+    holders: InputHolderColumns
+    last_answered: int
     located: LocationColumns
-    sets: _job_pb2.PackedStrings
+    queries: InputQueryColumns
     sought: _job_pb2.PackedStrings
-    def __init__(self, sought: _Optional[_Union[_job_pb2.PackedStrings, _Mapping]] = ..., located: _Optional[_Union[LocationColumns, _Mapping]] = ..., sets: _Optional[_Union[_job_pb2.PackedStrings, _Mapping]] = ..., held: _Optional[_Union[SetColumns, _Mapping]] = ...) -> None: ...
+    def __init__(self, sought: _Optional[_Union[_job_pb2.PackedStrings, _Mapping]] = ..., located: _Optional[_Union[LocationColumns, _Mapping]] = ..., queries: _Optional[_Union[InputQueryColumns, _Mapping]] = ..., holders: _Optional[_Union[InputHolderColumns, _Mapping]] = ..., last_answered: _Optional[int] = ...) -> None: ...
 
 class DataFigures(_message.Message):
     __slots__ = ["bytes", "cached_bytes", "fetched_bytes", "files", "local_bytes", "local_placements", "placements", "served_bytes"]
@@ -132,6 +134,28 @@ class ImageUse(_message.Message):
     digest: str
     driver: str
     def __init__(self, driver: _Optional[str] = ..., digest: _Optional[str] = ...) -> None: ...
+
+class InputHolderColumns(_message.Message):
+    __slots__ = ["bytes", "nodes", "queries"]
+    BYTES_FIELD_NUMBER: _ClassVar[int]
+    NODES_FIELD_NUMBER: _ClassVar[int]
+    QUERIES_FIELD_NUMBER: _ClassVar[int]
+    bytes: _containers.RepeatedScalarFieldContainer[int]
+    nodes: _containers.RepeatedScalarFieldContainer[int]
+    queries: _containers.RepeatedScalarFieldContainer[int]
+    def __init__(self, queries: _Optional[_Iterable[int]] = ..., nodes: _Optional[_Iterable[int]] = ..., bytes: _Optional[_Iterable[int]] = ...) -> None: ...
+
+class InputQueryColumns(_message.Message):
+    __slots__ = ["ends", "files", "ids", "images"]
+    ENDS_FIELD_NUMBER: _ClassVar[int]
+    FILES_FIELD_NUMBER: _ClassVar[int]
+    IDS_FIELD_NUMBER: _ClassVar[int]
+    IMAGES_FIELD_NUMBER: _ClassVar[int]
+    ends: _containers.RepeatedScalarFieldContainer[int]
+    files: _job_pb2.PackedStrings
+    ids: _containers.RepeatedScalarFieldContainer[int]
+    images: _job_pb2.PackedStrings
+    def __init__(self, ids: _Optional[_Iterable[int]] = ..., ends: _Optional[_Iterable[int]] = ..., files: _Optional[_Union[_job_pb2.PackedStrings, _Mapping]] = ..., images: _Optional[_Union[_job_pb2.PackedStrings, _Mapping]] = ...) -> None: ...
 
 class KillColumns(_message.Message):
     __slots__ = ["attempts", "reasons"]
@@ -296,14 +320,6 @@ class ReferredOutput(_message.Message):
     problem: str
     value: str
     def __init__(self, name: _Optional[str] = ..., value: _Optional[str] = ..., problem: _Optional[str] = ...) -> None: ...
-
-class SetColumns(_message.Message):
-    __slots__ = ["bytes", "sets"]
-    BYTES_FIELD_NUMBER: _ClassVar[int]
-    SETS_FIELD_NUMBER: _ClassVar[int]
-    bytes: _containers.RepeatedScalarFieldContainer[int]
-    sets: _job_pb2.PackedStrings
-    def __init__(self, sets: _Optional[_Union[_job_pb2.PackedStrings, _Mapping]] = ..., bytes: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class StartColumns(_message.Message):
     __slots__ = ["attempts", "nodes", "placements", "started_micros", "tasks"]

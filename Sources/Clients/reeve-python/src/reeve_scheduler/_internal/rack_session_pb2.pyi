@@ -7,6 +7,24 @@ from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Map
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
+class ClaimedResources(_message.Message):
+    __slots__ = ["exclusive_count", "groups", "index", "shared_gpu_millis", "shared_gpus", "units", "whole_gpus"]
+    EXCLUSIVE_COUNT_FIELD_NUMBER: _ClassVar[int]
+    GROUPS_FIELD_NUMBER: _ClassVar[int]
+    INDEX_FIELD_NUMBER: _ClassVar[int]
+    SHARED_GPUS_FIELD_NUMBER: _ClassVar[int]
+    SHARED_GPU_MILLIS_FIELD_NUMBER: _ClassVar[int]
+    UNITS_FIELD_NUMBER: _ClassVar[int]
+    WHOLE_GPUS_FIELD_NUMBER: _ClassVar[int]
+    exclusive_count: int
+    groups: _containers.RepeatedScalarFieldContainer[str]
+    index: int
+    shared_gpu_millis: _containers.RepeatedScalarFieldContainer[int]
+    shared_gpus: _containers.RepeatedScalarFieldContainer[int]
+    units: _containers.RepeatedCompositeFieldContainer[_job_pb2.Units]
+    whole_gpus: int
+    def __init__(self, index: _Optional[int] = ..., whole_gpus: _Optional[int] = ..., shared_gpus: _Optional[_Iterable[int]] = ..., shared_gpu_millis: _Optional[_Iterable[int]] = ..., units: _Optional[_Iterable[_Union[_job_pb2.Units, _Mapping]]] = ..., groups: _Optional[_Iterable[str]] = ..., exclusive_count: _Optional[int] = ...) -> None: ...
+
 class Generation(_message.Message):
     __slots__ = ["number", "term"]
     NUMBER_FIELD_NUMBER: _ClassVar[int]
@@ -30,18 +48,18 @@ class HeldColumns(_message.Message):
     def __init__(self, holds: _Optional[_Iterable[int]] = ..., nodes: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class HoldRoom(_message.Message):
-    __slots__ = ["gather", "id", "preemption", "shape", "takes"]
-    GATHER_FIELD_NUMBER: _ClassVar[int]
+    __slots__ = ["id", "preemption", "shape", "suggested_node", "takes"]
     ID_FIELD_NUMBER: _ClassVar[int]
     PREEMPTION_FIELD_NUMBER: _ClassVar[int]
     SHAPE_FIELD_NUMBER: _ClassVar[int]
+    SUGGESTED_NODE_FIELD_NUMBER: _ClassVar[int]
     TAKES_FIELD_NUMBER: _ClassVar[int]
-    gather: bool
     id: int
     preemption: Preemption
     shape: int
+    suggested_node: int
     takes: _containers.RepeatedCompositeFieldContainer[HoldTake]
-    def __init__(self, id: _Optional[int] = ..., shape: _Optional[int] = ..., gather: bool = ..., takes: _Optional[_Iterable[_Union[HoldTake, _Mapping]]] = ..., preemption: _Optional[_Union[Preemption, _Mapping]] = ...) -> None: ...
+    def __init__(self, id: _Optional[int] = ..., shape: _Optional[int] = ..., suggested_node: _Optional[int] = ..., takes: _Optional[_Iterable[_Union[HoldTake, _Mapping]]] = ..., preemption: _Optional[_Union[Preemption, _Mapping]] = ...) -> None: ...
 
 class HoldTake(_message.Message):
     __slots__ = ["most", "role"]
@@ -60,16 +78,28 @@ class HoldUses(_message.Message):
     def __init__(self, attempts: _Optional[_Iterable[int]] = ..., holds: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class KnownAttempts(_message.Message):
-    __slots__ = ["attempts", "priorities", "roles", "time_limits_micros"]
+    __slots__ = ["attempts", "priorities", "roles"]
     ATTEMPTS_FIELD_NUMBER: _ClassVar[int]
     PRIORITIES_FIELD_NUMBER: _ClassVar[int]
     ROLES_FIELD_NUMBER: _ClassVar[int]
-    TIME_LIMITS_MICROS_FIELD_NUMBER: _ClassVar[int]
     attempts: _containers.RepeatedScalarFieldContainer[int]
     priorities: _containers.RepeatedScalarFieldContainer[int]
     roles: _containers.RepeatedScalarFieldContainer[int]
-    time_limits_micros: _containers.RepeatedScalarFieldContainer[int]
-    def __init__(self, attempts: _Optional[_Iterable[int]] = ..., roles: _Optional[_Iterable[int]] = ..., time_limits_micros: _Optional[_Iterable[int]] = ..., priorities: _Optional[_Iterable[int]] = ...) -> None: ...
+    def __init__(self, attempts: _Optional[_Iterable[int]] = ..., roles: _Optional[_Iterable[int]] = ..., priorities: _Optional[_Iterable[int]] = ...) -> None: ...
+
+class NodeProfile(_message.Message):
+    __slots__ = ["attributes", "index", "name", "total", "units"]
+    ATTRIBUTES_FIELD_NUMBER: _ClassVar[int]
+    INDEX_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    TOTAL_FIELD_NUMBER: _ClassVar[int]
+    UNITS_FIELD_NUMBER: _ClassVar[int]
+    attributes: _containers.RepeatedCompositeFieldContainer[_job_pb2.Variable]
+    index: int
+    name: str
+    total: _job_pb2.Resources
+    units: _containers.RepeatedCompositeFieldContainer[_job_pb2.Units]
+    def __init__(self, index: _Optional[int] = ..., name: _Optional[str] = ..., total: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., units: _Optional[_Iterable[_Union[_job_pb2.Units, _Mapping]]] = ..., attributes: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ...) -> None: ...
 
 class NodeState(_message.Message):
     __slots__ = ["address", "attributes", "awaiting_driver", "data", "doubt", "free", "images", "interruption", "name", "number", "problem", "running", "state", "total", "units", "units_free", "use"]
@@ -125,16 +155,6 @@ class PreemptionColumns(_message.Message):
     holds: _containers.RepeatedScalarFieldContainer[int]
     def __init__(self, attempts: _Optional[_Iterable[int]] = ..., holds: _Optional[_Iterable[int]] = ...) -> None: ...
 
-class PriorityUse(_message.Message):
-    __slots__ = ["priority", "resources", "role"]
-    PRIORITY_FIELD_NUMBER: _ClassVar[int]
-    RESOURCES_FIELD_NUMBER: _ClassVar[int]
-    ROLE_FIELD_NUMBER: _ClassVar[int]
-    priority: int
-    resources: _job_pb2.Resources
-    role: int
-    def __init__(self, role: _Optional[int] = ..., priority: _Optional[int] = ..., resources: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ...) -> None: ...
-
 class RackAssignment(_message.Message):
     __slots__ = ["cluster", "drained", "generation", "name", "node_timeout_micros", "placement", "rack", "removed", "roster", "term"]
     CLUSTER_FIELD_NUMBER: _ClassVar[int]
@@ -186,25 +206,39 @@ class RackHello(_message.Message):
     def __init__(self, protocol: _Optional[int] = ..., cluster: _Optional[bytes] = ..., rack: _Optional[str] = ..., address: _Optional[str] = ..., incarnation: _Optional[int] = ..., claim: _Optional[int] = ...) -> None: ...
 
 class RackOffer(_message.Message):
-    __slots__ = ["fills_within_micros", "fits", "free", "largest", "loads", "total", "uses"]
-    FILLS_WITHIN_MICROS_FIELD_NUMBER: _ClassVar[int]
-    FITS_FIELD_NUMBER: _ClassVar[int]
-    FREE_FIELD_NUMBER: _ClassVar[int]
-    LARGEST_FIELD_NUMBER: _ClassVar[int]
-    LOADS_FIELD_NUMBER: _ClassVar[int]
-    TOTAL_FIELD_NUMBER: _ClassVar[int]
-    USES_FIELD_NUMBER: _ClassVar[int]
-    fills_within_micros: int
-    fits: _containers.RepeatedCompositeFieldContainer[ShapeFit]
-    free: _job_pb2.Resources
-    largest: _containers.RepeatedCompositeFieldContainer[_job_pb2.Resources]
-    loads: _containers.RepeatedCompositeFieldContainer[ShapeLoads]
-    total: _job_pb2.Resources
-    uses: _containers.RepeatedCompositeFieldContainer[PriorityUse]
-    def __init__(self, total: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., fits: _Optional[_Iterable[_Union[ShapeFit, _Mapping]]] = ..., largest: _Optional[_Iterable[_Union[_job_pb2.Resources, _Mapping]]] = ..., fills_within_micros: _Optional[int] = ..., uses: _Optional[_Iterable[_Union[PriorityUse, _Mapping]]] = ..., loads: _Optional[_Iterable[_Union[ShapeLoads, _Mapping]]] = ...) -> None: ...
+    __slots__ = ["availabilities", "backlog_counts", "backlog_shapes", "claims", "free_cpu_millis", "free_disk", "free_memory", "locality_wait_micros", "lowest_priorities", "nodes", "occupants", "prefers_data", "profiles", "roles"]
+    AVAILABILITIES_FIELD_NUMBER: _ClassVar[int]
+    BACKLOG_COUNTS_FIELD_NUMBER: _ClassVar[int]
+    BACKLOG_SHAPES_FIELD_NUMBER: _ClassVar[int]
+    CLAIMS_FIELD_NUMBER: _ClassVar[int]
+    FREE_CPU_MILLIS_FIELD_NUMBER: _ClassVar[int]
+    FREE_DISK_FIELD_NUMBER: _ClassVar[int]
+    FREE_MEMORY_FIELD_NUMBER: _ClassVar[int]
+    LOCALITY_WAIT_MICROS_FIELD_NUMBER: _ClassVar[int]
+    LOWEST_PRIORITIES_FIELD_NUMBER: _ClassVar[int]
+    NODES_FIELD_NUMBER: _ClassVar[int]
+    OCCUPANTS_FIELD_NUMBER: _ClassVar[int]
+    PREFERS_DATA_FIELD_NUMBER: _ClassVar[int]
+    PROFILES_FIELD_NUMBER: _ClassVar[int]
+    ROLES_FIELD_NUMBER: _ClassVar[int]
+    availabilities: _containers.RepeatedScalarFieldContainer[int]
+    backlog_counts: _containers.RepeatedScalarFieldContainer[int]
+    backlog_shapes: _containers.RepeatedScalarFieldContainer[int]
+    claims: _containers.RepeatedCompositeFieldContainer[ClaimedResources]
+    free_cpu_millis: _containers.RepeatedScalarFieldContainer[int]
+    free_disk: _containers.RepeatedScalarFieldContainer[int]
+    free_memory: _containers.RepeatedScalarFieldContainer[int]
+    locality_wait_micros: int
+    lowest_priorities: _containers.RepeatedScalarFieldContainer[int]
+    nodes: _containers.RepeatedScalarFieldContainer[int]
+    occupants: _containers.RepeatedScalarFieldContainer[int]
+    prefers_data: bool
+    profiles: _containers.RepeatedCompositeFieldContainer[NodeProfile]
+    roles: _containers.RepeatedScalarFieldContainer[int]
+    def __init__(self, nodes: _Optional[_Iterable[int]] = ..., availabilities: _Optional[_Iterable[int]] = ..., free_cpu_millis: _Optional[_Iterable[int]] = ..., free_memory: _Optional[_Iterable[int]] = ..., free_disk: _Optional[_Iterable[int]] = ..., occupants: _Optional[_Iterable[int]] = ..., claims: _Optional[_Iterable[_Union[ClaimedResources, _Mapping]]] = ..., profiles: _Optional[_Iterable[_Union[NodeProfile, _Mapping]]] = ..., backlog_shapes: _Optional[_Iterable[int]] = ..., backlog_counts: _Optional[_Iterable[int]] = ..., roles: _Optional[_Iterable[int]] = ..., lowest_priorities: _Optional[_Iterable[int]] = ..., prefers_data: bool = ..., locality_wait_micros: _Optional[int] = ...) -> None: ...
 
 class RackOrders(_message.Message):
-    __slots__ = ["acknowledged", "arrivals", "batch", "data", "departures", "holds", "kills", "known", "launches", "messages", "placement", "recalls", "releases", "removals", "services", "shapes", "uses"]
+    __slots__ = ["acknowledged", "arrivals", "batch", "data", "departures", "holds", "kills", "known", "launches", "messages", "placement", "recalls", "releases", "removals", "reserved", "services", "shapes", "suggestions", "uses"]
     ACKNOWLEDGED_FIELD_NUMBER: _ClassVar[int]
     ARRIVALS_FIELD_NUMBER: _ClassVar[int]
     BATCH_FIELD_NUMBER: _ClassVar[int]
@@ -219,8 +253,10 @@ class RackOrders(_message.Message):
     RECALLS_FIELD_NUMBER: _ClassVar[int]
     RELEASES_FIELD_NUMBER: _ClassVar[int]
     REMOVALS_FIELD_NUMBER: _ClassVar[int]
+    RESERVED_FIELD_NUMBER: _ClassVar[int]
     SERVICES_FIELD_NUMBER: _ClassVar[int]
     SHAPES_FIELD_NUMBER: _ClassVar[int]
+    SUGGESTIONS_FIELD_NUMBER: _ClassVar[int]
     USES_FIELD_NUMBER: _ClassVar[int]
     acknowledged: _containers.RepeatedScalarFieldContainer[int]
     arrivals: _containers.RepeatedCompositeFieldContainer[RosterNode]
@@ -236,10 +272,12 @@ class RackOrders(_message.Message):
     recalls: _containers.RepeatedCompositeFieldContainer[Recall]
     releases: _containers.RepeatedScalarFieldContainer[int]
     removals: _containers.RepeatedScalarFieldContainer[int]
+    reserved: ReservedNodes
     services: _containers.RepeatedCompositeFieldContainer[ServiceChange]
-    shapes: ShapeList
+    shapes: _containers.RepeatedCompositeFieldContainer[Shape]
+    suggestions: SuggestionColumns
     uses: HoldUses
-    def __init__(self, batch: _Optional[int] = ..., launches: _Optional[_Union[_columns_pb2.LaunchColumns, _Mapping]] = ..., kills: _Optional[_Union[_columns_pb2.KillColumns, _Mapping]] = ..., acknowledged: _Optional[_Iterable[int]] = ..., recalls: _Optional[_Iterable[_Union[Recall, _Mapping]]] = ..., shapes: _Optional[_Union[ShapeList, _Mapping]] = ..., holds: _Optional[_Iterable[_Union[HoldRoom, _Mapping]]] = ..., uses: _Optional[_Union[HoldUses, _Mapping]] = ..., releases: _Optional[_Iterable[int]] = ..., known: _Optional[_Union[KnownAttempts, _Mapping]] = ..., services: _Optional[_Iterable[_Union[ServiceChange, _Mapping]]] = ..., arrivals: _Optional[_Iterable[_Union[RosterNode, _Mapping]]] = ..., departures: _Optional[_Iterable[int]] = ..., placement: _Optional[int] = ..., messages: _Optional[_Union[_columns_pb2.MessageColumns, _Mapping]] = ..., removals: _Optional[_Iterable[int]] = ..., data: _Optional[_Union[_columns_pb2.DataExchange, _Mapping]] = ...) -> None: ...
+    def __init__(self, batch: _Optional[int] = ..., launches: _Optional[_Union[_columns_pb2.LaunchColumns, _Mapping]] = ..., kills: _Optional[_Union[_columns_pb2.KillColumns, _Mapping]] = ..., acknowledged: _Optional[_Iterable[int]] = ..., recalls: _Optional[_Iterable[_Union[Recall, _Mapping]]] = ..., shapes: _Optional[_Iterable[_Union[Shape, _Mapping]]] = ..., holds: _Optional[_Iterable[_Union[HoldRoom, _Mapping]]] = ..., uses: _Optional[_Union[HoldUses, _Mapping]] = ..., releases: _Optional[_Iterable[int]] = ..., known: _Optional[_Union[KnownAttempts, _Mapping]] = ..., services: _Optional[_Iterable[_Union[ServiceChange, _Mapping]]] = ..., arrivals: _Optional[_Iterable[_Union[RosterNode, _Mapping]]] = ..., departures: _Optional[_Iterable[int]] = ..., placement: _Optional[int] = ..., messages: _Optional[_Union[_columns_pb2.MessageColumns, _Mapping]] = ..., reserved: _Optional[_Union[ReservedNodes, _Mapping]] = ..., suggestions: _Optional[_Union[SuggestionColumns, _Mapping]] = ..., removals: _Optional[_Iterable[int]] = ..., data: _Optional[_Union[_columns_pb2.DataExchange, _Mapping]] = ...) -> None: ...
 
 class RackReport(_message.Message):
     __slots__ = ["counted_in", "data", "ends", "held", "lost", "nodes", "offer", "preempted", "returned", "running", "unheld", "waiting"]
@@ -289,6 +327,12 @@ class Recall(_message.Message):
     shape: int
     def __init__(self, shape: _Optional[int] = ..., count: _Optional[int] = ...) -> None: ...
 
+class ReservedNodes(_message.Message):
+    __slots__ = ["nodes"]
+    NODES_FIELD_NUMBER: _ClassVar[int]
+    nodes: _containers.RepeatedScalarFieldContainer[int]
+    def __init__(self, nodes: _Optional[_Iterable[int]] = ...) -> None: ...
+
 class RosterNode(_message.Message):
     __slots__ = ["name", "number", "since"]
     NAME_FIELD_NUMBER: _ClassVar[int]
@@ -319,30 +363,12 @@ class Shape(_message.Message):
     resources: _job_pb2.Resources
     def __init__(self, number: _Optional[int] = ..., resources: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., constraints: _Optional[_Iterable[_Union[_job_pb2.AttributeConstraint, _Mapping]]] = ..., placement: _Optional[_Union[_job_pb2.PlacementRequest, _Mapping]] = ...) -> None: ...
 
-class ShapeFit(_message.Message):
-    __slots__ = ["fills", "fits", "may_fit", "shape", "waiting"]
-    FILLS_FIELD_NUMBER: _ClassVar[int]
-    FITS_FIELD_NUMBER: _ClassVar[int]
-    MAY_FIT_FIELD_NUMBER: _ClassVar[int]
-    SHAPE_FIELD_NUMBER: _ClassVar[int]
-    WAITING_FIELD_NUMBER: _ClassVar[int]
-    fills: int
-    fits: int
-    may_fit: bool
-    shape: int
-    waiting: int
-    def __init__(self, shape: _Optional[int] = ..., fits: _Optional[int] = ..., waiting: _Optional[int] = ..., fills: _Optional[int] = ..., may_fit: bool = ...) -> None: ...
-
-class ShapeList(_message.Message):
-    __slots__ = ["shapes"]
-    SHAPES_FIELD_NUMBER: _ClassVar[int]
-    shapes: _containers.RepeatedCompositeFieldContainer[Shape]
-    def __init__(self, shapes: _Optional[_Iterable[_Union[Shape, _Mapping]]] = ...) -> None: ...
-
-class ShapeLoads(_message.Message):
-    __slots__ = ["shape", "thousandths"]
-    SHAPE_FIELD_NUMBER: _ClassVar[int]
-    THOUSANDTHS_FIELD_NUMBER: _ClassVar[int]
-    shape: int
-    thousandths: _containers.RepeatedScalarFieldContainer[int]
-    def __init__(self, shape: _Optional[int] = ..., thousandths: _Optional[_Iterable[int]] = ...) -> None: ...
+class SuggestionColumns(_message.Message):
+    __slots__ = ["attempts", "causes", "nodes"]
+    ATTEMPTS_FIELD_NUMBER: _ClassVar[int]
+    CAUSES_FIELD_NUMBER: _ClassVar[int]
+    NODES_FIELD_NUMBER: _ClassVar[int]
+    attempts: _containers.RepeatedScalarFieldContainer[int]
+    causes: _containers.RepeatedScalarFieldContainer[int]
+    nodes: _containers.RepeatedScalarFieldContainer[int]
+    def __init__(self, attempts: _Optional[_Iterable[int]] = ..., nodes: _Optional[_Iterable[int]] = ..., causes: _Optional[_Iterable[int]] = ...) -> None: ...

@@ -1,0 +1,194 @@
+package import ReeveModel
+
+/// The total and free resources of a node. The master and the racks fit tasks with the same code.
+package struct NodeCapacity: Sendable {
+  package let number: NodeNumber
+  /// Negative if the attempts on the node exceed its resources.
+  package var free: Resources
+  package private(set) var total: Resources
+  /// Factors of 1 / `total`, which convert amounts into shares of the node.
+  private(set) var scale: Shares
+  package private(set) var gpuCount: Int64 = 0
+  /// The totals of custom resources besides GPUs.
+  private(set) var units: [CustomResourceAmount] = []
+  package var claimed = ClaimedResources()
+  /// Number of attempts and granted reservations.
+  package var occupants = 0
+  /// Whether a search considers the node.
+  package var isOpen = false
+
+  /// Counts are capped, because a task without needs fits any number of times and sums could overflow.
+  static let countMax = 1_000_000
+
+  package init(number: NodeNumber, total: Resources, units: [CustomResourceAmount] = []) {
+    self.number = number
+    (self.total, free, scale) = (total, total, Shares(inverseOf: total))
+    resize(to: total, units: units)
+  }
+
+  /// Changes the total resources. The used ones stay the same.
+  package mutating func resize(to newTotal: Resources, units all: [CustomResourceAmount]) {
+    free += newTotal - total
+    (total, scale) = (newTotal, Shares(inverseOf: newTotal))
+    gpuCount = min(all[CustomResourceAmount.gpuName]?.count ?? 0, Limits.units)
+    units = all.filter { $0.name != CustomResourceAmount.gpuName && $0.count > 0 }
+  }
+
+  // MARK: Fitting
+
+  /// Number of GPUs that no task uses.
+  var idleGPUs: Int64 { max(0, gpuCount - claimed.wholeGPUs - Int64(claimed.sharedGPUs.count)) }
+
+  /// The largest request for GPUs that fits, in thousandths.
+  var largestGPURequest: Int64 {
+    idleGPUs > 0 ? idleGPUs * 1_000 : claimed.sharedGPUs.reduce(0) { max($0, 1_000 - $1.usedMillis) }
+  }
+
+  /// Number of units of a custom resource that no task uses.
+  func idleUnits(of name: String) -> Int64 {
+    guard name != CustomResourceAmount.gpuName else { return idleGPUs }
+    return max(0, (units[name]?.count ?? 0) - (claimed.units[name]?.count ?? 0))
+  }
+
+  /// Whether a task fits into the free resources.
+  @inline(__always) package func fits(_ needs: TaskNeeds) -> Bool {
+    needs.resources.fits(in: free) && claimed.exclusiveCount == 0
+      && (needs.gpuMillis == 0 || needs.gpuMillis <= largestGPURequest)
+      && (!needs.hasOtherClaims || countByOtherClaims(needs) > 0)
+  }
+
+  /// Whether a task would fit if the node were empty.
+  package func isLargeEnough(for needs: TaskNeeds) -> Bool {
+    needs.resources.fits(in: total) && needs.gpuMillis <= gpuCount * 1_000
+      && (!needs.hasOtherClaims || needs.units.fits(in: units))
+  }
+
+  /// Number of equal tasks that fit into the free resources.
+  package func count(of needs: TaskNeeds) -> Int {
+    guard fits(needs) else { return 0 }
+    var count = min(needs.resources.count(in: free), Self.countMax)
+    if needs.sharesGPU {
+      let onShared = claimed.sharedGPUs.reduce(0) { $0 + max(0, 1_000 - $1.usedMillis) / needs.gpuMillis }
+      count = min(count, Int(onShared + idleGPUs * (1_000 / needs.gpuMillis)))
+    } else if needs.gpuMillis > 0 {
+      count = min(count, Int(idleGPUs * 1_000 / needs.gpuMillis))
+    }
+    return needs.hasOtherClaims ? min(count, countByOtherClaims(needs)) : count
+  }
+
+  private func countByOtherClaims(_ needs: TaskNeeds) -> Int {
+    if needs.isExclusive && occupants > 0 || claimed.groups.contains(needs.group) { return 0 }
+    return needs.units.reduce(needs.isExclusive || !needs.group.isEmpty ? 1 : .max) {
+      min($0, Int(idleUnits(of: $1.name) / $1.count))
+    }
+  }
+
+  /// Whether the end of an occupant would free something that a task lacks.
+  func lacks(partOf occupant: TaskNeeds, for needs: TaskNeeds) -> Bool {
+    let (missing, held) = (needs.resources - free, occupant.resources)
+    return missing.cpuMillis > 0 && held.cpuMillis > 0 || missing.memory > 0 && held.memory > 0
+      || missing.disk > 0 && held.disk > 0 || needs.isExclusive || occupant.isExclusive
+      || occupant.gpuMillis > 0 && needs.gpuMillis > largestGPURequest
+      || !needs.group.isEmpty && needs.group == occupant.group
+      || needs.units.contains { occupant.units[$0.name] != nil && $0.count > idleUnits(of: $0.name) }
+  }
+
+  // MARK: Use
+
+  /// Adds equal tasks, even if they don't fit.
+  package mutating func add(_ needs: TaskNeeds, count: Int = 1) {
+    free -= needs.resources * count
+    occupants += count
+    if needs.hasClaims { for _ in 0..<count { claim(needs) } }
+  }
+
+  /// Removes a task. `device` is the GPU of its fraction. `nil`: unknown, or it has no fraction.
+  package mutating func remove(_ needs: TaskNeeds, device: Int? = nil) {
+    free += needs.resources
+    occupants -= 1
+    if needs.hasClaims { unclaim(needs, device: device) }
+  }
+
+  /// The index in `sharedGPUs` of the fullest GPU that fits a fraction. Agents choose by the same rule.
+  func bestSharedGPU(for millis: Int64) -> Int? {
+    var best: (index: Int, usedMillis: Int64)?
+    for (index, gpu) in claimed.sharedGPUs.enumerated()
+    where gpu.usedMillis + millis <= 1_000 && gpu.usedMillis > best?.usedMillis ?? 0 {
+      best = (index, gpu.usedMillis)
+    }
+    return best?.index
+  }
+
+  /// Adds the claims of a task, without its CPU, memory and disk.
+  /// - Parameters:
+  ///   - needs: the task.
+  ///   - device: the GPU that the agent has chosen for a fraction. `nil`: the choice is predicted.
+  /// - Returns: the GPU of the task's fraction. `nil`: it has no fraction.
+  @discardableResult mutating func claim(_ needs: TaskNeeds, device: Int? = nil) -> Int? {
+    if needs.hasOtherClaims {
+      for unit in needs.units { addUse(unit.count, of: unit.name) }
+      if !needs.group.isEmpty { claimed.groups.append(needs.group) }
+      if needs.isExclusive { claimed.exclusiveCount += 1 }
+    }
+    guard needs.sharesGPU else {
+      claimed.wholeGPUs += needs.gpuMillis / 1_000
+      return nil
+    }
+    let chosen =
+      device ?? bestSharedGPU(for: needs.gpuMillis).map { claimed.sharedGPUs[$0].device }
+      ?? claimed.sharedGPUs.reduce(0) { min($0, $1.device) } - 1
+    if let index = claimed.sharedGPUs.firstIndex(where: { $0.device == chosen }) {
+      claimed.sharedGPUs[index].usedMillis += needs.gpuMillis
+    } else {
+      claimed.sharedGPUs.append(ClaimedResources.SharedGPU(device: chosen, usedMillis: needs.gpuMillis))
+    }
+    return chosen
+  }
+
+  /// Reverses `claim`. Without a `device`, a fraction is taken from the least used GPUs.
+  mutating func unclaim(_ needs: TaskNeeds, device: Int?) {
+    if needs.hasOtherClaims {
+      for unit in needs.units { addUse(-unit.count, of: unit.name) }
+      if let index = claimed.groups.firstIndex(of: needs.group) { claimed.groups.remove(at: index) }
+      if needs.isExclusive { claimed.exclusiveCount = max(0, claimed.exclusiveCount - 1) }
+    }
+    claimed.wholeGPUs = max(0, claimed.wholeGPUs - needs.gpuMillis / 1_000)
+    var left = needs.sharesGPU ? needs.gpuMillis : 0
+    while left > 0,
+      let index = claimed.sharedGPUs.firstIndex(where: { $0.device == device })
+        ?? claimed.sharedGPUs.enumerated().min(by: { $0.element.usedMillis < $1.element.usedMillis })?.offset
+    {
+      let freed = min(left, claimed.sharedGPUs[index].usedMillis)
+      claimed.sharedGPUs[index].usedMillis -= freed
+      if claimed.sharedGPUs[index].usedMillis == 0 { claimed.sharedGPUs.remove(at: index) }
+      left -= freed
+    }
+  }
+
+  /// Changes the number of used units of a custom resource besides GPUs.
+  mutating func addUse(_ count: Int64, of name: String) {
+    let index = claimed.units.partitioningIndex { $0.name >= name }
+    if index == claimed.units.count || claimed.units[index].name != name {
+      claimed.units.insert(CustomResourceAmount(name, 0), at: index)
+    }
+    claimed.units[index].count = claimed.units[index].count.saturatingAdd(count)
+    if claimed.units[index].count <= 0 { claimed.units.remove(at: index) }
+  }
+}
+
+/// Factors that convert amounts into shares of a node, because multiplying is much cheaper than dividing.
+struct Shares: Sendable {
+  var cpu: Double
+  var memory: Double
+  var disk: Double
+
+  /// Without a resource, its factor is 0.
+  init(inverseOf total: Resources) {
+    func inverse(_ amount: Int64) -> Double { amount > 0 ? 1 / Double(amount) : 0 }
+    (cpu, memory, disk) = (inverse(total.cpuMillis), inverse(total.memory), inverse(total.disk))
+  }
+
+  func shares(of amounts: Resources) -> (cpu: Double, memory: Double, disk: Double) {
+    (Double(amounts.cpuMillis) * cpu, Double(amounts.memory) * memory, Double(amounts.disk) * disk)
+  }
+}

@@ -1,0 +1,30 @@
+package import ReeveModel
+
+/// The parts of a node that one task occupies, in the form that placement compares.
+package struct TaskNeeds: Hashable, Sendable {
+  package var resources: Resources
+  /// Thousandths of a GPU: a fraction of one device, or a multiple of 1,000.
+  package private(set) var gpuMillis: Int64 = 0
+  /// Custom resources besides GPUs.
+  package private(set) var units: [CustomResourceAmount] = []
+  /// The anti-affinity name. Empty: none.
+  package private(set) var group = ""
+  package private(set) var isExclusive = false
+  /// Whether the task needs more than CPU, memory, disk and GPUs. Few tasks do.
+  private(set) var hasOtherClaims = false
+
+  package init(_ resources: Resources) { self.resources = resources }
+
+  package init(_ resources: Resources, _ placement: PlacementRequest) {
+    self.resources = resources
+    guard placement.claims else { return }
+    for unit in placement.units where unit.count > 0 {
+      if unit.name == CustomResourceAmount.gpuName { gpuMillis = unit.millis } else { units.append(unit) }
+    }
+    (group, isExclusive) = (placement.antiAffinity, placement.isExclusive)
+    hasOtherClaims = !units.isEmpty || !group.isEmpty || isExclusive
+  }
+
+  var hasClaims: Bool { gpuMillis > 0 || hasOtherClaims }
+  var sharesGPU: Bool { gpuMillis > 0 && gpuMillis < 1_000 }
+}
