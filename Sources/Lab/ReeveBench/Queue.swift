@@ -43,7 +43,7 @@ struct QueueScenario: Scenario {
         let shape = shapes.number(of: Shape(resources))
         queue.add(run, shape: shape, resources, of: UserNumber(UInt32(number % 10) + 1), limit: nil)
       }
-      queue.weigh(in: Resources(cpuMillis: 1 << 40)) { _ in UserAccount() }
+      queue.weigh(in: ResourceSet(Resources(cpuMillis: 1 << 40))) { _ in UserAccount() }
       var taken = 0
       let start = ContinuousClock.now
       while let run = queue.first { taken += queue.accept(run, count: 1) { _, _ in true }.count }

@@ -168,7 +168,7 @@ struct SharingLoad {
     (0..<Self.roles).map { role in
       let frameworks = core.state.frameworks
       let shares = frameworks.live.filter { frameworks[$0].info.role == "role-\(role)" }.map {
-        frameworks[$0].used.dominantShare(of: Self.rack)
+        frameworks[$0].used.standard.dominantShare(of: Self.rack)
       }
       let (sum, squares) = (shares.reduce(0, +), shares.reduce(0) { $0 + $1 * $1 })
       return squares > 0 ? sum * sum / (Double(shares.count) * squares) : 1

@@ -2,15 +2,20 @@
 ///
 /// Shares, guarantees and limits count these sums. Whether a task fits on a node also depends on single
 /// devices. Without custom resources, a set has no heap storage.
-package struct ResourceSet: Hashable, Sendable {
-  package var standard: Resources
+@usableFromInline package struct ResourceSet: Hashable, Sendable {
+  @usableFromInline package var standard: Resources
   /// Sorted by name, without repeats or zeros.
-  package private(set) var custom: [CustomSum] = []
+  @usableFromInline package private(set) var custom: [CustomSum] = []
 
-  package struct CustomSum: Hashable, Sendable {
+  @usableFromInline package struct CustomSum: Hashable, Sendable {
     package var name: String
     /// Thousandths of a unit.
     package var millis: Int64
+
+    package init(name: String, millis: Int64) { (self.name, self.millis) = (name, millis) }
+
+    /// The sum as users write it, such as `gpu=2.5`.
+    package var text: String { "\(name)=\(Quantity.text(unitMillis: millis))" }
   }
 
   package init(_ standard: Resources = .zero, _ units: [CustomResourceAmount] = []) {
@@ -35,15 +40,22 @@ package struct ResourceSet: Hashable, Sendable {
     }
   }
 
-  package static func += (a: inout ResourceSet, b: ResourceSet) {
-    a.standard += b.standard
-    for sum in b.custom { a[sum.name] = a[sum.name].saturatingAdd(sum.millis) }
+  /// Adds `amounts` a number of times. A negative number subtracts.
+  ///
+  /// This runs for every task, so only custom resources cost a call.
+  @inlinable package mutating func add(_ amounts: ResourceSet, times count: Int) {
+    standard += amounts.standard * count
+    if !amounts.custom.isEmpty { addCustom(of: amounts, times: count) }
   }
 
-  package static func -= (a: inout ResourceSet, b: ResourceSet) {
-    a.standard -= b.standard
-    for sum in b.custom { a[sum.name] = a[sum.name].saturatingSubtract(sum.millis) }
+  @usableFromInline mutating func addCustom(of amounts: ResourceSet, times count: Int) {
+    for sum in amounts.custom {
+      self[sum.name] = self[sum.name].saturatingAdd(sum.millis.saturatingMultiply(Int64(count)))
+    }
   }
+
+  @inlinable package static func += (a: inout ResourceSet, b: ResourceSet) { a.add(b, times: 1) }
+  @inlinable package static func -= (a: inout ResourceSet, b: ResourceSet) { a.add(b, times: -1) }
 
   package static func + (a: ResourceSet, b: ResourceSet) -> ResourceSet {
     var sum = a
@@ -61,6 +73,13 @@ package struct ResourceSet: Hashable, Sendable {
     var product = ResourceSet(a.standard * n)
     for sum in a.custom { product[sum.name] = sum.millis.saturatingMultiply(Int64(n)) }
     return product
+  }
+
+  /// The amounts times `factor`, rounded towards zero.
+  package func scaled(by factor: Double) -> ResourceSet {
+    custom.reduce(into: ResourceSet(standard.scaled(by: factor))) {
+      $0[$1.name] = Int64(exactly: (Double($1.millis) * factor).rounded(.towardZero)) ?? $1.millis
+    }
   }
 
   /// The largest fraction of `total` among all resources. Resources that `total` lacks don't count.

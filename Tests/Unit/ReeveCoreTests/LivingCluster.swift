@@ -139,7 +139,7 @@ struct LivingCluster {
 
   /// Resources that a framework or the queue uses.
   func used(_ id: String) -> Resources {
-    master.state.frameworks[JobID(id)].map { master.state.frameworks[$0].used } ?? .zero
+    master.state.frameworks[JobID(id)].map { master.state.frameworks[$0].used.standard } ?? .zero
   }
 
   // MARK: Time

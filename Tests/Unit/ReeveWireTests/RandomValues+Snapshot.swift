@@ -103,8 +103,14 @@ extension RandomValues {
     Role(
       name: word(),
       weight: Double(count(1...9)),
-      guarantee: Resources(cpuMillis: Int64(count(1...9)), memory: .max, disk: 1),
-      limit: Resources(cpuMillis: .max, memory: Int64(count(1...9)), disk: 2)
+      guarantee: ResourceQuota(
+        Resources(cpuMillis: Int64(count(1...9)), memory: .max, disk: 1),
+        custom: ["gpu": 2_500, "fpga": 0]
+      ),
+      limit: ResourceQuota(
+        Resources(cpuMillis: .max, memory: Int64(count(1...9)), disk: 2),
+        custom: ["gpu": 1_000]
+      )
     )
   }
 

@@ -792,6 +792,12 @@ public nonisolated struct Reeve_Api_V1_Role: @unchecked Sendable {
   /// Clears the value of `preemptedCpuDuration`. Subsequent reads from it will return its default value.
   public mutating func clearPreemptedCpuDuration() {_uniqueStorage()._preemptedCpuDuration = nil}
 
+  /// The custom resources that its tasks hold, by name.
+  public var usedCustomResources: Dictionary<String,Double> {
+    get {_storage._usedCustomResources}
+    set {_uniqueStorage()._usedCustomResources = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -835,6 +841,9 @@ public nonisolated struct Reeve_Api_V1_Quota: Sendable {
   /// Clears the value of `diskBytes`. Subsequent reads from it will return its default value.
   public mutating func clearDiskBytes() {self._diskBytes = nil}
 
+  /// Custom resources by name, such as "gpu". Whole numbers from 0, or steps of 0.001 for "gpu".
+  public var customResources: Dictionary<String,Double> = [:]
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -844,7 +853,7 @@ public nonisolated struct Reeve_Api_V1_Quota: Sendable {
   fileprivate var _diskBytes: Int64? = nil
 }
 
-/// A part of the cluster: the largest of the fractions of its CPUs, memory and disk (dominant share).
+/// A part of the cluster: the largest fraction of any resource, including custom ones (dominant share).
 public nonisolated struct Reeve_Api_V1_Share: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -925,6 +934,9 @@ public nonisolated struct Reeve_Api_V1_User: Sendable {
   public var hasHistory: Bool {self._history != nil}
   /// Clears the value of `history`. Subsequent reads from it will return its default value.
   public mutating func clearHistory() {self._history = nil}
+
+  /// The custom resources that the user's tasks hold, by name.
+  public var usedCustomResources: Dictionary<String,Double> = [:]
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1723,7 +1735,7 @@ nonisolated extension Reeve_Api_V1_PriorityTerm: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Reeve_Api_V1_Role: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Role"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}weight\0\u{1}guarantee\0\u{1}limit\0\u{3}framework_count\0\u{1}used\0\u{1}offered\0\u{1}share\0\u{1}history\0\u{3}blocked_request\0\u{3}blocked_framework_id\0\u{3}preempted_count\0\u{3}preempted_cpu_duration\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}weight\0\u{1}guarantee\0\u{1}limit\0\u{3}framework_count\0\u{1}used\0\u{1}offered\0\u{1}share\0\u{1}history\0\u{3}blocked_request\0\u{3}blocked_framework_id\0\u{3}preempted_count\0\u{3}preempted_cpu_duration\0\u{3}used_custom_resources\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -1739,6 +1751,7 @@ nonisolated extension Reeve_Api_V1_Role: SwiftProtobuf.Message, SwiftProtobuf._M
     var _blockedFrameworkID: String = String()
     var _preemptedCount: Int64 = 0
     var _preemptedCpuDuration: SwiftProtobuf.Google_Protobuf_Duration? = nil
+    var _usedCustomResources: Dictionary<String,Double> = [:]
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1762,6 +1775,7 @@ nonisolated extension Reeve_Api_V1_Role: SwiftProtobuf.Message, SwiftProtobuf._M
       _blockedFrameworkID = source._blockedFrameworkID
       _preemptedCount = source._preemptedCount
       _preemptedCpuDuration = source._preemptedCpuDuration
+      _usedCustomResources = source._usedCustomResources
     }
   }
 
@@ -1793,6 +1807,7 @@ nonisolated extension Reeve_Api_V1_Role: SwiftProtobuf.Message, SwiftProtobuf._M
         case 11: try { try decoder.decodeSingularStringField(value: &_storage._blockedFrameworkID) }()
         case 12: try { try decoder.decodeSingularInt64Field(value: &_storage._preemptedCount) }()
         case 13: try { try decoder.decodeSingularMessageField(value: &_storage._preemptedCpuDuration) }()
+        case 14: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufDouble>.self, value: &_storage._usedCustomResources) }()
         default: break
         }
       }
@@ -1844,6 +1859,9 @@ nonisolated extension Reeve_Api_V1_Role: SwiftProtobuf.Message, SwiftProtobuf._M
       try { if let v = _storage._preemptedCpuDuration {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
       } }()
+      if !_storage._usedCustomResources.isEmpty {
+        try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufDouble>.self, value: _storage._usedCustomResources, fieldNumber: 14)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1866,6 +1884,7 @@ nonisolated extension Reeve_Api_V1_Role: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._blockedFrameworkID != rhs_storage._blockedFrameworkID {return false}
         if _storage._preemptedCount != rhs_storage._preemptedCount {return false}
         if _storage._preemptedCpuDuration != rhs_storage._preemptedCpuDuration {return false}
+        if _storage._usedCustomResources != rhs_storage._usedCustomResources {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1877,7 +1896,7 @@ nonisolated extension Reeve_Api_V1_Role: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_Api_V1_Quota: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Quota"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cpus\0\u{3}memory_bytes\0\u{3}disk_bytes\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cpus\0\u{3}memory_bytes\0\u{3}disk_bytes\0\u{3}custom_resources\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1888,6 +1907,7 @@ nonisolated extension Reeve_Api_V1_Quota: SwiftProtobuf.Message, SwiftProtobuf._
       case 1: try { try decoder.decodeSingularDoubleField(value: &self._cpus) }()
       case 2: try { try decoder.decodeSingularInt64Field(value: &self._memoryBytes) }()
       case 3: try { try decoder.decodeSingularInt64Field(value: &self._diskBytes) }()
+      case 4: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufDouble>.self, value: &self.customResources) }()
       default: break
       }
     }
@@ -1907,6 +1927,9 @@ nonisolated extension Reeve_Api_V1_Quota: SwiftProtobuf.Message, SwiftProtobuf._
     try { if let v = self._diskBytes {
       try visitor.visitSingularInt64Field(value: v, fieldNumber: 3)
     } }()
+    if !self.customResources.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufDouble>.self, value: self.customResources, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1914,6 +1937,7 @@ nonisolated extension Reeve_Api_V1_Quota: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs._cpus != rhs._cpus {return false}
     if lhs._memoryBytes != rhs._memoryBytes {return false}
     if lhs._diskBytes != rhs._diskBytes {return false}
+    if lhs.customResources != rhs.customResources {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1995,7 +2019,7 @@ nonisolated extension Reeve_Api_V1_ShareHistory: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Reeve_Api_V1_User: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".User"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}used\0\u{1}share\0\u{1}history\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}used\0\u{1}share\0\u{1}history\0\u{3}used_custom_resources\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2007,6 +2031,7 @@ nonisolated extension Reeve_Api_V1_User: SwiftProtobuf.Message, SwiftProtobuf._M
       case 2: try { try decoder.decodeSingularMessageField(value: &self._used) }()
       case 3: try { try decoder.decodeSingularMessageField(value: &self._share) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._history) }()
+      case 5: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufDouble>.self, value: &self.usedCustomResources) }()
       default: break
       }
     }
@@ -2029,6 +2054,9 @@ nonisolated extension Reeve_Api_V1_User: SwiftProtobuf.Message, SwiftProtobuf._M
     try { if let v = self._history {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
     } }()
+    if !self.usedCustomResources.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufDouble>.self, value: self.usedCustomResources, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2037,6 +2065,7 @@ nonisolated extension Reeve_Api_V1_User: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs._used != rhs._used {return false}
     if lhs._share != rhs._share {return false}
     if lhs._history != rhs._history {return false}
+    if lhs.usedCustomResources != rhs.usedCustomResources {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

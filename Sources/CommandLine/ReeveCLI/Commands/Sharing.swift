@@ -148,7 +148,7 @@ struct SetRole: Verb {
     discussion: """
       Examples:
         reeve roles set research --weight 2
-        reeve roles set research --guarantee cpus=64,memory=256GiB --limit cpus=512
+        reeve roles set research --guarantee cpus=64,memory=256GiB --limit cpus=512,gpu=4
         reeve roles set research --limit none
 
       A role below its guarantee takes precedence over others, and no role gets more than its limit. \

@@ -64,8 +64,8 @@ package struct TraceReplay: Sendable {
         submit(jobs[arrivals[next]], as: next, to: &queue, &shapes)
         next += 1
       }
-      queue.weigh(in: total) { user in
-        UserAccount(used: used[user] ?? .zero, due: policy.criteria.due(of: "\(user)"))
+      queue.weigh(in: ResourceSet(total)) { user in
+        UserAccount(used: ResourceSet(used[user] ?? .zero), due: policy.criteria.due(of: "\(user)"))
       }
       let started = pool.pass(over: &queue, at: now) { task in
         nodes?.place(jobs[index(of: task)], as: task) ?? true

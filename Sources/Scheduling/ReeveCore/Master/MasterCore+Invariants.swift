@@ -11,13 +11,13 @@ extension MasterCore {
     var waiting = [Int](repeating: 0, count: cluster.state.registry.racks.count)
     var running = waiting
     var assigned = [Resources](repeating: .zero, count: waiting.count)
-    var used: [UserNumber: Resources] = [:]
+    var used: [UserNumber: ResourceSet] = [:]
     for (task, attempt) in cluster.state.active {
       let rack = attempt.rack.index - 1
       if attempt.hasStarted { running[rack] += 1 } else { waiting[rack] += 1 }
       assigned[rack] += cluster.state.templates[attempt.template.index].resources
       let user = cluster.state.jobs.user(of: attempt.job)
-      used[user, default: .zero] += cluster.state.templates[attempt.template.index].resources
+      used[user, default: .zero] += cluster.state.templates[attempt.template.index].shape.amounts
       let state = cluster.state.state(of: task)
       if state != (attempt.hasStarted ? .running : .assigned) {
         found.append("task \(task) is \(state.map { "\($0)" } ?? "unknown") with attempt \(attempt.attempt)")
@@ -93,20 +93,20 @@ extension MasterCore {
 
   /// Checks the use and offers of frameworks, and the promised resources of racks.
   private func sharingViolations() -> [String] {
-    var used = cluster.state.frameworks.rows.map { _ in Resources.zero }
+    var used = cluster.state.frameworks.rows.map { _ in ResourceSet.zero }
     for attempt in cluster.state.active.values {
       let framework = cluster.state.jobs[attempt.job].framework
-      used[framework.index] += cluster.state.templates[attempt.template.index].resources
+      used[framework.index] += cluster.state.templates[attempt.template.index].shape.amounts
     }
-    var offered = used.map { _ in Resources.zero }
+    var offered = used.map { _ in ResourceSet.zero }
     var promised = cluster.racks.rows.map(\.uncountedResources)
     for row in allocator.offers.rows.values {
-      offered[row.framework.index] += row.resources * row.count
+      offered[row.framework.index] += cluster.shapes.amounts(of: row.shape) * row.count
       // The free resources that a rack reports already exclude its reservations for pinned slices.
       if row.reservations.isEmpty { promised[row.rack.index - 1] += row.resources * row.count }
     }
     for row in allocator.reservations.rows.values where !row.isOffered {
-      offered[row.framework.index] += row.resources
+      offered[row.framework.index] += cluster.shapes.amounts(of: row.shape)
     }
     var found: [String] = []
     for i in used.indices {

@@ -4,17 +4,15 @@ package struct Role: Hashable, Sendable {
   /// Above zero. A role of weight 2 gets twice the share of a role of weight 1.
   package var weight: Double
   /// Resources that the role gets before others exceed their guarantees. `nil`: none.
-  ///
-  /// `Int64.max`: this resource has no guarantee of its own.
-  package var guarantee: Resources?
-  /// The most that the role may use. `Int64.max`: no limit on this resource.
-  package var limit: Resources
+  package var guarantee: ResourceQuota?
+  /// The most that the role may use.
+  package var limit: ResourceQuota
 
   package init(
     name: String,
     weight: Double = 1,
-    guarantee: Resources? = nil,
-    limit: Resources = .unlimited
+    guarantee: ResourceQuota? = nil,
+    limit: ResourceQuota = .unlimited
   ) {
     self.name = name
     self.weight = weight
@@ -28,11 +26,31 @@ package struct Role: Hashable, Sendable {
   package static let batchName = "batch"
 
   /// Whether the role uses less than its guarantee of every resource.
-  package func isBelowGuarantee(_ use: Resources) -> Bool {
-    guarantee.map { use.cpuMillis < $0.cpuMillis && use.memory < $0.memory && use.disk < $0.disk } ?? false
+  package func isBelowGuarantee(_ use: ResourceSet) -> Bool {
+    guard let guarantee else { return false }
+    let (used, least) = (use.standard, guarantee.standard)
+    return used.cpuMillis < least.cpuMillis && used.memory < least.memory && used.disk < least.disk
+      && guarantee.custom.allSatisfy { use[$0.key] < $0.value }
   }
 
-  package func allows(_ use: Resources, and more: Resources) -> Bool { (use + more).fits(in: limit) }
+  package func allows(_ use: ResourceSet, and more: ResourceSet) -> Bool {
+    countWithinLimit(of: more, use: use) > 0
+  }
+
+  /// The number of tasks with these amounts that the limit allows next to `use`.
+  package func countWithinLimit(of amounts: ResourceSet, use: ResourceSet) -> Int {
+    limit.count(of: amounts, use: use)
+  }
+
+  /// The number of tasks with these amounts that the guarantee covers next to `use`.
+  ///
+  /// It covers no tasks that request none of its resources, because they would never reach it.
+  package func countWithinGuarantee(of amounts: ResourceSet, use: ResourceSet) -> Int {
+    guard let guarantee, isBelowGuarantee(use), amounts.dominantShare(of: guarantee.finite) > 0 else {
+      return 0
+    }
+    return guarantee.count(of: amounts, use: use)
+  }
 }
 
 extension Resources {

@@ -7,8 +7,8 @@ package struct RoleChange: Hashable, Sendable {
 
   package enum Quota: Hashable, Sendable {
     case none
-    /// `Int64.max`: the resource wasn't named.
-    case amounts(Resources)
+    /// The parts of a `ResourceQuota`.
+    case amounts(Resources, custom: [String: Int64] = [:])
   }
 
   package init(name: String, weight: Double? = nil, guarantee: Quota? = nil, limit: Quota? = nil) {
@@ -22,12 +22,12 @@ package struct RoleChange: Hashable, Sendable {
     var role = role
     if let weight { role.weight = weight }
     switch guarantee {
-    case .amounts(let amounts)?: role.guarantee = amounts
+    case .amounts(let amounts, let custom)?: role.guarantee = ResourceQuota(amounts, custom: custom)
     case Quota.none?: role.guarantee = nil
     case nil: break
     }
     switch limit {
-    case .amounts(let amounts)?: role.limit = amounts
+    case .amounts(let amounts, let custom)?: role.limit = ResourceQuota(amounts, custom: custom)
     case Quota.none?: role.limit = .unlimited
     case nil: break
     }
@@ -46,8 +46,9 @@ package struct RoleChange: Hashable, Sendable {
       )
     }
     for (field, quota) in [("guarantee", guarantee), ("limit", limit)] {
-      guard case .amounts(let amounts)? = quota else { continue }
-      for amount in [amounts.cpuMillis, amounts.memory, amounts.disk]
+      guard case .amounts(let amounts, let custom)? = quota else { continue }
+      try custom.keys.sorted().map { CustomResourceAmount($0, 1) }.validate(field: field)
+      for amount in [amounts.cpuMillis, amounts.memory, amounts.disk] + custom.values.sorted()
       where amount != .max && !Limits.amounts.contains(amount) {
         throw Refusal(
           .invalid,
@@ -72,13 +73,14 @@ package struct RoleChange: Hashable, Sendable {
 }
 
 extension RoleChange.Quota {
-  /// Parses `none`, or amounts such as `cpus=64,memory=256GiB`.
+  /// Parses `none`, or amounts such as `cpus=64,memory=256GiB,gpu=4`.
   package init(parsing text: String, field: String) throws(Refusal) {
     if text == "none" {
       self = .none
       return
     }
     var amounts = Resources.unlimited
+    var custom: [String: Int64] = [:]
     for part in text.split(separator: ",", omittingEmptySubsequences: false) {
       let pair = part.split(separator: "=", maxSplits: 1).map(String.init)
       guard pair.count == 2 else { throw Self.notAmounts(text, field) }
@@ -86,10 +88,12 @@ extension RoleChange.Quota {
       case "cpus": amounts.cpuMillis = try Quantity.cpuMillis(pair[1], field: "\(field).cpus")
       case "memory": amounts.memory = try Quantity.bytes(pair[1], field: "\(field).memory")
       case "disk": amounts.disk = try Quantity.bytes(pair[1], field: "\(field).disk")
-      default: throw Self.notAmounts(text, field)
+      // The option of tasks is `--gpus`. A limit with that name would have no effect on them.
+      case "gpus": throw Self.notAmounts(text, field)
+      case let name: custom[name] = try Quantity.unitMillis(pair[1], of: name, field: "\(field).\(name)")
       }
     }
-    self = .amounts(amounts)
+    self = .amounts(amounts, custom: custom)
   }
 
   private static func notAmounts(_ text: String, _ field: String) -> Refusal {
@@ -97,7 +101,7 @@ extension RoleChange.Quota {
       .invalid,
       field: field,
       "invalid resource list \(text.quoted)",
-      hint: "use a list such as \"cpus=64,memory=256GiB\", or \"none\""
+      hint: "use a list such as \"cpus=64,memory=256GiB,gpu=4\", or \"none\""
     )
   }
 }

@@ -50,11 +50,11 @@ package struct WastedWork: Hashable, Sendable {
 /// A user with their shares, as shown to all users.
 package struct UserView: Hashable, Sendable {
   package var name: String
-  package var used: Resources
+  package var used: ResourceSet
   package var now: SharePair
   package var history: ShareHistory
 
-  package init(name: String, used: Resources, now: SharePair, history: ShareHistory = ShareHistory()) {
+  package init(name: String, used: ResourceSet, now: SharePair, history: ShareHistory = ShareHistory()) {
     self.name = name
     self.used = used
     self.now = now

@@ -36,7 +36,7 @@ package struct FrameworkView: Hashable, Sendable {
   package var state: Presence
   /// Time until a disconnected framework is removed.
   package var leaves: TimeSpan
-  package var used: Resources
+  package var used: ResourceSet
   package var offered: Resources
   /// The dominant share of used and offered resources.
   package var share: Double
@@ -84,7 +84,7 @@ package struct FrameworkView: Hashable, Sendable {
     info: FrameworkInfo,
     state: Presence,
     leaves: TimeSpan = .zero,
-    used: Resources = .zero,
+    used: ResourceSet = .zero,
     offered: Resources = .zero,
     share: Double = 0,
     fairShare: Double = 0,
@@ -145,7 +145,7 @@ package struct RoleView: Hashable, Sendable {
   package var role: Role
   /// Number of frameworks, including disconnected ones.
   package var frameworks: Int
-  package var used: Resources
+  package var used: ResourceSet
   package var offered: Resources
   /// The dominant share of resources that its frameworks use or are offered.
   package var share: Double
@@ -160,7 +160,7 @@ package struct RoleView: Hashable, Sendable {
   package init(
     role: Role,
     frameworks: Int = 0,
-    used: Resources = .zero,
+    used: ResourceSet = .zero,
     offered: Resources = .zero,
     share: Double = 0,
     fairShare: Double = 0,

@@ -156,12 +156,12 @@ package struct RoleRow: Row {
   }
 
   /// The resources that a quota limits.
-  private static func fields(of quota: Resources) -> [Field] {
+  private static func fields(of quota: ResourceQuota) -> [Field] {
     [
-      ("cpus", quota.cpuMillis, Value.thousandths(quota.cpuMillis)),
-      ("memory", quota.memory, .integer(quota.memory)),
-      ("disk", quota.disk, .integer(quota.disk)),
-    ].filter { $0.1 != .max }.map { Field($0.0, $0.2) }
+      ("cpus", quota.standard.cpuMillis, Value.thousandths(quota.standard.cpuMillis)),
+      ("memory", quota.standard.memory, .integer(quota.standard.memory)),
+      ("disk", quota.standard.disk, .integer(quota.standard.disk)),
+    ].filter { $0.1 != .max }.map { Field($0.0, $0.2) } + Use.fields(of: quota.sortedCustom)
   }
 
   package static var columns: [Table.Column] {
@@ -195,28 +195,33 @@ package struct RoleRow: Row {
   package func wideCells(at now: WallTime) -> [String] {
     [
       Share.text(role.history.mean.share), Share.text(role.history.mean.fairShare),
-      Self.text(role.blocked?.resources),
+      Self.text(role.blocked.map { ResourceQuota($0.resources) }),
       "\(role.wasted.preempted)", Amounts.span(role.wasted.coreTime),
     ]
   }
 
-  private static func text(_ quota: Resources?) -> String {
+  private static func text(_ quota: ResourceQuota?) -> String {
     guard let quota else { return Cell.word("") }
     var parts: [String] = []
-    if quota.cpuMillis != .max { parts.append("cpus=\(Amounts.cpus(quota.cpuMillis))") }
-    if quota.memory != .max { parts.append("memory=\(Amounts.size(quota.memory))") }
-    if quota.disk != .max { parts.append("disk=\(Amounts.size(quota.disk))") }
-    return parts.joined(separator: ",")
+    if quota.standard.cpuMillis != .max { parts.append("cpus=\(Amounts.cpus(quota.standard.cpuMillis))") }
+    if quota.standard.memory != .max { parts.append("memory=\(Amounts.size(quota.standard.memory))") }
+    if quota.standard.disk != .max { parts.append("disk=\(Amounts.size(quota.standard.disk))") }
+    return (parts + quota.sortedCustom.map(\.text)).joined(separator: ",")
   }
 }
 
 /// Used and offered resources.
 private enum Use {
-  static func fields(used: Resources, offered: Resources) -> [Field] {
+  static func fields(of sums: [ResourceSet.CustomSum]) -> [Field] {
+    sums.map { Field($0.name, .thousandths($0.millis)) }
+  }
+
+  static func fields(used: ResourceSet, offered: Resources) -> [Field] {
     [
-      Field("cpus", .thousandths(used.cpuMillis)),
-      Field("memory", .integer(used.memory)),
-      Field("disk", .integer(used.disk)),
+      Field("cpus", .thousandths(used.standard.cpuMillis)),
+      Field("memory", .integer(used.standard.memory)),
+      Field("disk", .integer(used.standard.disk)),
+      Field("resources", .object(Use.fields(of: used.custom))),
       Field("cpusOffered", .thousandths(offered.cpuMillis)),
       Field("memoryOffered", .integer(offered.memory)),
       Field("diskOffered", .integer(offered.disk)),
@@ -227,8 +232,11 @@ private enum Use {
     ["CPUS", "OFFERED", "MEMORY"].map { Table.Column($0, isNumber: true) }
   }
 
-  static func cells(used: Resources, offered: Resources) -> [String] {
-    [Amounts.cpus(used.cpuMillis), Amounts.cpus(offered.cpuMillis), Amounts.size(used.memory)]
+  static func cells(used: ResourceSet, offered: Resources) -> [String] {
+    [
+      Amounts.cpus(used.standard.cpuMillis), Amounts.cpus(offered.cpuMillis),
+      Amounts.size(used.standard.memory),
+    ]
   }
 }
 
@@ -246,9 +254,10 @@ package struct UserRow: Row {
     [
       Field("name", .text(user.name)),
       Field("state", .text(state)),
-      Field("cpus", .thousandths(user.used.cpuMillis)),
-      Field("memory", .integer(user.used.memory)),
-      Field("disk", .integer(user.used.disk)),
+      Field("cpus", .thousandths(user.used.standard.cpuMillis)),
+      Field("memory", .integer(user.used.standard.memory)),
+      Field("disk", .integer(user.used.standard.disk)),
+      Field("resources", .object(Use.fields(of: user.used.custom))),
       Field("share", Share.value(user.now.share)),
       Field("fairShare", Share.value(user.now.fairShare)),
     ] + Share.fields(of: user.history)
@@ -265,7 +274,7 @@ package struct UserRow: Row {
 
   package func cells(at now: WallTime) -> [String] {
     [
-      user.name, state, Amounts.cpus(user.used.cpuMillis), Amounts.size(user.used.memory),
+      user.name, state, Amounts.cpus(user.used.standard.cpuMillis), Amounts.size(user.used.standard.memory),
       Share.text(user.now.share), Share.text(user.now.fairShare), Share.text(user.history.mean.share),
       Share.text(user.history.mean.fairShare),
     ]

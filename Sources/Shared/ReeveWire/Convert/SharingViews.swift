@@ -10,7 +10,7 @@ extension Reeve_V1_FrameworkView {
     state = view.state.rawValue
     leavesMicros = view.leaves.microseconds
     failoverMicros = view.info.failover.microseconds
-    used = Reeve_V1_Resources(view.used)
+    used = Reeve_V1_ResourceSet(view.used)
     offered = Reeve_V1_Resources(view.offered)
     share = view.share
     fairShare = view.fairShare
@@ -33,7 +33,7 @@ extension FrameworkView {
       ),
       state: try Presence(wire: wire.state),
       leaves: try TimeSpan("leaves_micros", wire: wire.leavesMicros),
-      used: try Resources("used", wire: wire.used, in: Limits.amounts),
+      used: try ResourceSet("used", wire: wire.used),
       offered: try Resources("offered", wire: wire.offered, in: Limits.amounts),
       share: wire.share,
       fairShare: wire.fairShare,
@@ -106,7 +106,7 @@ extension Reeve_V1_RoleView {
     self.init()
     role = Reeve_V1_Role(view.role)
     frameworks = UInt32(clamping: view.frameworks)
-    used = Reeve_V1_Resources(view.used)
+    used = Reeve_V1_ResourceSet(view.used)
     offered = Reeve_V1_Resources(view.offered)
     share = view.share
     fairShare = view.fairShare
@@ -145,7 +145,7 @@ extension Reeve_V1_UserView {
   package init(_ view: UserView) {
     self.init()
     name = view.name
-    used = Reeve_V1_Resources(view.used)
+    used = Reeve_V1_ResourceSet(view.used)
     share = view.now.share
     fairShare = view.now.fairShare
     history = Reeve_V1_ShareHistory(view.history)
@@ -156,7 +156,7 @@ extension UserView {
   package init(wire: Reeve_V1_UserView) throws(WireError) {
     self.init(
       name: wire.name,
-      used: try Resources("used", wire: wire.used, in: Limits.amounts),
+      used: try ResourceSet("used", wire: wire.used),
       now: SharePair(share: wire.share, fairShare: wire.fairShare),
       history: try part("history") { () throws(WireError) in try ShareHistory(wire: wire.history) }
     )
@@ -168,7 +168,7 @@ extension RoleView {
     self.init(
       role: try part("role") { () throws(WireError) in try Role(wire: wire.role) },
       frameworks: Int(wire.frameworks),
-      used: try Resources("used", wire: wire.used, in: Limits.amounts),
+      used: try ResourceSet("used", wire: wire.used),
       offered: try Resources("offered", wire: wire.offered, in: Limits.amounts),
       share: wire.share,
       fairShare: wire.fairShare,

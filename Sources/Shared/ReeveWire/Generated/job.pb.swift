@@ -45,6 +45,44 @@ package nonisolated struct Reeve_V1_Resources: Sendable {
   package init() {}
 }
 
+/// Sums of all resources, including custom ones.
+package nonisolated struct Reeve_V1_ResourceSet: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// thousandths of a core
+  package var cpuMillis: Int64 = 0
+
+  /// bytes
+  package var memory: Int64 = 0
+
+  /// bytes
+  package var disk: Int64 = 0
+
+  /// sorted by name
+  package var custom: [Reeve_V1_CustomSum] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_CustomSum: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var name: String = String()
+
+  /// thousandths of a unit
+  package var millis: Int64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
 /// A draining node gets no new tasks.
 package nonisolated struct Reeve_V1_Drain: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
@@ -70,8 +108,8 @@ package nonisolated struct Reeve_V1_Role: Sendable {
   package var weight: Double = 0
 
   /// absent: none; an amount of -1: not named
-  package var guarantee: Reeve_V1_Resources {
-    get {_guarantee ?? Reeve_V1_Resources()}
+  package var guarantee: Reeve_V1_ResourceSet {
+    get {_guarantee ?? Reeve_V1_ResourceSet()}
     set {_guarantee = newValue}
   }
   /// Returns true if `guarantee` has been explicitly set.
@@ -80,8 +118,8 @@ package nonisolated struct Reeve_V1_Role: Sendable {
   package mutating func clearGuarantee() {self._guarantee = nil}
 
   /// absent: none; an amount of -1: not named
-  package var limit: Reeve_V1_Resources {
-    get {_limit ?? Reeve_V1_Resources()}
+  package var limit: Reeve_V1_ResourceSet {
+    get {_limit ?? Reeve_V1_ResourceSet()}
     set {_limit = newValue}
   }
   /// Returns true if `limit` has been explicitly set.
@@ -93,8 +131,8 @@ package nonisolated struct Reeve_V1_Role: Sendable {
 
   package init() {}
 
-  fileprivate var _guarantee: Reeve_V1_Resources? = nil
-  fileprivate var _limit: Reeve_V1_Resources? = nil
+  fileprivate var _guarantee: Reeve_V1_ResourceSet? = nil
+  fileprivate var _limit: Reeve_V1_ResourceSet? = nil
 }
 
 package nonisolated struct Reeve_V1_Variable: Sendable {
@@ -926,6 +964,86 @@ nonisolated extension Reeve_V1_Resources: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.cpuMillis != rhs.cpuMillis {return false}
     if lhs.memory != rhs.memory {return false}
     if lhs.disk != rhs.disk {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_ResourceSet: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ResourceSet"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cpu_millis\0\u{1}memory\0\u{1}disk\0\u{1}custom\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularInt64Field(value: &self.cpuMillis) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.memory) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.disk) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.custom) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.cpuMillis != 0 {
+      try visitor.visitSingularInt64Field(value: self.cpuMillis, fieldNumber: 1)
+    }
+    if self.memory != 0 {
+      try visitor.visitSingularInt64Field(value: self.memory, fieldNumber: 2)
+    }
+    if self.disk != 0 {
+      try visitor.visitSingularInt64Field(value: self.disk, fieldNumber: 3)
+    }
+    if !self.custom.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.custom, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_ResourceSet, rhs: Reeve_V1_ResourceSet) -> Bool {
+    if lhs.cpuMillis != rhs.cpuMillis {return false}
+    if lhs.memory != rhs.memory {return false}
+    if lhs.disk != rhs.disk {return false}
+    if lhs.custom != rhs.custom {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_CustomSum: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".CustomSum"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}millis\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.millis) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if self.millis != 0 {
+      try visitor.visitSingularInt64Field(value: self.millis, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_CustomSum, rhs: Reeve_V1_CustomSum) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.millis != rhs.millis {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

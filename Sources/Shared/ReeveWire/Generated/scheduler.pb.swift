@@ -658,8 +658,8 @@ package nonisolated struct Reeve_V1_Quota: Sendable {
   // methods supported on all messages.
 
   /// absent: no such quota; an amount of -1: not named
-  package var amounts: Reeve_V1_Resources {
-    get {_amounts ?? Reeve_V1_Resources()}
+  package var amounts: Reeve_V1_ResourceSet {
+    get {_amounts ?? Reeve_V1_ResourceSet()}
     set {_amounts = newValue}
   }
   /// Returns true if `amounts` has been explicitly set.
@@ -671,7 +671,7 @@ package nonisolated struct Reeve_V1_Quota: Sendable {
 
   package init() {}
 
-  fileprivate var _amounts: Reeve_V1_Resources? = nil
+  fileprivate var _amounts: Reeve_V1_ResourceSet? = nil
 }
 
 package nonisolated struct Reeve_V1_ForgetRoleOrder: Sendable {
@@ -1502,8 +1502,8 @@ package nonisolated struct Reeve_V1_FrameworkView: @unchecked Sendable {
     set {_uniqueStorage()._failoverMicros = newValue}
   }
 
-  package var used: Reeve_V1_Resources {
-    get {_storage._used ?? Reeve_V1_Resources()}
+  package var used: Reeve_V1_ResourceSet {
+    get {_storage._used ?? Reeve_V1_ResourceSet()}
     set {_uniqueStorage()._used = newValue}
   }
   /// Returns true if `used` has been explicitly set.
@@ -1654,8 +1654,8 @@ package nonisolated struct Reeve_V1_RoleView: @unchecked Sendable {
     set {_uniqueStorage()._frameworks = newValue}
   }
 
-  package var used: Reeve_V1_Resources {
-    get {_storage._used ?? Reeve_V1_Resources()}
+  package var used: Reeve_V1_ResourceSet {
+    get {_storage._used ?? Reeve_V1_ResourceSet()}
     set {_uniqueStorage()._used = newValue}
   }
   /// Returns true if `used` has been explicitly set.
@@ -1774,8 +1774,8 @@ package nonisolated struct Reeve_V1_UserView: Sendable {
 
   package var name: String = String()
 
-  package var used: Reeve_V1_Resources {
-    get {_used ?? Reeve_V1_Resources()}
+  package var used: Reeve_V1_ResourceSet {
+    get {_used ?? Reeve_V1_ResourceSet()}
     set {_used = newValue}
   }
   /// Returns true if `used` has been explicitly set.
@@ -1801,7 +1801,7 @@ package nonisolated struct Reeve_V1_UserView: Sendable {
 
   package init() {}
 
-  fileprivate var _used: Reeve_V1_Resources? = nil
+  fileprivate var _used: Reeve_V1_ResourceSet? = nil
   fileprivate var _history: Reeve_V1_ShareHistory? = nil
 }
 
@@ -5576,7 +5576,7 @@ nonisolated extension Reeve_V1_FrameworkView: SwiftProtobuf.Message, SwiftProtob
     var _state: String = String()
     var _leavesMicros: Int64 = 0
     var _failoverMicros: Int64 = 0
-    var _used: Reeve_V1_Resources? = nil
+    var _used: Reeve_V1_ResourceSet? = nil
     var _offered: Reeve_V1_Resources? = nil
     var _share: Double = 0
     var _fairShare: Double = 0
@@ -5872,7 +5872,7 @@ nonisolated extension Reeve_V1_RoleView: SwiftProtobuf.Message, SwiftProtobuf._M
   fileprivate class _StorageClass {
     var _role: Reeve_V1_Role? = nil
     var _frameworks: UInt32 = 0
-    var _used: Reeve_V1_Resources? = nil
+    var _used: Reeve_V1_ResourceSet? = nil
     var _offered: Reeve_V1_Resources? = nil
     var _share: Double = 0
     var _fairShare: Double = 0

@@ -9,7 +9,8 @@ extension Reeve_Api_V1_Role {
     if let amounts = view.role.guarantee { guarantee = Reeve_Api_V1_Quota(amounts) }
     if view.role.limit != .unlimited { limit = Reeve_Api_V1_Quota(view.role.limit) }
     frameworkCount = Int32(clamping: view.frameworks)
-    (used, offered) = (Reeve_Api_V1_Resources(view.used), Reeve_Api_V1_Resources(view.offered))
+    usedCustomResources = view.used.customUnits
+    (used, offered) = (Reeve_Api_V1_Resources(view.used.standard), Reeve_Api_V1_Resources(view.offered))
     share = Reeve_Api_V1_Share(SharePair(share: view.share, fairShare: view.fairShare))
     history = Reeve_Api_V1_ShareHistory(view.history)
     if let blocked = view.blocked {
@@ -22,9 +23,17 @@ extension Reeve_Api_V1_Role {
   }
 }
 
+extension ResourceSet {
+  fileprivate var customUnits: [String: Double] {
+    Dictionary(uniqueKeysWithValues: custom.map { ($0.name, Double($0.millis) / 1_000) })
+  }
+}
+
 extension Reeve_Api_V1_Quota {
-  fileprivate init(_ amounts: Resources) {
+  fileprivate init(_ quota: ResourceQuota) {
     self.init()
+    let amounts = quota.standard
+    customResources = quota.custom.mapValues { Double($0) / 1_000 }
     if amounts.cpuMillis != .max { cpus = Double(amounts.cpuMillis) / 1_000 }
     if amounts.memory != .max { memoryBytes = amounts.memory }
     if amounts.disk != .max { diskBytes = amounts.disk }
@@ -43,7 +52,11 @@ extension RoleChange.Quota {
       memory: quota.hasMemoryBytes ? named.memory : .max,
       disk: quota.hasDiskBytes ? named.disk : .max
     )
-    self = amounts == .unlimited ? .none : .amounts(amounts)
+    var custom: [String: Int64] = [:]
+    for (name, amount) in quota.customResources.sorted(by: { $0.key < $1.key }) {
+      custom[name] = try Quantity.unitMillis("\(amount)", of: name, field: "\(field).custom_resources")
+    }
+    self = amounts == .unlimited && custom.isEmpty ? .none : .amounts(amounts, custom: custom)
   }
 }
 
@@ -85,7 +98,8 @@ extension Reeve_Api_V1_ShareHistory {
 extension Reeve_Api_V1_User {
   init(_ view: UserView) {
     self.init()
-    (name, used) = (view.name, Reeve_Api_V1_Resources(view.used))
+    (name, used) = (view.name, Reeve_Api_V1_Resources(view.used.standard))
+    usedCustomResources = view.used.customUnits
     (share, history) = (Reeve_Api_V1_Share(view.now), Reeve_Api_V1_ShareHistory(view.history))
   }
 }
@@ -99,7 +113,7 @@ extension Reeve_Api_V1_Framework {
     connected = view.state == .connected
     failoverTimeout = Google_Protobuf_Duration(view.info.failover)
     if !connected { remainingFailover = Google_Protobuf_Duration(view.leaves) }
-    (used, offered) = (Reeve_Api_V1_Resources(view.used), Reeve_Api_V1_Resources(view.offered))
+    (used, offered) = (Reeve_Api_V1_Resources(view.used.standard), Reeve_Api_V1_Resources(view.offered))
     share = Reeve_Api_V1_Share(SharePair(share: view.share, fairShare: view.fairShare))
     taskCounts = Reeve_Api_V1_Job(view.job).taskCounts
     demands = view.demands.map { Reeve_Api_V1_DemandStatus($0) }

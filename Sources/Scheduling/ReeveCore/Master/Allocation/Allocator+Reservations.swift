@@ -19,7 +19,7 @@ extension Allocator {
     // A preferred rack is worth waiting for.
     let wanted = demand.map { $0.since + $0.wanted.wait > now ? $0.wanted.racks : [] } ?? []
     var best: (tries: Int, gathered: Int, free: Double, rack: RackNumber)?
-    let (gathering, total) = (reservations.gathering, cluster.total)
+    let (gathering, total) = (reservations.gathering, cluster.total.standard)
     for rack in cluster.state.registry.rackList
     where cluster.racks[rack].isSynchronized && cluster.racks[rack].asked.contains(name.shape) {
       guard wanted.isEmpty || wanted.contains(cluster.state.registry[rack].name),
@@ -78,8 +78,8 @@ extension Allocator {
     let gathered = reservations.gathering.reduce(Resources.zero) {
       table[$1.row.framework].info.role == role.name ? $0 + $1.row.resources : $0
     }
-    let use = sessions.use(ofRole: role.name, in: table) - gathered
-    return role.isBelowGuarantee(use) ? guarantee - use : nil
+    let use = sessions.use(ofRole: role.name, in: table) - ResourceSet(gathered)
+    return role.isBelowGuarantee(use) ? guarantee.standard - use.standard : nil
   }
 
   /// The time after which a pending reservation is tried on another rack. It doubles with each try, because

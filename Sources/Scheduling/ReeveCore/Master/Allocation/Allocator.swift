@@ -27,7 +27,7 @@ extension Allocator {
   ///   - now: current time.
   /// - Returns: the frameworks in fair order.
   mutating func fairShares(
-    of total: Resources,
+    of total: ResourceSet,
     among table: FrameworkTable,
     _ sessions: FrameworkSessions,
     queueWants: Bool,

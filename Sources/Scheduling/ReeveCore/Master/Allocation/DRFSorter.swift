@@ -6,13 +6,13 @@ package import ReeveModel
 /// comes first, and no role exceeds its limit. See Ghodsi et al., "Dominant Resource Fairness: Fair
 /// Allocation of Multiple Resource Types", NSDI 2011, §4.
 package struct DRFSorter: Sendable {
-  private var total: Resources
+  private var total: ResourceSet
   private var roles: [RoleAccount] = []
   private var accounts: [FrameworkShare] = []
 
   private struct RoleAccount: Sendable {
     let role: Role
-    var use = Resources.zero
+    var use = ResourceSet.zero
     /// The dominant share, divided by the weight.
     var share = 0.0
     var isBelowGuarantee = false
@@ -23,13 +23,13 @@ package struct DRFSorter: Sendable {
   private struct FrameworkShare: Sendable {
     let framework: FrameworkNumber
     let role: Int
-    var use: Resources
+    var use: ResourceSet
     var share: Double
     var isOpen: Bool
   }
 
   /// - Parameter total: the resources of all nodes.
-  package init(of total: Resources) { self.total = total }
+  package init(of total: ResourceSet) { self.total = total }
 
   /// Adds a framework without use or demand. Add each once, in the order of their numbers.
   package mutating func add(_ framework: FrameworkNumber, of role: Role) {
@@ -39,13 +39,13 @@ package struct DRFSorter: Sendable {
   }
 
   /// Begins a round without demand.
-  package mutating func begin(of total: Resources) {
+  package mutating func begin(of total: ResourceSet) {
     self.total = total
     for i in roles.indices { (roles[i].use, roles[i].openCount) = (.zero, 0) }
   }
 
   /// Sets the use and demand of a framework. Call `open` after the last update.
-  package mutating func update(_ place: Int, use: Resources, wants: Bool) {
+  package mutating func update(_ place: Int, use: ResourceSet, wants: Bool) {
     accounts[place].use = use
     accounts[place].share = use.dominantShare(of: total)
     accounts[place].isOpen = wants
@@ -111,11 +111,11 @@ package struct DRFSorter: Sendable {
   /// The number of tasks of a shape that a framework may get before it is another's turn.
   ///
   /// The turn ends when its share exceeds the next one. Zero: the role has reached its limit.
-  package func allowance(of framework: FrameworkNumber, for shape: Resources) -> Int {
+  package func allowance(of framework: FrameworkNumber, for shape: ResourceSet) -> Int {
     guard let account = place(of: framework) else { return 0 }
     let place = accounts[account].role
     let role = roles[place].role
-    let most = shape.count(in: role.limit - roles[place].use)
+    let most = role.countWithinLimit(of: shape, use: roles[place].use)
     guard most > 0 else { return 0 }
     var turn = Int.max
     if let next = firstAccount(of: place, besides: account) {
@@ -126,8 +126,8 @@ package struct DRFSorter: Sendable {
       )
     }
     if let next = firstRole(besides: place) {
-      if roles[place].isBelowGuarantee, let guarantee = role.guarantee {
-        turn = min(turn, max(1, shape.count(in: guarantee - roles[place].use)))
+      if roles[place].isBelowGuarantee {
+        turn = min(turn, max(1, role.countWithinGuarantee(of: shape, use: roles[place].use)))
       } else {
         let step = shape.dominantShare(of: total) / role.weight
         turn = min(turn, Self.count(from: roles[place].share, past: roles[next].share, step))
@@ -144,7 +144,7 @@ package struct DRFSorter: Sendable {
   }
 
   /// Adds resources to a framework's use.
-  package mutating func take(_ resources: Resources, _ framework: FrameworkNumber) {
+  package mutating func take(_ resources: ResourceSet, _ framework: FrameworkNumber) {
     guard let i = place(of: framework) else { return }
     accounts[i].use += resources
     accounts[i].share = accounts[i].use.dominantShare(of: total)

@@ -9,11 +9,11 @@ package struct FairDivision: Sendable {
   package struct WeightedDemand: Sendable {
     package var weight: Double
     /// The resources that would meet the whole demand.
-    package var wanted: Resources
+    package var wanted: ResourceSet
     /// An upper limit for the dominant share.
     package var shareMax: Double
 
-    package init(weight: Double, wanted: Resources, shareMax: Double = .infinity) {
+    package init(weight: Double, wanted: ResourceSet, shareMax: Double = .infinity) {
       self.weight = weight
       self.wanted = wanted
       self.shareMax = shareMax
@@ -28,10 +28,14 @@ package struct FairDivision: Sendable {
   /// - Returns: the dominant shares, in the order of `claims`.
   /// - Complexity: O(*n*²) for *n* claims, because each step finishes at least one of them.
   package static func shares(
-    of total: Resources,
-    available: Resources? = nil,
+    of total: ResourceSet,
+    available: ResourceSet? = nil,
     among claims: [WeightedDemand]
   ) -> [Double] {
+    func amounts(_ set: ResourceSet) -> [Double] {
+      let standard = [set.standard.cpuMillis, set.standard.memory, set.standard.disk]
+      return (standard + total.custom.map { set[$0.name] }).map { Double(max(0, $0)) }
+    }
     let totals = amounts(total)
     // The part of each resource that a claim uses at a dominant share of 1.
     let rates = claims.map { claim in
@@ -61,8 +65,4 @@ package struct FairDivision: Sendable {
   }
 
   private static let precision = 1e-9
-
-  private static func amounts(_ resources: Resources) -> [Double] {
-    [Double(resources.cpuMillis), Double(resources.memory), Double(resources.disk)]
-  }
 }

@@ -54,7 +54,7 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) -> Bool {
     while let run = queue.ready.nextRun(among: round.queueShapes) {
-      let allowance = round.shares.allowance(of: .batch, for: run.resources)
+      let allowance = round.shares.allowance(of: .batch, for: cluster.shapes.amounts(of: run.shape))
       let template = cluster.state.templateIndex(of: run)
       let readsData = !cluster.state.templates[template].inputs.isEmpty
       let isLocated = readsData || cluster.state.templates[template].hasImage
@@ -97,7 +97,7 @@ extension MasterCore {
       )
       assign(tasks, to: rack, at: now, into: &effects)
       if readsData { cluster.racks[rack].hasChoice = true }
-      round.shares.take(run.resources * tasks.count, .batch)
+      round.shares.take(cluster.shapes.amounts(of: run.shape) * tasks.count, .batch)
       return true
     }
     return false
@@ -121,7 +121,7 @@ extension MasterCore {
       )
       assign(tasks, to: rack, at: now, into: &effects)
       for task in tasks { frameworks[framework].note(task) }
-      round.shares.take(cluster.shapes.resources(of: shape) * tasks.count, framework)
+      round.shares.take(cluster.shapes.amounts(of: shape) * tasks.count, framework)
       return true
     }
     for demand in frameworks[framework].demands where demand.isOn(at: now.boot) {
@@ -134,7 +134,7 @@ extension MasterCore {
       let count = min(room, demand.open)
       if demand.wanted.isPinned {
         for _ in 0..<count { reserve(name, on: rack, gathering: false, at: now.boot) }
-        round.shares.take(cluster.shapes.resources(of: demand.shape) * count, framework)
+        round.shares.take(cluster.shapes.amounts(of: demand.shape) * count, framework)
         return true
       }
       let slices = AllocationRound.Slices(
@@ -144,8 +144,8 @@ extension MasterCore {
         rack: rack
       )
       round.slices[slices, default: 0] += count
-      let resources = cluster.shapes.resources(of: demand.shape)
-      cluster.racks[rack].promise(demand.shape, resources, count: count)
+      let resources = cluster.shapes.amounts(of: demand.shape)
+      cluster.racks[rack].promise(demand.shape, resources.standard, count: count)
       frameworks[framework].offer(count, of: demand.wanted.key, demand.shape, resources)
       round.shares.take(resources * count, framework)
       return true
@@ -160,7 +160,7 @@ extension MasterCore {
     preferring wanted: [String] = [],
     only: Bool = false
   ) -> (RackNumber, Int)? {
-    let allowance = round.shares.allowance(of: name.framework, for: cluster.shapes.resources(of: name.shape))
+    let allowance = round.shares.allowance(of: name.framework, for: cluster.shapes.amounts(of: name.shape))
     guard allowance > 0 else { return nil }
     var best = wanted.isEmpty ? nil : cluster.roomiest(for: name.shape, among: wanted)
     if best == nil, wanted.isEmpty || !only { best = cluster.roomiest(for: name.shape) }

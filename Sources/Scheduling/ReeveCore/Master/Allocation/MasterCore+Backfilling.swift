@@ -19,7 +19,7 @@ extension MasterCore {
   mutating func keepsLimit(for shape: ShapeNumber, _ round: AllocationRound) -> Bool {
     let role = cluster.state.frameworks.role(of: .batch)
     guard cluster.state.policy.backfills, round.queueHead == nil,
-      role.allows(.zero, and: cluster.shapes.resources(of: shape)), cluster.mayFitSomewhere(shape)
+      role.allows(.zero, and: cluster.shapes.amounts(of: shape)), cluster.mayFitSomewhere(shape)
     else { return false }
     allocator.starvation.limited = shape
     return true

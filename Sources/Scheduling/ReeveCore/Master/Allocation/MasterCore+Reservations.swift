@@ -31,7 +31,7 @@ extension MasterCore {
       preemption: row.preemption
     )
     cluster.racks.reserve(request, resources, on: rack)
-    frameworks[name.framework].offer(1, of: name.key, name.shape, resources)
+    frameworks[name.framework].offer(1, of: name.key, name.shape, cluster.shapes.amounts(of: name.shape))
     allocator.starvation.forget(name)
   }
 
@@ -45,7 +45,7 @@ extension MasterCore {
   mutating func drop(_ id: ReservationID) {
     guard let row = allocator.reservations[id] else { return }
     release(id)
-    frameworks[row.framework].offer(-1, of: row.key, row.shape, row.resources)
+    frameworks[row.framework].offer(-1, of: row.key, row.shape, cluster.shapes.amounts(of: row.shape))
   }
 
   mutating func dropReservations(where isVoid: (ReservationTable.MasterReservation) -> Bool) {

@@ -10,26 +10,28 @@ struct ReclaimableShares: Sendable {
   /// Computes the surplus of all roles except `roles`, which reclaim resources.
   init(in cluster: Cluster, besides roles: Set<String>) {
     let (state, total) = (cluster.state, cluster.total)
-    var uses: [String: Resources] = [:]
+    var uses: [String: ResourceSet] = [:]
     for number in state.frameworks.live {
       let row = state.frameworks[number]
       if !roles.contains(row.info.role) { uses[row.info.role, default: .zero] += row.used }
     }
     let names = uses.keys.sorted()
-    let guaranteed = roles.reduce(Resources.zero) {
-      $0 + (state.frameworks.role(named: $1).guarantee ?? .zero).finite
+    let guaranteed = roles.reduce(ResourceSet.zero) {
+      $0 + (state.frameworks.role(named: $1).guarantee?.finite ?? .zero)
     }
     let claims = names.map {
       FairDivision.WeightedDemand(weight: state.frameworks.role(named: $0).weight, wanted: uses[$0] ?? .zero)
     }
-    let shares = FairDivision.shares(of: total, available: (total - guaranteed).orZero, among: claims)
+    let shares = FairDivision.shares(of: total, available: total - guaranteed, among: claims)
     for ((name, claim), share) in zip(zip(names, claims), shares) {
       let has = claim.wanted.dominantShare(of: total)
-      var kept = claim.wanted.scaled(by: has > 0 ? share / has : 0)
-      if let guarantee = state.frameworks.role(named: name).guarantee?.finite {
-        kept = kept.maximum(guarantee).minimum(claim.wanted)
+      let guarantee = state.frameworks.role(named: name).guarantee?.finite ?? .zero
+      // Racks take standard resources. A guarantee of a custom resource protects the same part of these.
+      let part = claim.wanted.custom.reduce(has > 0 ? share / has : 0) {
+        max($0, min(1, Double(guarantee[$1.name]) / Double($1.millis)))
       }
-      left[name] = claim.wanted - kept
+      let use = claim.wanted.standard
+      left[name] = use - use.scaled(by: part).maximum(guarantee.standard).minimum(use)
     }
     guard left.values.contains(where: { $0 != .zero }) else { return }
     for attempt in state.active.values {

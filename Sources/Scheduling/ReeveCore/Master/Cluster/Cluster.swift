@@ -19,8 +19,13 @@ struct Cluster: Sendable {
 // Look-ups that need both the state and the racks' reports.
 extension Cluster {
   /// The resources of all nodes that are up.
-  var total: Resources {
-    racks.rows.reduce(.zero) { $0 + ($1.isSynchronized ? $1.offer?.total ?? .zero : .zero) }
+  var total: ResourceSet {
+    var total = ResourceSet.zero
+    for rack in racks.rows where rack.isSynchronized {
+      total.standard += rack.offer?.total ?? .zero
+      for node in rack.nodes.values where node.state == .up { total += ResourceSet(.zero, node.units) }
+    }
+    return total
   }
 
   /// Whether the node has registered with its rack.

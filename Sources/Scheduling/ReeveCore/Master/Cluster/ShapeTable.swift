@@ -6,6 +6,7 @@ package struct ShapeTable: Sendable {
   private var shapes: [Shape] = []
   /// Resources of each shape, kept apart because whole shapes are slow to copy.
   private var resources: [Resources] = []
+  private var amounts: [ResourceSet] = []
 
   package init() {}
 
@@ -15,6 +16,7 @@ package struct ShapeTable: Sendable {
     numbers[shape] = number
     shapes.append(shape)
     resources.append(shape.resources)
+    amounts.append(shape.amounts)
     return number
   }
 
@@ -24,4 +26,7 @@ package struct ShapeTable: Sendable {
   subscript(number: ShapeNumber) -> Shape { _read { yield shapes[number.index] } }
 
   func resources(of number: ShapeNumber) -> Resources { resources[number.index] }
+
+  /// The resources of a shape that count towards shares.
+  func amounts(of number: ShapeNumber) -> ResourceSet { amounts[number.index] }
 }

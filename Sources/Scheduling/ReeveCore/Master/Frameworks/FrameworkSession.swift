@@ -12,7 +12,7 @@ struct FrameworkSession: Sendable {
   /// The index of each demand in `demands`, by the framework's key.
   private var places: [UInt32: Int] = [:]
   /// The resources of its open offers and reservations.
-  private(set) var offered = Resources.zero
+  private(set) var offered = ResourceSet.zero
   /// Tasks that racks have returned. They are assigned again without an offer.
   var returned = ReturnedTasks()
   /// Tasks with an update to send, in the order of their changes.
@@ -71,8 +71,8 @@ struct FrameworkSession: Sendable {
 
   /// Counts `count` slices of a demand, or of ready tasks without one, as offered. Negative: they are offered
   /// no more.
-  mutating func offer(_ count: Int, of key: UInt32?, _ shape: ShapeNumber, _ resources: Resources) {
-    offered += resources * count
+  mutating func offer(_ count: Int, of key: UInt32?, _ shape: ShapeNumber, _ resources: ResourceSet) {
+    offered.add(resources, times: count)
     if let key { changeDemand(key, shape) { $0.offered += count } }
   }
 
@@ -190,7 +190,7 @@ struct FrameworkSessions: Sendable {
   var hasOthers: Bool { rows.count > 1 }
 
   /// The use and offers of a role's frameworks.
-  func use(ofRole name: String, in table: FrameworkTable) -> Resources {
+  func use(ofRole name: String, in table: FrameworkTable) -> ResourceSet {
     table.live.reduce(.zero) { sum, number in
       table[number].info.role == name ? sum + table[number].used + self[number].offered : sum
     }

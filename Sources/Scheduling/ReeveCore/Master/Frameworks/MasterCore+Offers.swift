@@ -98,7 +98,7 @@ extension MasterCore {
       cluster.racks[row.rack].unpromise(row.shape, row.resources, count: row.count)
     }
     for reservation in row.reservations { release(reservation) }
-    frameworks[row.framework].offer(-row.count, of: row.key, row.shape, row.resources)
+    frameworks[row.framework].offer(-row.count, of: row.key, row.shape, cluster.shapes.amounts(of: row.shape))
     return row
   }
 

@@ -13,7 +13,9 @@ extension MasterCore {
   /// Rescinds offers beyond a lowered limit, the newest first.
   private mutating func rescindBeyondLimit(of role: Role, into effects: inout [MasterEffect]) {
     var ids = allocator.offers.all { cluster.state.frameworks[$0.framework].info.role == role.name }.sorted()
-    while !frameworks.use(ofRole: role.name, in: cluster.state.frameworks).fits(in: role.limit),
+    while !frameworks.use(ofRole: role.name, in: cluster.state.frameworks).standard.fits(
+      in: role.limit.standard
+    ),
       let newest = ids.popLast()
     {
       rescind([newest], for: .beyondLimit, into: &effects)
@@ -23,7 +25,7 @@ extension MasterCore {
   /// Refuses guarantees that exceed the cluster, and a limit below the role's guarantee.
   private func check(_ role: Role) throws(Refusal) {
     guard let guarantee = role.guarantee else { return }
-    for (name, least, most) in Self.amounts(guarantee, role.limit) where least != .max && least > most {
+    for (name, least, most) in Self.amounts(guarantee.finite, role.limit) where least > most {
       throw Refusal(
         .invalid,
         field: "guarantee",
@@ -34,8 +36,10 @@ extension MasterCore {
     let total = cluster.total
     guard total != .zero else { return }
     let others = cluster.state.frameworks.roles.values.filter { $0.name != role.name }.compactMap(\.guarantee)
-    let all = (others + [guarantee]).reduce(Resources.zero) { $0 + $1.finite }
-    for (name, wanted, there) in Self.amounts(all, total) where wanted > there {
+    let all = (others + [guarantee]).reduce(ResourceSet.zero) { $0 + $1.finite }
+    let custom = guarantee.custom.keys.reduce(into: [String: Int64]()) { $0[$1] = total[$1] }
+    for (name, wanted, there) in Self.amounts(all, ResourceQuota(total.standard, custom: custom))
+    where wanted > there {
       throw Refusal(
         .invalid,
         field: "guarantee",
@@ -46,8 +50,10 @@ extension MasterCore {
     }
   }
 
-  private static func amounts(_ a: Resources, _ b: Resources) -> [(name: String, Int64, Int64)] {
-    [("cpus", a.cpuMillis, b.cpuMillis), ("memory", a.memory, b.memory), ("disk", a.disk, b.disk)]
+  private static func amounts(_ set: ResourceSet, _ quota: ResourceQuota) -> [(name: String, Int64, Int64)] {
+    let (a, b) = (set.standard, quota.standard)
+    return [("cpus", a.cpuMillis, b.cpuMillis), ("memory", a.memory, b.memory), ("disk", a.disk, b.disk)]
+      + quota.sortedCustom.map { ($0.name, set[$0.name], $0.millis) }
   }
 
   mutating func forgetRole(_ name: String, into effects: inout [MasterEffect]) throws(Refusal) -> Int {

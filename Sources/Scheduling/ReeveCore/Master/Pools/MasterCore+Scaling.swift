@@ -83,12 +83,12 @@ extension MasterCore {
       sums[run.shape] = (sum.count + lane.count, sum.seconds + lane.seconds)
     }
     let role = cluster.state.frameworks.role(of: .batch)
-    var quota = role.limit - frameworks.use(ofRole: role.name, in: cluster.state.frameworks)
+    var use = frameworks.use(ofRole: role.name, in: cluster.state.frameworks)
     return shapes.compactMap { number in
       let (shape, sum) = (cluster.shapes[number], sums[number] ?? (count: 0, seconds: 0))
-      let count = min(sum.count, shape.resources.count(in: quota), countMax(of: shape))
+      let count = min(sum.count, role.countWithinLimit(of: shape.amounts, use: use), countMax(of: shape))
       guard count > 0 else { return nil }
-      quota -= shape.resources * count
+      use += shape.amounts * count
       return MachineDemand(
         shape,
         count: count,
@@ -101,19 +101,19 @@ extension MasterCore {
   ///
   /// A demand whose last offer was declined doesn't count, because a new machine would be declined, too.
   private func frameworkDemands() -> [MachineDemand] {
-    var (demands, quotas) = ([MachineDemand](), [String: Resources]())
+    var (demands, uses) = ([MachineDemand](), [String: ResourceSet]())
     for number in cluster.state.frameworks.live where number != .batch {
       let role = cluster.state.frameworks.role(of: number)
-      var quota =
-        quotas[role.name] ?? role.limit - frameworks.use(ofRole: role.name, in: cluster.state.frameworks)
+      var use =
+        uses[role.name] ?? frameworks.use(ofRole: role.name, in: cluster.state.frameworks)
       for demand in frameworks[number].demands where demand.declines == 0 && demands.count < Self.demandsMax {
         let shape = cluster.shapes[demand.shape]
-        let count = min(demand.open, shape.resources.count(in: quota))
+        let count = min(demand.open, role.countWithinLimit(of: shape.amounts, use: use))
         guard count > 0, cluster.state.pools.table.canRun(shape) else { continue }
-        quota -= shape.resources * count
+        use += shape.amounts * count
         demands.append(MachineDemand(shape, count: count, time: NodeObserver.unknownRunTime))
       }
-      quotas[role.name] = quota
+      uses[role.name] = use
     }
     return demands
   }

@@ -197,6 +197,11 @@ extension MasterCore {
   }
 }
 
+extension ResourceSet {
+  /// The amounts as part of a sentence.
+  var words: String { ([standard.words] + custom.map(\.text)).joined(separator: ", ") }
+}
+
 extension Resources {
   /// A text for users.
   var words: String {

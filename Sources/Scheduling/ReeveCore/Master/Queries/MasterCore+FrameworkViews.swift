@@ -13,7 +13,7 @@ extension MasterCore {
         state: number == .batch || frameworks[number].session != nil ? .connected : .away,
         leaves: leaves(number).map { max(.zero, $0 - now) } ?? .zero,
         used: row.used,
-        offered: frameworks[number].offered,
+        offered: frameworks[number].offered.standard,
         share: share,
         fairShare: fairShare,
         demands: demandViews(of: number, at: now),
@@ -69,7 +69,7 @@ extension MasterCore {
   }
 
   /// The dominant share of a framework's use and offers.
-  private func share(of number: FrameworkNumber, in total: Resources) -> Double {
+  private func share(of number: FrameworkNumber, in total: ResourceSet) -> Double {
     (cluster.state.frameworks[number].used + frameworks[number].offered).dominantShare(of: total)
   }
 
@@ -107,7 +107,7 @@ extension MasterCore {
     }
     let role = cluster.state.frameworks.role(of: number)
     let use = frameworks.use(ofRole: role.name, in: cluster.state.frameworks)
-    if !shapes.contains(where: { role.allows(use, and: cluster.shapes.resources(of: $0)) }) {
+    if !shapes.contains(where: { role.allows(use, and: cluster.shapes.amounts(of: $0)) }) {
       return (.limit, "Role \(role.name.quoted) has reached its limit.")
     }
     if !cluster.racks.rows.contains(where: { $0.isSynchronized && $0.offer?.total ?? .zero != .zero }) {
@@ -144,15 +144,15 @@ extension MasterCore {
     let (due, total) = (fairDivision(), cluster.total)
     return cluster.state.frameworks.roleNames.map { name in
       let members = cluster.state.frameworks.live.filter { cluster.state.frameworks[$0].info.role == name }
-      let used = members.reduce(Resources.zero) { $0 + cluster.state.frameworks[$1].used }
-      let offered = members.reduce(Resources.zero) { $0 + frameworks[$1].offered }
+      let used = members.reduce(ResourceSet.zero) { $0 + cluster.state.frameworks[$1].used }
+      let offered = members.reduce(ResourceSet.zero) { $0 + frameworks[$1].offered }
       let share = (used + offered).dominantShare(of: total)
       let fairShare = due.roles[name] ?? 0
       return RoleView(
         role: cluster.state.frameworks.role(named: name),
         frameworks: members.count,
         used: used,
-        offered: offered,
+        offered: offered.standard,
         share: share,
         fairShare: fairShare,
         history: usage.history(ofRole: name, at: now),
@@ -169,7 +169,7 @@ extension MasterCore {
     for number in members where allocator.contenders.contains(number) {
       for shape in number == .batch ? queue.ready.readyShapes : frameworks[number].wantedShapes(at: now) {
         let resources = cluster.shapes.resources(of: shape)
-        let share = resources.dominantShare(of: total)
+        let share = cluster.shapes.amounts(of: shape).dominantShare(of: total)
         guard smallest.map({ share < $0.share }) ?? true else { continue }
         smallest = (
           share, BlockedShape(framework: cluster.state.frameworks[number].info.id, resources: resources)
@@ -185,23 +185,23 @@ extension MasterCore {
     let wanted = cluster.state.frameworks.live.map { number in
       let shapes =
         number == .batch
-        ? queue.ready.readyShapes.map { (cluster.shapes.resources(of: $0), queue.ready.readyCount($0)) }
-        : frameworks[number].demands.map { ($0.wanted.resources, $0.open) }
+        ? queue.ready.readyShapes.map { (cluster.shapes.amounts(of: $0), queue.ready.readyCount($0)) }
+        : frameworks[number].demands.map { (cluster.shapes.amounts(of: $0.shape), $0.open) }
       return shapes.reduce(cluster.state.frameworks[number].used + frameworks[number].offered) { sum, shape in
         // Demand beyond the whole cluster makes no difference.
-        sum + shape.0 * (min(shape.1 - 1, shape.0.count(in: total)) + 1)
+        sum + shape.0 * (min(shape.1 - 1, shape.0.standard.count(in: total.standard)) + 1)
       }
     }
     let names = cluster.state.frameworks.roleNames
     let claims = names.map { name in
       let role = cluster.state.frameworks.role(named: name)
-      let all = zip(cluster.state.frameworks.live, wanted).reduce(Resources.zero) {
+      let all = zip(cluster.state.frameworks.live, wanted).reduce(ResourceSet.zero) {
         cluster.state.frameworks[$1.0].info.role == name ? $0 + $1.1 : $0
       }
       return FairDivision.WeightedDemand(
         weight: role.weight,
         wanted: all,
-        shareMax: Self.shareMax(role.limit, of: total)
+        shareMax: Self.shareMax(role.limit, for: all, of: total)
       )
     }
     let roleShares = FairDivision.shares(of: total, among: claims)
@@ -221,9 +221,16 @@ extension MasterCore {
     return (Dictionary(uniqueKeysWithValues: zip(names, roleShares)), frameworkShares)
   }
 
-  /// The dominant share at which a role reaches its limit. Infinite: no limit.
-  private static func shareMax(_ limit: Resources, of total: Resources) -> Double {
-    let pairs = [(limit.cpuMillis, total.cpuMillis), (limit.memory, total.memory), (limit.disk, total.disk)]
-    return pairs.filter { $0.0 != .max && $0.1 > 0 }.map { Double($0.0) / Double($0.1) }.min() ?? .infinity
+  /// The dominant share at which a role reaches its limit or its demand.
+  private static func shareMax(_ limit: ResourceQuota, for wanted: ResourceSet, of total: ResourceSet)
+    -> Double
+  {
+    let (most, all) = (limit.standard, total.standard)
+    let pairs = [(most.cpuMillis, all.cpuMillis), (most.memory, all.memory), (most.disk, all.disk)]
+    let standard = pairs.filter { $0.0 != .max && $0.1 > 0 }.map { Double($0.0) / Double($0.1) }.min()
+    // The limit of a custom resource doesn't hold back the tasks without it.
+    var allowed = wanted
+    for (name, millis) in limit.custom { allowed[name] = min(wanted[name], millis) }
+    return min(standard ?? .infinity, allowed.dominantShare(of: total))
   }
 }

@@ -193,14 +193,14 @@ extension MasterCore {
   private func beyondLimit(_ view: TaskView) -> Explanation? {
     let role = cluster.state.frameworks.role(of: .batch)
     let use = frameworks.use(ofRole: role.name, in: cluster.state.frameworks)
-    guard !role.allows(use, and: view.resources) else { return nil }
+    guard !role.allows(use, and: view.shape.amounts) else { return nil }
     let change = "Change the limit with `reeve roles set \(role.name) --limit`."
     let sentence =
-      role.allows(.zero, and: view.resources)
-      ? "Role \(role.name.quoted) is limited to \(role.limit.words(limitedBy: role.limit)) and uses "
-        + "\(use.words(limitedBy: role.limit)). \(change)"
-      : "The task requests \(view.resources.words), but role \(role.name.quoted) is limited to "
-        + "\(role.limit.words(limitedBy: role.limit)). \(change)"
+      role.allows(.zero, and: view.shape.amounts)
+      ? "Role \(role.name.quoted) is limited to \(role.limit.words) and uses "
+        + "\(role.limit.words(of: use)). \(change)"
+      : "The task requests \(view.shape.amounts.words), but role \(role.name.quoted) is limited to "
+        + "\(role.limit.words). \(change)"
     return Explanation(task: view, code: .limit, sentence: sentence)
   }
 
@@ -311,17 +311,6 @@ extension MasterCore {
         ? ""
         : ", a \(view.placement.antiAffinityDomain.word) without other tasks of the group "
           + "\(antiAffinity.quoted)")
-  }
-}
-
-extension Resources {
-  /// The amounts that a limit applies to, in words.
-  fileprivate func words(limitedBy limit: Resources) -> String {
-    var parts: [String] = []
-    if limit.cpuMillis != .max { parts.append(Quantity.words(cpuMillis: cpuMillis)) }
-    if limit.memory != .max { parts.append("\(Quantity.text(bytes: memory)) of memory") }
-    if limit.disk != .max { parts.append("\(Quantity.text(bytes: disk)) of disk") }
-    return parts.joined(separator: ", ")
   }
 }
 

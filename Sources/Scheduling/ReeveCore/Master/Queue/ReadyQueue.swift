@@ -93,7 +93,7 @@ package struct ReadyQueue: Sendable {
   var distinguishesUsers: Bool { fallback != 0 }
 
   /// Updates the shares of all users. They depend on current use and on the size of the cluster.
-  package mutating func weigh(in total: Resources, _ account: (UserNumber) -> UserAccount) {
+  package mutating func weigh(in total: ResourceSet, _ account: (UserNumber) -> UserAccount) {
     guard distinguishesUsers else { return }
     shares.total = total
     for queue in queues.indices {
@@ -186,7 +186,7 @@ package struct ReadyQueue: Sendable {
 
   /// Number of tasks in a run before another user comes first.
   private func turn(of run: LaneRun, until next: QueuePosition) -> Int {
-    let growth = shares.growth(run.resources, of: queues[run.place.queue].user)
+    let growth = shares.growth(ResourceSet(run.resources), of: queues[run.place.queue].user)
     let step = fallback * growth
     guard step > 0 else { return .max }
     return 1 + Int(min(1e9, (next.rank - run.standing.rank) / step))
@@ -251,7 +251,7 @@ package struct ReadyQueue: Sendable {
       }
     }
     if distinguishesUsers {
-      shares.add(run.resources * tasks.count, to: queues[run.place.queue].user)
+      shares.add(ResourceSet(run.resources * tasks.count), to: queues[run.place.queue].user)
       moveBack(run.place.queue)
     } else {
       refresh(run.place.queue)

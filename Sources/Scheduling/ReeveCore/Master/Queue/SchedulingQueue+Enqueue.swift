@@ -43,8 +43,7 @@ extension SchedulingQueue {
       pending += rest
     }
     if ready.distinguishesUsers {
-      let total = cluster.racks.rows.reduce(Resources.zero) { $0 + ($1.offer?.total ?? .zero) }
-      ready.weigh(in: total) { cluster.state.account(of: $0) }
+      ready.weigh(in: cluster.total) { cluster.state.account(of: $0) }
     }
     return pass.ofFrameworks
   }

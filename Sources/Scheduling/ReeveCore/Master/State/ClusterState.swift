@@ -214,9 +214,9 @@ extension ClusterState {
   private mutating func hold(_ count: Int, of template: TemplateNumber, on rack: RackNumber) {
     let job = jobs.job(of: template)
     registry[rack].hold(holdings[template.index], count)
-    let resources = holdings[template.index].resources * count
-    frameworks.hold(resources, jobs[job].framework)
-    jobs.hold(resources, of: job)
+    let resources = holdings[template.index].resources
+    frameworks.hold(resources, times: count, jobs[job].framework)
+    jobs.hold(resources, times: count, of: job)
   }
 
   private mutating func begin(_ start: TaskStart) {

@@ -11,7 +11,7 @@ package struct FrameworkTable: Equatable, Sendable {
     /// The framework was removed. Its ID can't be used again.
     package var isRemoved = false
     /// Requested resources of the framework's attempts.
-    package var used = Resources.zero
+    package var used = ResourceSet.zero
   }
 
   package private(set) var rows = [
@@ -70,11 +70,12 @@ package struct FrameworkTable: Equatable, Sendable {
   mutating func set(_ role: Role) { roles[role.name] = role }
   mutating func forgetRole(_ name: String) { roles[name] = nil }
 
-  @inline(__always) mutating func hold(_ resources: Resources, _ number: FrameworkNumber) {
-    rows[number.index].used += resources
+  @inline(__always) mutating func hold(_ resources: ResourceSet, times count: Int, _ number: FrameworkNumber)
+  {
+    rows[number.index].used.add(resources, times: count)
   }
 
-  @inline(__always) mutating func release(_ resources: Resources, _ number: FrameworkNumber) {
+  @inline(__always) mutating func release(_ resources: ResourceSet, _ number: FrameworkNumber) {
     rows[number.index].used -= resources
     if rows[number.index].isRemoved { leaveIfDone(number) }
   }

@@ -139,9 +139,13 @@ package struct JobTable: Equatable, Sendable {
   func user(of job: JobNumber) -> UserNumber { owners[job.index - 1] }
 
   /// Adds the resources of new attempts to those of the job's user.
-  mutating func hold(_ resources: Resources, of job: JobNumber) { users[user(of: job)].used += resources }
+  mutating func hold(_ resources: ResourceSet, times count: Int, of job: JobNumber) {
+    users[user(of: job)].used.add(resources, times: count)
+  }
 
-  mutating func release(_ resources: Resources, of job: JobNumber) { users[user(of: job)].used -= resources }
+  mutating func release(_ resources: ResourceSet, of job: JobNumber) {
+    users[user(of: job)].used -= resources
+  }
 
   /// Allocates memory for `count` jobs in total.
   mutating func reserveCapacity(_ count: Int) {

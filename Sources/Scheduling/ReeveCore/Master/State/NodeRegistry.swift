@@ -4,12 +4,12 @@ package import ReeveModel
 package struct NodeRegistry: Equatable, Sendable {
   /// Resources and anti-affinity that an attempt of a template adds to its rack.
   struct Holding: Equatable, Sendable {
-    let resources: Resources
+    let resources: ResourceSet
     /// Tasks with the same name are spread over racks. `nil`: no anti-affinity.
     let antiAffinity: String?
 
     init(of template: TaskTemplate) {
-      (resources, antiAffinity) = (template.resources, template.placement.rackAntiAffinity)
+      (resources, antiAffinity) = (template.shape.amounts, template.placement.rackAntiAffinity)
     }
   }
 
@@ -37,13 +37,13 @@ package struct NodeRegistry: Equatable, Sendable {
     ///   - attempts: number of attempts.
     ///   - hasStarted: whether they have already started.
     mutating func hold(_ holding: Holding, _ attempts: Int = 1, hasStarted: Bool = false) {
-      assigned += holding.resources * attempts
+      assigned += holding.resources.standard * attempts
       count(attempts, hasStarted: hasStarted)
       if let name = holding.antiAffinity { antiAffinity[name, default: 0] += attempts }
     }
 
     mutating func release(_ holding: Holding, hasStarted: Bool) {
-      assigned -= holding.resources
+      assigned -= holding.resources.standard
       count(-1, hasStarted: hasStarted)
       guard let name = holding.antiAffinity, let count = antiAffinity[name] else { return }
       antiAffinity[name] = count > 1 ? count - 1 : nil

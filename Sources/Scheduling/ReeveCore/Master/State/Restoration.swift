@@ -199,8 +199,8 @@ package struct Restoration: Sendable {
     active[task] = attempt
     let holding = NodeRegistry.Holding(of: templates[attempt.template.index])
     registry[attempt.rack].hold(holding, hasStarted: attempt.hasStarted)
-    frameworks.hold(holding.resources, jobs[job].framework)
-    jobs.hold(holding.resources, of: attempt.job)
+    frameworks.hold(holding.resources, times: 1, jobs[job].framework)
+    jobs.hold(holding.resources, times: 1, of: attempt.job)
   }
 
   private mutating func take(_ row: NumberedTask<RetryState>) throws(SnapshotFlaw) {

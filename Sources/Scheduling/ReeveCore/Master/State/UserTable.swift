@@ -5,7 +5,7 @@ struct UserTable: Equatable, Sendable {
   struct RegisteredUser: Equatable, Sendable {
     var name: String
     /// Requested resources of the user's attempts.
-    var used = Resources.zero
+    var used = ResourceSet.zero
     /// The variables that the user's last job has inherited.
     var environment: [TaskTemplate.Variable] = []
   }

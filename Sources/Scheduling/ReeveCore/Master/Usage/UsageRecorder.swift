@@ -87,9 +87,9 @@ struct UsageRecorder: Sendable {
 
 extension ClusterState {
   /// Shares of users whose tasks hold resources. The fair share divides their total use by weight.
-  fileprivate func userShares(of total: Resources) -> [String: SharePair] {
+  fileprivate func userShares(of total: ResourceSet) -> [String: SharePair] {
     let users = jobs.users.active
-    let all = users.reduce(Resources.zero) { $0 + $1.used }.dominantShare(of: total)
+    let all = users.reduce(ResourceSet.zero) { $0 + $1.used }.dominantShare(of: total)
     let dues = users.map { policy.criteria.due(of: $0.name) }
     let sum = dues.reduce(0, +)
     return Dictionary(

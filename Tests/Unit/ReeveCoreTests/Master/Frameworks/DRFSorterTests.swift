@@ -7,7 +7,7 @@ import Testing
   /// The example of the paper: 9 CPUs and 18 GB. A needs 1 CPU and 4 GB for each task, B needs 3 CPUs and 1
   /// GB.
   @Test func `the paper's example gives A three tasks and B two`() {
-    var shares = DRFSorter(of: Resources(cpuMillis: 9_000, memory: 18))
+    var shares = DRFSorter(of: ResourceSet(Resources(cpuMillis: 9_000, memory: 18)))
     let tasks = [Resources(cpuMillis: 1_000, memory: 4), Resources(cpuMillis: 3_000, memory: 1)]
     shares.add(FrameworkNumber(1), of: Role(name: "a"))
     shares.add(FrameworkNumber(2), of: Role(name: "b"))
@@ -23,12 +23,12 @@ import Testing
       }
       free -= tasks[i]
       counts[i] += 1
-      shares.take(tasks[i], next)
+      shares.take(ResourceSet(tasks[i]), next)
     }
     #expect(counts == [3, 2])
     let due = FairDivision.shares(
-      of: Resources(cpuMillis: 9_000, memory: 18) * 1_000,
-      among: tasks.map { FairDivision.WeightedDemand(weight: 1, wanted: $0 * 1_000_000) }
+      of: ResourceSet(Resources(cpuMillis: 9_000, memory: 18)) * 1_000,
+      among: tasks.map { FairDivision.WeightedDemand(weight: 1, wanted: ResourceSet($0) * 1_000_000) }
     )
     #expect(abs(due[0] - 2.0 / 3) < 1e-6)
     #expect(abs(due[1] - 2.0 / 3) < 1e-6)
@@ -40,12 +40,12 @@ import Testing
   private func bisected(_ claims: [FairDivision.WeightedDemand], of total: Resources) -> [Double] {
     func amounts(_ r: Resources) -> [Double] { [Double(r.cpuMillis), Double(r.memory), Double(r.disk)] }
     let rates = claims.map { claim in
-      let dominant = claim.wanted.dominantShare(of: total)
-      return zip(amounts(claim.wanted), amounts(total)).map {
+      let dominant = claim.wanted.standard.dominantShare(of: total)
+      return zip(amounts(claim.wanted.standard), amounts(total)).map {
         $1 > 0 && dominant > 0 ? $0 / $1 / dominant : 0
       }
     }
-    let limits = claims.map { min($0.wanted.dominantShare(of: total), $0.shareMax) }
+    let limits = claims.map { min($0.wanted.standard.dominantShare(of: total), $0.shareMax) }
     var fixed = [Double?](repeating: nil, count: claims.count)
     func shares(at level: Double) -> [Double] {
       claims.indices.map { fixed[$0] ?? min(limits[$0], level * claims[$0].weight) }
@@ -81,11 +81,11 @@ import Testing
       )
       return FairDivision.WeightedDemand(
         weight: Double.random(in: 0.1...5, using: &dice),
-        wanted: shape * Int.random(in: 0...300, using: &dice),
+        wanted: ResourceSet(shape) * Int.random(in: 0...300, using: &dice),
         shareMax: Bool.random(using: &dice) ? .infinity : Double.random(in: 0...0.5, using: &dice)
       )
     }
-    let due = FairDivision.shares(of: total, among: claims)
+    let due = FairDivision.shares(of: ResourceSet(total), among: claims)
     for (a, b) in zip(due, bisected(claims, of: total)) { #expect(abs(a - b) < 1e-5) }
   }
 
@@ -94,7 +94,7 @@ import Testing
     var dice = SeededRandom(seed)
     let world = SharedCluster(racks: 40, frameworks: 200, dice: &dice)
     let claims = world.claims
-    let due = FairDivision.shares(of: world.total, among: claims)
+    let due = FairDivision.shares(of: ResourceSet(world.total), among: claims)
     let got = world.run()
     for (a, b) in zip(got, due) { #expect(abs(a - b) <= 0.02, "\(a) where \(b) is due") }
   }

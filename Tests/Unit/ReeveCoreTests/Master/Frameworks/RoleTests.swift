@@ -45,7 +45,7 @@ import Testing
     let guarantee = Resources(cpuMillis: 10_000, memory: .max, disk: .max)
     master.say(.demand([]), on: two)
     master.order(.role(RoleChange(name: "s", guarantee: .amounts(guarantee))))
-    #expect(master.core.state.frameworks.role(named: "s").guarantee == guarantee)
+    #expect(master.core.state.frameworks.role(named: "s").guarantee == ResourceQuota(guarantee))
     master.say(.demand([]), on: one)
     master.turn(
       .frameworkSaid(one, master.request(), .demand([ShapeDemand(key: 1, resources: .cores(1), count: 100)])),

@@ -50,7 +50,7 @@ struct SharedCluster {
   var claims: [FairDivision.WeightedDemand] {
     roles.indices.map { role in
       let wanted = members.filter { $0.role == role }.reduce(Resources.zero) { $0 + $1.shape * $1.count }
-      return FairDivision.WeightedDemand(weight: roles[role].weight, wanted: wanted)
+      return FairDivision.WeightedDemand(weight: roles[role].weight, wanted: ResourceSet(wanted))
     }
   }
 
@@ -67,7 +67,7 @@ struct SharedCluster {
     return roles.map { role in
       let live = world.story.core.state.frameworks
       let used = live.live.filter { live[$0].info.role == role.name }.reduce(Resources.zero) {
-        $0 + live[$1].used
+        $0 + live[$1].used.standard
       }
       return used.dominantShare(of: total)
     }

@@ -56,6 +56,14 @@ class ContainerSpec(_message.Message):
     pull: int
     def __init__(self, image: _Optional[str] = ..., driver: _Optional[str] = ..., mounts: _Optional[_Iterable[_Union[ContainerMount, _Mapping]]] = ..., network: _Optional[int] = ..., pull: _Optional[int] = ...) -> None: ...
 
+class CustomSum(_message.Message):
+    __slots__ = ["millis", "name"]
+    MILLIS_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    millis: int
+    name: str
+    def __init__(self, name: _Optional[str] = ..., millis: _Optional[int] = ...) -> None: ...
+
 class Drain(_message.Message):
     __slots__ = ["ends_micros"]
     ENDS_MICROS_FIELD_NUMBER: _ClassVar[int]
@@ -206,6 +214,18 @@ class ResourceChange(_message.Message):
     memory: AmountChange
     def __init__(self, cpu_millis: _Optional[_Union[AmountChange, _Mapping]] = ..., memory: _Optional[_Union[AmountChange, _Mapping]] = ..., disk: _Optional[_Union[AmountChange, _Mapping]] = ...) -> None: ...
 
+class ResourceSet(_message.Message):
+    __slots__ = ["cpu_millis", "custom", "disk", "memory"]
+    CPU_MILLIS_FIELD_NUMBER: _ClassVar[int]
+    CUSTOM_FIELD_NUMBER: _ClassVar[int]
+    DISK_FIELD_NUMBER: _ClassVar[int]
+    MEMORY_FIELD_NUMBER: _ClassVar[int]
+    cpu_millis: int
+    custom: _containers.RepeatedCompositeFieldContainer[CustomSum]
+    disk: int
+    memory: int
+    def __init__(self, cpu_millis: _Optional[int] = ..., memory: _Optional[int] = ..., disk: _Optional[int] = ..., custom: _Optional[_Iterable[_Union[CustomSum, _Mapping]]] = ...) -> None: ...
+
 class Resources(_message.Message):
     __slots__ = ["cpu_millis", "disk", "memory"]
     CPU_MILLIS_FIELD_NUMBER: _ClassVar[int]
@@ -234,11 +254,11 @@ class Role(_message.Message):
     LIMIT_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     WEIGHT_FIELD_NUMBER: _ClassVar[int]
-    guarantee: Resources
-    limit: Resources
+    guarantee: ResourceSet
+    limit: ResourceSet
     name: str
     weight: float
-    def __init__(self, name: _Optional[str] = ..., weight: _Optional[float] = ..., guarantee: _Optional[_Union[Resources, _Mapping]] = ..., limit: _Optional[_Union[Resources, _Mapping]] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., weight: _Optional[float] = ..., guarantee: _Optional[_Union[ResourceSet, _Mapping]] = ..., limit: _Optional[_Union[ResourceSet, _Mapping]] = ...) -> None: ...
 
 class TaskArray(_message.Message):
     __slots__ = ["counts", "entry", "firsts", "parallel", "steps", "values"]

@@ -299,9 +299,9 @@ class FrameworkView(_message.Message):
     sentence: str
     share: float
     state: str
-    used: _job_pb2.Resources
+    used: _job_pb2.ResourceSet
     user: str
-    def __init__(self, id: _Optional[str] = ..., name: _Optional[str] = ..., role: _Optional[str] = ..., user: _Optional[str] = ..., state: _Optional[str] = ..., leaves_micros: _Optional[int] = ..., failover_micros: _Optional[int] = ..., used: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., offered: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., share: _Optional[float] = ..., fair_share: _Optional[float] = ..., demands: _Optional[_Iterable[_Union[DemandView, _Mapping]]] = ..., job: _Optional[_Union[JobProgress, _Mapping]] = ..., code: _Optional[str] = ..., sentence: _Optional[str] = ...) -> None: ...
+    def __init__(self, id: _Optional[str] = ..., name: _Optional[str] = ..., role: _Optional[str] = ..., user: _Optional[str] = ..., state: _Optional[str] = ..., leaves_micros: _Optional[int] = ..., failover_micros: _Optional[int] = ..., used: _Optional[_Union[_job_pb2.ResourceSet, _Mapping]] = ..., offered: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., share: _Optional[float] = ..., fair_share: _Optional[float] = ..., demands: _Optional[_Iterable[_Union[DemandView, _Mapping]]] = ..., job: _Optional[_Union[JobProgress, _Mapping]] = ..., code: _Optional[str] = ..., sentence: _Optional[str] = ...) -> None: ...
 
 class FrameworksQuery(_message.Message):
     __slots__ = []
@@ -654,8 +654,8 @@ class QueueQuery(_message.Message):
 class Quota(_message.Message):
     __slots__ = ["amounts"]
     AMOUNTS_FIELD_NUMBER: _ClassVar[int]
-    amounts: _job_pb2.Resources
-    def __init__(self, amounts: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ...) -> None: ...
+    amounts: _job_pb2.ResourceSet
+    def __init__(self, amounts: _Optional[_Union[_job_pb2.ResourceSet, _Mapping]] = ...) -> None: ...
 
 class RackFunnel(_message.Message):
     __slots__ = ["connected", "drained", "failing", "fits_now", "free", "large_enough", "matching", "nodes", "rack", "unhealthy"]
@@ -793,9 +793,9 @@ class RoleView(_message.Message):
     preempted: int
     role: _job_pb2.Role
     share: float
-    used: _job_pb2.Resources
+    used: _job_pb2.ResourceSet
     wasted_core_micros: int
-    def __init__(self, role: _Optional[_Union[_job_pb2.Role, _Mapping]] = ..., frameworks: _Optional[int] = ..., used: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., offered: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., share: _Optional[float] = ..., fair_share: _Optional[float] = ..., history: _Optional[_Union[ShareHistory, _Mapping]] = ..., blocked: _Optional[_Union[BlockedShape, _Mapping]] = ..., preempted: _Optional[int] = ..., wasted_core_micros: _Optional[int] = ...) -> None: ...
+    def __init__(self, role: _Optional[_Union[_job_pb2.Role, _Mapping]] = ..., frameworks: _Optional[int] = ..., used: _Optional[_Union[_job_pb2.ResourceSet, _Mapping]] = ..., offered: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., share: _Optional[float] = ..., fair_share: _Optional[float] = ..., history: _Optional[_Union[ShareHistory, _Mapping]] = ..., blocked: _Optional[_Union[BlockedShape, _Mapping]] = ..., preempted: _Optional[int] = ..., wasted_core_micros: _Optional[int] = ...) -> None: ...
 
 class RolesQuery(_message.Message):
     __slots__ = []
@@ -1034,8 +1034,8 @@ class UserView(_message.Message):
     history: ShareHistory
     name: str
     share: float
-    used: _job_pb2.Resources
-    def __init__(self, name: _Optional[str] = ..., used: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., share: _Optional[float] = ..., fair_share: _Optional[float] = ..., history: _Optional[_Union[ShareHistory, _Mapping]] = ...) -> None: ...
+    used: _job_pb2.ResourceSet
+    def __init__(self, name: _Optional[str] = ..., used: _Optional[_Union[_job_pb2.ResourceSet, _Mapping]] = ..., share: _Optional[float] = ..., fair_share: _Optional[float] = ..., history: _Optional[_Union[ShareHistory, _Mapping]] = ...) -> None: ...
 
 class UsersQuery(_message.Message):
     __slots__ = []
