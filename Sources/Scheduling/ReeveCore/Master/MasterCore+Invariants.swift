@@ -64,15 +64,19 @@ extension MasterCore {
   private func reservationViolations() -> [String] {
     // The allocator doesn't run in these cases.
     guard leadership.isLeading, !leadership.isDiskLow, queue.pending.isEmpty else { return [] }
-    var found: [String] = []
-    for (id, row) in allocator.reservations.gathering where row.framework == .batch {
-      let readiness = queue.readiness(as: row.shape, in: cluster)
-      let tasks = queue.ready.first(.max, of: row.shape)
-      if !tasks.contains(where: { readiness.isReady($0.task, $0.run) }) {
-        found.append("rack \(row.rack) keeps room for reservation \(id), which no task needs")
+    let keys =
+      allocator.plan.nodesByRequest.keys
+      + allocator.reservations.pending.map { AllocationRequest.RequestKey(name: $0.name, lane: $0.lane) }
+    return keys.compactMap { key in
+      guard let lane = key.lane else { return nil }
+      if let run = queue.ready.run(at: lane), run.shape == key.name.shape {
+        let readiness = queue.readiness(as: run.shape, in: cluster)
+        if queue.ready.tasks(at: lane).firstTasks(.max).contains(where: { readiness.isReady($0.first, $0) }) {
+          return nil
+        }
       }
+      return "room is kept for shape \(key.name.shape), which no task needs"
     }
-    return found
   }
 
   /// Compares the incrementally updated inherited priorities with those of the whole graph.
@@ -91,7 +95,7 @@ extension MasterCore {
     }
   }
 
-  /// Checks the use and offers of frameworks, and the promised resources of racks.
+  /// Checks the use and offers of frameworks, and the charges of their slices.
   private func sharingViolations() -> [String] {
     var used = cluster.state.frameworks.rows.map { _ in ResourceSet.zero }
     for attempt in cluster.state.active.values {
@@ -99,11 +103,11 @@ extension MasterCore {
       used[framework.index] += cluster.state.templates[attempt.template.index].shape.amounts
     }
     var offered = used.map { _ in ResourceSet.zero }
-    var promised = cluster.racks.rows.map(\.uncountedResources)
+    var charged: [UInt64: Int] = [:]
     for row in allocator.offers.rows.values {
       offered[row.framework.index] += cluster.shapes.amounts(of: row.shape) * row.count
       // The free resources that a rack reports already exclude its reservations for pinned slices.
-      if row.reservations.isEmpty { promised[row.rack.index - 1] += row.resources * row.count }
+      if let charges = row.charges { charged[charges] = row.count }
     }
     for row in allocator.reservations.rows.values where !row.isOffered {
       offered[row.framework.index] += cluster.shapes.amounts(of: row.shape)
@@ -116,9 +120,10 @@ extension MasterCore {
         found.append("framework \(i) is offered \(offered[i])")
       }
     }
-    for (row, wanted) in zip(cluster.racks.rows, promised) where row.promisedResources != wanted {
-      found.append("rack \(row.address) promises \(row.promisedResources), should \(wanted)")
+    for charge in cluster.nodes.racks.flatMap(\.charges) {
+      if case .slices(let number) = charge.owner { charged[number, default: 0] -= charge.count }
     }
+    if charged.values.contains(where: { $0 != 0 }) { found.append("the charges differ from the open offers") }
     return found
   }
 

@@ -26,8 +26,6 @@ package struct MasterCore: Core {
     package var keepFinished = Limits.defaultFileRetention
     /// Whether machines of pools copy their files and checkpoints to an object storage.
     package var hasStorage = false
-    /// The maximum number of shapes that racks are asked about at a time.
-    package var shapesMax = 32
     /// The shortest interval between two progress reports of an unfinished job.
     package var progressInterval = TimeSpan.milliseconds(100)
     /// The maximum number of task ranges that enter the queue in one turn. Each takes about 0.5 µs.
@@ -54,10 +52,8 @@ package struct MasterCore: Core {
     /// `declineRestMax`.
     package var declineRest = TimeSpan.milliseconds(100)
     package var declineRestMax = TimeSpan.seconds(5)
-    /// A request that has waited for this time while others passed it gets a reservation.
-    package var gatherAfter = TimeSpan.seconds(1)
-    /// A reservation that isn't granted within this time is tried on another rack.
-    package var gatherMax = TimeSpan.seconds(600)
+    /// A request that has waited for this time gets reservations against other frameworks.
+    package var reserveAfter = TimeSpan.seconds(1)
     /// The head of the queue preempts other tasks after this wait, if the policy allows preemption. Resources
     /// that become free sooner cost no work.
     package var preemptAfter = TimeSpan.milliseconds(20)
@@ -65,8 +61,7 @@ package struct MasterCore: Core {
     package var preemptAgain = TimeSpan.seconds(1)
     /// A task that has been preempted this many times is spared.
     package var preemptionsMax: UInt8 = 3
-    /// A request below its role's guarantee reclaims resources after its reservation has waited for this
-    /// time.
+    /// A request below its role's guarantee reclaims resources after it has waited for this time.
     package var reclaimAfter = TimeSpan.seconds(5)
     /// The maximum number of nodes per rack, for nodes that name no rack.
     package var rackSize = Limits.defaultRackSize
@@ -171,10 +166,10 @@ package struct MasterCore: Core {
 
   package var nextDeadline: Instant? {
     [
-      subscriptions.nextDeadline, recallDeadline, acknowledgeDeadline, queue.backoffs.nextDeadline,
+      subscriptions.nextDeadline, backlogDeadline, acknowledgeDeadline, queue.backoffs.nextDeadline,
       queue.beginTimes.nextDeadline, (nextReassignment?.due).map(leadership.clock.step), frameworkDeadline,
-      allocator.reservationsDeadline(after: leadership.decidedAt, preempts: cluster.state.policy.preempts),
-      membership.nextEviction, membership.nextLookupDeadline, data.deadline(after: leadership.decidedAt),
+      allocator.nextDeadline,
+      membership.nextEviction, membership.nextLookupDeadline, data.nextDeadline,
       membership.scaler.nextDeadline, queue.pending.isEmpty ? nil : leadership.decidedAt + .microseconds(1),
     ].compactMap { $0 }.filter { $0 > leadership.decidedAt }.min()
   }

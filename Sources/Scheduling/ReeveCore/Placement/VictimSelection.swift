@@ -65,7 +65,9 @@ package struct VictimSelection: Sendable {
     within limits: Limits = [:]
   ) {
     guard !room.fits(needs) else { return }
-    let byPriority = candidates.sorted { ($0.priority, $0.work, $1.sequence) < ($1.priority, $1.work, $0.sequence) }
+    let byPriority = candidates.sorted {
+      ($0.priority, $0.work, $1.sequence) < ($1.priority, $1.work, $0.sequence)
+    }
     let first = VictimSelection(greedily: byPriority, needs, room, limits)
     // Without limits, no other order can succeed.
     guard first != nil || !limits.isEmpty else { return nil }
@@ -130,11 +132,19 @@ extension [PreemptionSite] {
   func cheapest(for needs: TaskNeeds, within limits: VictimSelection.Limits = [:])
     -> (site: Int, victims: VictimSelection)?
   {
-    let order = firstIndex { $0.room.fits(needs) }.map { [$0] } ?? indices.sorted { self[$0].leastCost < self[$1].leastCost }
+    let order =
+      firstIndex { $0.room.fits(needs) }.map { [$0] }
+      ?? indices.sorted { self[$0].leastCost < self[$1].leastCost }
     var best: (site: Int, victims: VictimSelection)?
     for site in order {
       if let best, best.victims.cost <= self[site].leastCost { break }
-      guard let victims = VictimSelection(among: self[site].candidates, for: needs, in: self[site].room, within: limits),
+      guard
+        let victims = VictimSelection(
+          among: self[site].candidates,
+          for: needs,
+          in: self[site].room,
+          within: limits
+        ),
         best.map({ victims.cost < $0.victims.cost }) ?? true
       else { continue }
       best = (site, victims)

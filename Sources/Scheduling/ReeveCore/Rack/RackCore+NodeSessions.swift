@@ -179,7 +179,14 @@ extension RackCore {
   private mutating func reconcile(_ held: NodeRegistration.HeldAttempt, on node: Int, at now: Now) {
     nodes.hold(held.resources, on: node)
     // Must run last, because `free` releases the previous claim of the same attempt.
-    defer { nodes.claim(TaskNeeds(held.resources, held.claim), device: held.sharedGPU, by: .attempt(held.start.attempt, node: node), on: node) }
+    defer {
+      nodes.claim(
+        TaskNeeds(held.resources, held.claim),
+        device: held.sharedGPU,
+        by: .attempt(held.start.attempt, node: node),
+        on: node
+      )
+    }
     guard let index = attempts.index(of: held.start.attempt) else {
       attempts.adopt(held, on: node)
       return master.started(held.start)

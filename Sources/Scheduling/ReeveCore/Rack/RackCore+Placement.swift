@@ -57,7 +57,11 @@ extension RackCore {
   /// Starts a launch on the node that the master suggests, or on a free one with more of its input.
   ///
   /// If the suggested node is full, the launch stays in the backlog.
-  mutating func followSuggestion(_ suggestion: NodeSuggestion, at now: Instant, into effects: inout [RackEffect]) {
+  mutating func followSuggestion(
+    _ suggestion: NodeSuggestion,
+    at now: Instant,
+    into effects: inout [RackEffect]
+  ) {
     guard let index = attempts.index(of: suggestion.attempt), attempts[index].phase == .waiting,
       let suggested = nodes.index(ofSuggested: suggestion.node, for: attempts[index].shape)
     else { return }

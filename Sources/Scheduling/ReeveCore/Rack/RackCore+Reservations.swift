@@ -50,7 +50,9 @@ extension RackCore {
 
   /// Withdraws the reservations that no longer suit a node after its new registration.
   mutating func recheckReservations(on node: Int) {
-    for row in reservations.rows where row.node == node && !nodes.wouldFit(row.shape, on: node) { withdraw(row.id) }
+    for row in reservations.rows where row.node == node && !nodes.wouldFit(row.shape, on: node) {
+      withdraw(row.id)
+    }
   }
 
   private mutating func withdraw(_ id: ReservationID) {

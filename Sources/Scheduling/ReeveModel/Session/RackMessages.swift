@@ -254,7 +254,8 @@ package struct RackCommands: Hashable, Sendable {
 
   /// Whether the commands have no content except acknowledgements.
   package var isOnlyAcknowledgements: Bool {
-    launches.isEmpty && kills.isEmpty && recalls.isEmpty && shapes.isEmpty && reservedNodes == nil && suggestions.isEmpty && reservations.isEmpty
+    launches.isEmpty && kills.isEmpty && recalls.isEmpty && shapes.isEmpty && reservedNodes == nil
+      && suggestions.isEmpty && reservations.isEmpty
       && releases.isEmpty
       && known.isEmpty && services.isEmpty && arrivals.isEmpty && departures.isEmpty && placement == nil
       && messages.isEmpty && uses.isEmpty && data.isEmpty && removals.isEmpty

@@ -6,7 +6,7 @@ package struct ReservationRequest: Hashable, Sendable {
   package var id: ReservationID
   /// A shape that the session has defined.
   package var shape: ShapeNumber
-  /// The node that the master has kept free for the task. `nil`: none.
+  /// A node that the task may use even if it is reserved. `nil`: none.
   package var suggestedNode: NodeNumber?
   /// Limits on the resources that may be reclaimed from other roles.
   package var takes: [Take]

@@ -48,6 +48,8 @@ package struct Explanation: Hashable, Sendable {
     case priority
     /// The task is next, and racks are being asked how much of its input they have.
     case locatingData = "locating-data"
+    /// The nodes with the task's inputs are busy, and it waits for them for a short time.
+    case localityWait = "locality-wait"
     /// The task became ready a moment ago.
     case notYetConsidered = "not-yet-considered"
     /// The task is next, but the free resources are offered to frameworks.

@@ -87,7 +87,11 @@ extension Reeve_V1_InputQueryColumns {
     self.init()
     var (fileNames, imageNames) = ([DataName](), PackedStrings())
     for query in queries {
-      if let image = query.names.first, image.isImage { imageNames.append(image.set) } else { fileNames += query.names }
+      if let image = query.names.first, image.isImage {
+        imageNames.append(image.set)
+      } else {
+        fileNames += query.names
+      }
       ids.append(query.id)
       ends.append(UInt32(fileNames.count))
     }
@@ -130,7 +134,9 @@ extension [InputHolder] {
       let bytes = try check("bytes", amounts: wire.bytes)
       try check("nodes", length: wire.nodes.count, is: wire.queries.count)
       try check("bytes", length: bytes.count, is: wire.queries.count)
-      return bytes.indices.map { InputHolder(query: wire.queries[$0], node: NodeNumber(wire.nodes[$0]), bytes: bytes[$0]) }
+      return bytes.indices.map {
+        InputHolder(query: wire.queries[$0], node: NodeNumber(wire.nodes[$0]), bytes: bytes[$0])
+      }
     }
   }
 }

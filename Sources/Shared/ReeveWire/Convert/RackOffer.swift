@@ -42,7 +42,12 @@ extension Reeve_V1_RackOffer {
       memory: try check("free_memory", freeMemory[i], in: Limits.freeAmounts),
       disk: try check("free_disk", freeDisk[i], in: Limits.freeAmounts)
     )
-    return NodeOffer(node: NodeNumber(nodes[i]), availability: availability, free: free, occupants: Int(occupants[i]))
+    return NodeOffer(
+      node: NodeNumber(nodes[i]),
+      availability: availability,
+      free: free,
+      occupants: Int(occupants[i])
+    )
   }
 }
 
@@ -51,9 +56,14 @@ extension RackOffer {
     try wire.checkColumns()
     self.init(
       nodes: try wire.nodes.indices.map(wire.nodeOffer(at:)),
-      backlog: zip(wire.backlogShapes, wire.backlogCounts).map { ShapeBacklog(shape: ShapeNumber($0), count: Int($1)) },
-      lowestPriorities: zip(wire.roles, wire.lowestPriorities).map { RolePriority(role: RoleNumber($0), priority: $1) },
-      localityWait: wire.prefersData ? try TimeSpan("locality_wait_micros", wire: wire.localityWaitMicros) : nil
+      backlog: zip(wire.backlogShapes, wire.backlogCounts).map {
+        ShapeBacklog(shape: ShapeNumber($0), count: Int($1))
+      },
+      lowestPriorities: zip(wire.roles, wire.lowestPriorities).map {
+        RolePriority(role: RoleNumber($0), priority: $1)
+      },
+      localityWait: wire.prefersData
+        ? try TimeSpan("locality_wait_micros", wire: wire.localityWaitMicros) : nil
     )
     for (row, claimed) in zip(wire.claims, try parts("claims", wire.claims, ClaimedResources.init(wire:))) {
       nodes[Int(row.index)].claimed = claimed
@@ -82,7 +92,9 @@ extension ClaimedResources {
     self.init()
     try check("shared_gpu_millis", length: wire.sharedGpuMillis.count, is: wire.sharedGpus.count)
     wholeGPUs = Int64(wire.wholeGpus)
-    sharedGPUs = zip(wire.sharedGpus, wire.sharedGpuMillis).map { SharedGPU(device: Int($0), usedMillis: Int64($1)) }
+    sharedGPUs = zip(wire.sharedGpus, wire.sharedGpuMillis).map {
+      SharedGPU(device: Int($0), usedMillis: Int64($1))
+    }
     units = try parts("units", wire.units, CustomResourceAmount.init(wire:))
     groups = wire.groups
     exclusiveCount = Int(wire.exclusiveCount)

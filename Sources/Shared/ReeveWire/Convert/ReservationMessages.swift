@@ -149,7 +149,11 @@ extension [NodeSuggestion] {
         guard let cause = PlacementReason.Cause(rawValue: UInt8(clamping: wire.causes[i])) else {
           throw WireError("causes", "unknown cause \(wire.causes[i])")
         }
-        return NodeSuggestion(attempt: AttemptID(wire.attempts[i]), node: NodeNumber(wire.nodes[i]), cause: cause)
+        return NodeSuggestion(
+          attempt: AttemptID(wire.attempts[i]),
+          node: NodeNumber(wire.nodes[i]),
+          cause: cause
+        )
       }
     }
   }

@@ -1,19 +1,70 @@
-import OrderedCollections
 import ReeveModel
+
+/// Equal tasks that compete for nodes: a lane of the queue, or a demand or the returned tasks of a framework.
+struct AllocationRequest: Sendable {
+  /// Identifies a request from round to round.
+  struct RequestKey: Hashable, Sendable {
+    var name: StarvationTable.Name
+    var lane: ReadyQueue.LanePlace?
+
+    var owner: RequestOwner { RequestOwner(framework: name.framework, userQueue: lane?.queue) }
+  }
+
+  /// A framework, or a user of the queue.
+  struct RequestOwner: Hashable, Sendable {
+    var framework: FrameworkNumber
+    var userQueue: Int?
+  }
+
+  let name: StarvationTable.Name
+  /// `nil`: the request belongs to a framework.
+  var run: ReadyQueue.LaneRun?
+  /// The only racks that the tasks may use. Empty: all.
+  var racks: [RackNumber] = []
+
+  var key: RequestKey { RequestKey(name: name, lane: run?.place) }
+  var shape: ShapeNumber { name.shape }
+}
+
+/// Tasks that the master expects to start on one node.
+struct PredictedPlacement: Sendable {
+  /// Index in `OfferedNodes`.
+  var node: Int
+  var count: Int
+  /// The reason to suggest the node to its rack. `nil`: the rack will find it by itself.
+  var cause: PlacementReason.Cause?
+}
 
 /// The state of one round of the allocator.
 struct AllocationRound: Sendable {
+  let now: Instant
   var shares: DRFSorter
-  /// Shapes of the queue that may still fit.
-  var queueShapes: [ShapeNumber]
-  /// The number of slices to offer.
-  var slices: [Slices: Int] = [:]
-  /// Requests that fitted on no rack, in fair order.
-  private(set) var blocked: OrderedSet<StarvationTable.Name> = []
-  /// The first shape of the queue that fitted on no rack.
-  private(set) var queueHead: ShapeNumber?
-  /// Frameworks that received resources in this round.
-  var served: Set<FrameworkNumber> = []
+  /// The slices to offer, with the number of their charges.
+  var slices: [Slices: (count: Int, charges: UInt64)] = [:]
+  /// The placements of this round, each with its first attempt.
+  var launches: [(first: AttemptID, placement: PredictedPlacement)] = []
+
+  /// Requests that fitted on no node, in fair order.
+  private(set) var blocked: [AllocationRequest] = []
+  private(set) var blockedDemands: Set<StarvationTable.Name> = []
+  /// Indices in `blocked` of the requests that may need more reservations.
+  var unreserved: [Int] = []
+  /// Lanes that wait for their inputs. They keep their reservations.
+  var postponed: Set<AllocationRequest.RequestKey> = []
+  /// Nodes that are reserved for the blocked requests. All later requests must respect that.
+  private(set) var binding = NodeBitset()
+  private(set) var bindingCount = 0
+
+  var passedLaneCount = 0
+  /// Whether the round has ended before the last lane of the queue.
+  var isCutShort = false
+  var forecastsLeft = forecastsMax
+  private var timelines: [Int: (timeline: ReleaseTimeline, revision: UInt64)] = [:]
+  /// The racks whose backlog was below its target when it was first needed. `nil`: not needed yet.
+  var shortBacklogs: [RackNumber]?
+
+  /// The number of examined nodes after which further reservations wait for the next round.
+  static let forecastsMax = 2_000
 
   struct Slices: Hashable, Sendable {
     var framework: FrameworkNumber
@@ -22,36 +73,40 @@ struct AllocationRound: Sendable {
     var rack: RackNumber
   }
 
-  init(shares: DRFSorter, queueShapes: [ShapeNumber]) {
+  init(shares: DRFSorter, at now: Instant) {
     self.shares = shares
-    self.queueShapes = queueShapes
+    self.now = now
   }
 
-  /// The shapes with demand. If there are too many, the first shape of each framework comes before the second
-  /// of any.
-  func wantedShapes(of sessions: FrameworkSessions, atMost most: Int, at now: Instant) -> [ShapeNumber] {
-    let wanted = shares.inOrder.map { $0 == .batch ? queueShapes : sessions[$0].wantedShapes(at: now) }
-    var shapes: [ShapeNumber] = []
-    var seen: Set<ShapeNumber> = []
-    for place in 0..<(wanted.map(\.count).max() ?? 0) {
-      for list in wanted where place < list.count {
-        if shapes.count == most { return shapes }
-        if seen.insert(list[place]).inserted { shapes.append(list[place]) }
-      }
-    }
-    return shapes
+  var blockedLaneCount: Int { blocked.count - blockedDemands.count }
+
+  /// Frameworks with a request that fitted on no node.
+  var contenders: Set<FrameworkNumber> {
+    Set(blockedDemands.map(\.framework) + (blockedLaneCount > 0 ? [.batch] : []))
   }
 
-  /// Frameworks with a request that fitted on no rack.
-  var contenders: Set<FrameworkNumber> { Set(blocked.lazy.map(\.framework)) }
-
-  /// Notes that a request was next and fitted on no rack.
-  mutating func block(_ name: StarvationTable.Name) {
-    blocked.append(name)
-    if name.framework == .batch { keepHead(name.shape) }
+  /// Notes that a request was next and fitted on no node.
+  mutating func block(_ request: AllocationRequest, reserved nodes: [Int]) {
+    guard request.run != nil || blockedDemands.insert(request.name).inserted else { return }
+    unreserved.append(blocked.count)
+    blocked.append(request)
+    for node in nodes { bind(node) }
   }
 
-  /// Notes the head of the queue, unless there is one. Call only this if its reservation uses up the
-  /// allowance.
-  mutating func keepHead(_ shape: ShapeNumber) { queueHead = queueHead ?? shape }
+  mutating func bind(_ node: Int) {
+    binding[node] = true
+    bindingCount += 1
+  }
+
+  mutating func timeline(of node: Int, in cluster: inout Cluster) -> ReleaseTimeline {
+    let revision = cluster.revision(of: node)
+    if let known = timelines[node], known.revision == revision { return known.timeline }
+    let timeline = ReleaseTimeline(
+      of: cluster.nodes.rooms[node],
+      with: cluster.occupants(of: node, at: now),
+      at: now
+    )
+    timelines[node] = (timeline, revision)
+    return timeline
+  }
 }

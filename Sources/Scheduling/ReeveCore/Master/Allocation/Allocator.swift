@@ -11,8 +11,20 @@ struct Allocator: Sendable {
   var sorter: DRFSorter?
   /// Frameworks with demand that fitted on no rack in the last allocation.
   var contenders: Set<FrameworkNumber> = []
-  /// The first shape of the queue that fitted on no rack in the last allocation.
-  var queueHead: ShapeNumber?
+  var plan = ReservationPlan()
+  /// The head of the queue, if it waits for its role's limit. All other tasks then wait for it.
+  var limitedShape: ShapeNumber?
+  /// The earliest time for a round that passes more than `shallowDepth` lanes.
+  private(set) var nextDeepRound = Instant(microseconds: .min)
+  /// The earliest time for the next reclaim, and the number of earlier ones.
+  var reclaims = (next: Instant(microseconds: .min), count: 0)
+  /// The time at which the last round has left something to do.
+  private var nextRound: Instant?
+
+  /// Number of lanes that each round may pass over. Deeper rounds leave a pause in proportion to their
+  /// depth, so that many blocked shapes take only a part of the master's time.
+  static let shallowDepth = 128
+  private static let pausePerLane = TimeSpan.microseconds(10)
 
   init(settings: MasterCore.Settings) { self.settings = settings }
 }
@@ -25,14 +37,15 @@ extension Allocator {
   ///   - sessions: the demands and offers of the frameworks.
   ///   - queueWants: whether the queue has demand.
   ///   - now: current time.
-  /// - Returns: the frameworks in fair order.
-  mutating func fairShares(
-    of total: ResourceSet,
+  /// - Returns: the round, with the frameworks in fair order.
+  mutating func beginRound(
+    sharing total: ResourceSet,
     among table: FrameworkTable,
     _ sessions: FrameworkSessions,
     queueWants: Bool,
     at now: Instant
-  ) -> DRFSorter {
+  ) -> AllocationRound {
+    (limitedShape, nextRound) = (nil, nil)
     var shares = sorter ?? DRFSorter(of: .zero)
     if sorter == nil {
       for number in table.live { shares.add(number, of: table.role(of: number)) }
@@ -45,7 +58,30 @@ extension Allocator {
       shares.update(place, use: table[number].used + sessions[number].offered, wants: wants)
     }
     shares.open()
-    return shares
+    return AllocationRound(shares: shares, at: now)
+  }
+
+  /// Remembers the blocked requests of a round. `countsWaits`: whether anything depends on how long they wait.
+  mutating func endRound(_ round: AllocationRound, countsWaits: Bool) {
+    contenders = round.contenders
+    starvation.update(
+      blocked: countsWaits ? round.blocked.map(\.name) : [],
+      isComplete: !round.isCutShort,
+      at: round.now
+    )
+    failedPreemptions.expire(at: round.now, isAnyBlocked: !round.blocked.isEmpty)
+    if round.isCutShort {
+      scheduleRound(at: nextDeepRound)
+    } else if round.passedLaneCount > Self.shallowDepth {
+      nextDeepRound = round.now + .microseconds(Self.pausePerLane.microseconds * Int64(round.passedLaneCount))
+    }
+  }
+
+  mutating func scheduleRound(at time: Instant) { nextRound = min(nextRound ?? time, time) }
+
+  /// The next time at which a round is needed without an event.
+  var nextDeadline: Instant? {
+    [nextRound, plan.nextDeadline, failedPreemptions.nextDeadline].compactMap(\.self).min()
   }
 }
 

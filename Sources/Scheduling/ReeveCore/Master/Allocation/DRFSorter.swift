@@ -136,6 +136,36 @@ package struct DRFSorter: Sendable {
     return min(most, turn)
   }
 
+  /// The number of tasks that level a framework's share with another's, if they take its resources.
+  ///
+  /// The result is at least 1, unless the limit of the role forbids that.
+  func lead(of framework: FrameworkNumber, over other: FrameworkNumber, in shape: ResourceSet) -> Int {
+    guard let first = place(of: framework), let second = place(of: other) else { return 0 }
+    let (own, rival) = (accounts[first].role, accounts[second].role)
+    let most = roles[own].role.countWithinLimit(of: shape, use: roles[own].use)
+    guard first != second else { return most }
+    let step = shape.dominantShare(of: total)
+    let count =
+      own == rival
+      ? Self.count(from: accounts[first].share, past: accounts[second].share, 2 * step)
+      : Self.count(
+        from: roles[own].share,
+        past: roles[rival].share,
+        step / roles[own].role.weight + step / roles[rival].role.weight
+      )
+    return min(most, count)
+  }
+
+  var hasGuarantees: Bool { roles.contains { $0.isBelowGuarantee } }
+
+  /// The number of tasks that still fit into the guarantee of a framework's role.
+  func countWithinGuarantee(of framework: FrameworkNumber, _ shape: ResourceSet) -> Int {
+    guard let role = place(of: framework).map({ roles[accounts[$0].role] }), role.isBelowGuarantee else {
+      return 0
+    }
+    return role.role.countWithinGuarantee(of: shape, use: role.use)
+  }
+
   /// The number of steps until `share` exceeds `next`.
   private static func count(from share: Double, past next: Double, _ step: Double) -> Int {
     guard step > 0 else { return 1 }

@@ -1,20 +1,54 @@
 import ReeveModel
 
-/// Racks that couldn't preempt attempts for a shape. They aren't asked again for a while.
+/// Preemptions that weren't possible. They aren't tried again at once, because each try examines all nodes.
 struct FailedPreemptions: Sendable {
-  private var ends: [FailedPreemption: Instant] = [:]
+  private var refusals: [RefusedShape: Instant] = [:]
+  private var searches: [FailedSearch: (nodesVersion: UInt64, retryAt: Instant)] = [:]
 
-  private struct FailedPreemption: Hashable, Sendable {
+  private struct RefusedShape: Hashable, Sendable {
     var rack: RackNumber
     var shape: ShapeNumber
   }
 
-  mutating func note(_ rack: RackNumber, _ shape: ShapeNumber, until end: Instant, at now: Instant) {
-    ends = ends.filter { $0.value > now }
-    ends[FailedPreemption(rack: rack, shape: shape)] = end
+  private struct FailedSearch: Hashable, Sendable {
+    var shape: ShapeNumber
+    var priority: Int32
   }
 
-  func mayBeAsked(_ rack: RackNumber, for shape: ShapeNumber, at now: Instant) -> Bool {
-    ends[FailedPreemption(rack: rack, shape: shape)].map { $0 <= now } ?? true
+  /// The shortest time between two searches for the same tasks.
+  private static let searchInterval = TimeSpan.milliseconds(100)
+
+  /// Notes that a rack couldn't preempt attempts for a shape.
+  mutating func noteRefusal(by rack: RackNumber, _ shape: ShapeNumber, until end: Instant) {
+    refusals[RefusedShape(rack: rack, shape: shape)] = end
   }
+
+  func mayBeAsked(_ rack: RackNumber, for shape: ShapeNumber) -> Bool {
+    refusals.isEmpty || refusals[RefusedShape(rack: rack, shape: shape)] == nil
+  }
+
+  /// Notes that no node could free enough for a task, at a version of `OfferedNodes`.
+  mutating func noteFailedSearch(
+    for shape: ShapeNumber,
+    priority: Int32,
+    nodesVersion: UInt64,
+    at now: Instant
+  ) {
+    searches[FailedSearch(shape: shape, priority: priority)] = (nodesVersion, now + Self.searchInterval)
+  }
+
+  /// The earliest time for the next search. `nil`: nothing has changed since the last one failed.
+  func nextSearch(for shape: ShapeNumber, priority: Int32, nodesVersion: UInt64, at now: Instant) -> Instant?
+  {
+    guard let failed = searches[FailedSearch(shape: shape, priority: priority)] else { return now }
+    return failed.nodesVersion == nodesVersion ? nil : failed.retryAt
+  }
+
+  /// Ends the refusals that are over, and forgets the failed searches if any has ended or no task is blocked.
+  mutating func expire(at now: Instant, isAnyBlocked: Bool) {
+    guard nextDeadline.map({ $0 <= now }) ?? false || !isAnyBlocked && !searches.isEmpty else { return }
+    (refusals, searches) = (refusals.filter { $0.value > now }, [:])
+  }
+
+  var nextDeadline: Instant? { refusals.values.min() }
 }

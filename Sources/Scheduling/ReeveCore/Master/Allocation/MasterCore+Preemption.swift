@@ -1,7 +1,7 @@
 import ReeveModel
 
-// Preemption for the head of the queue. The master chooses a rack. The rack chooses the node and the
-// attempts.
+// Preemption for blocked tasks of the queue. The master chooses the rack with the cheapest victims. The rack
+// chooses the node and the attempts, by the same cost.
 extension MasterCore {
   /// Preempts attempts of lower priority for tasks at the head of the queue that haven't fitted for
   /// `preemptAfter`.
@@ -9,52 +9,162 @@ extension MasterCore {
   /// The priorities set by users count, not the ranks that the policy computes from them. Ranks change with
   /// time, so that two tasks could preempt each other in turn. Only tasks of the queue are preempted, because
   /// shares decide between roles.
-  mutating func preempt(_ round: AllocationRound, at now: Instant) {
+  mutating func preempt(after round: AllocationRound) {
     guard cluster.state.policy.preempts else { return }
-    // If no rack can preempt for the first shape, one may for the next.
-    for name in round.blocked where name.framework == .batch && cluster.isKnown(name.shape) {
-      preempt(name, at: now)
-    }
-  }
-
-  private mutating func preempt(_ name: StarvationTable.Name, at now: Instant) {
-    allocator.starvation.note(name, othersGot: false, at: now)
-    guard let contention = allocator.starvation[name], contention.since + settings.preemptAfter <= now else {
-      return
-    }
-    guard let run = queue.firstReady(of: name.shape, in: cluster) else { return }
-    let preemption = preemption(for: run)
-    let own = allocator.reservations.gathering.filter {
-      $0.row.framework == .batch && $0.row.shape == name.shape
-    }
-    let gathered = own.count { $0.row.preemption != nil }
-    let readiness = queue.readiness(as: name.shape, in: cluster)
-    let tasks = queue.ready.first(Self.preemptedForMax, of: name.shape).filter { task, ready in
-      readiness.isReady(task, ready) && self.priority(of: task) >= preemption.below
-    }
-    for (task, _) in tasks.dropFirst(gathered) {
-      guard let rack = allocator.rackToPreempt(for: name.shape, preemption, in: cluster, at: now) else {
-        return
+    // Nodes that are reserved for earlier tasks.
+    var forbidden = NodeBitset()
+    var nodesLeft = AllocationRound.forecastsMax
+    for request in round.blocked {
+      guard let run = request.run else { continue }
+      if let preemption = preemption(for: run), let since = allocator.starvation[request.name],
+        let retry = allocator.failedPreemptions.nextSearch(
+          for: run.shape,
+          priority: preemption.below,
+          nodesVersion: cluster.nodes.version,
+          at: round.now
+        )
+      {
+        let due = max(
+          since + settings.preemptAfter,
+          retry,
+          nodesLeft > 0 ? round.now : round.now + settings.preemptAfter
+        )
+        if due <= round.now {
+          nodesLeft -= preempt(for: request, run, preemption, besides: forbidden, round)
+          allocator.plan.trim(request.key, to: waitingCount(of: request))
+        } else {
+          allocator.scheduleRound(at: due)
+        }
       }
-      // This reservation replaces those without preemption.
-      for (id, row) in own where row.preemption == nil { drop(id) }
-      reserve(name, on: rack, gathering: true, preempting: (preemption, task), at: now)
-      // `reserve` has removed the waiting time. Restore it, so that the next task of the shape needn't wait
-      // again.
-      allocator.starvation.note(name, othersGot: false, at: contention.since)
+      for node in allocator.plan.nodes(of: request.key) { forbidden[node] = true }
     }
   }
 
-  /// The limits of a preemption for the first task of a run: attempts of the same role with lower priority.
-  mutating func preemption(for run: ReadyQueue.LaneRun) -> ReservationRequest.Preemption {
-    ReservationRequest.Preemption(
+  /// Asks the racks with the cheapest victims to make room for the first tasks of a lane.
+  /// - Returns: the number of examined nodes.
+  private mutating func preempt(
+    for request: AllocationRequest,
+    _ run: ReadyQueue.LaneRun,
+    _ preemption: ReservationRequest.Preemption,
+    besides forbidden: NodeBitset,
+    _ round: AllocationRound
+  ) -> Int {
+    let tasks = preemptors(in: run, withPriority: preemption.below)
+    guard !tasks.isEmpty else { return 0 }
+    let nodes = cluster.suitableNodes(for: run.shape).members(besides: forbidden).filter { node in
+      let rack = cluster.nodes.rows[node].rack
+      return cluster.nodes.isDependable(node) && cluster.isAllowed(node, for: request)
+        && cluster.racks[rack].mayPreempt(preemption)
+        && allocator.failedPreemptions.mayBeAsked(rack, for: run.shape)
+    }
+    let pending = allocator.reservations.pending
+    var sites = nodes.map { preemptionSite($0, preemption, after: pending, at: round.now) }
+    for task in tasks {
+      guard let (site, victims) = sites.cheapest(for: cluster.shapes.needs(of: run.shape)) else {
+        allocator.failedPreemptions.noteFailedSearch(
+          for: run.shape,
+          priority: preemption.below,
+          nodesVersion: cluster.nodes.version,
+          at: round.now
+        )
+        break
+      }
+      var row = ReservationTable.MasterReservation(
+        name: request.name,
+        rack: cluster.nodes.rows[nodes[site]].rack,
+        lane: run.place,
+        predictedNode: nodes[site]
+      )
+      row.victims = victims.indices.map { AttemptID(sites[site].candidates[$0].sequence) }
+      (row.preemption, row.task) = (preemption, task)
+      reserve(row)
+      sites[site] = preemptionSite(
+        nodes[site],
+        preemption,
+        after: allocator.reservations.pending,
+        at: round.now
+      )
+    }
+    return nodes.count
+  }
+
+  /// The first tasks of a lane that have no reservation yet, as far as the limit of their role allows.
+  private func preemptors(in run: ReadyQueue.LaneRun, withPriority least: Int32) -> [TaskNumber] {
+    let most = cluster.shapes[run.shape].placement.rackAntiAffinity == nil ? Self.preemptorsMax : 1
+    let pending = allocator.reservations.pendingCount(for: run.place)
+    guard pending < min(most, queue.ready.count(at: run.place)) else { return [] }
+    let (role, readiness) = (
+      cluster.state.frameworks.role(of: .batch), queue.readiness(as: run.shape, in: cluster)
+    )
+    let allowed = role.countWithinLimit(
+      of: cluster.shapes.amounts(of: run.shape),
+      use: frameworks.use(ofRole: role.name, in: cluster.state.frameworks)
+    )
+    var seen: Set<TaskNumber> = []
+    let tasks = queue.ready.tasks(at: run.place).firstTasks(most).filter {
+      readiness.isReady($0.first, $0) && priority(of: $0.first) >= least && seen.insert($0.first).inserted
+    }
+    return tasks.dropFirst(pending).prefix(allowed).map(\.first)
+  }
+
+  /// The maximum number of tasks of a lane that preempt others at the same time.
+  private static let preemptorsMax = 64
+
+  /// A node as it will be after the pending preemptions.
+  private mutating func preemptionSite(
+    _ node: Int,
+    _ preemption: ReservationRequest.Preemption,
+    after pending: [ReservationTable.MasterReservation],
+    at now: Instant
+  ) -> PreemptionSite {
+    let earlier = pending.filter { $0.predictedNode == node }
+    var (room, candidates) = (cluster.nodes.rooms[node], [VictimSelection.Preemptible]())
+    for occupant in cluster.occupants(of: node, at: now) {
+      guard let active = cluster.state.active[occupant.name.task] else { continue }
+      if active.ordered != .none || earlier.contains(where: { $0.victims.contains(active.attempt) }) {
+        room.remove(occupant.needs)
+        continue
+      }
+      let role =
+        cluster.state.jobs[active.job].framework == .batch
+        ? preemption.role : cluster.roleNumber(of: active.job)
+      let priority = rackPriority(
+        of: occupant.name.task,
+        at: cluster.state.jobs[active.job].place(occupant.name.task),
+        in: active.job
+      )
+      guard preemption.allows(role: role, priority: priority) else { continue }
+      candidates.append(
+        VictimSelection.Preemptible(
+          index: candidates.count,
+          role: role,
+          priority: priority,
+          needs: occupant.needs,
+          ranFor: active.hasStarted ? now - occupant.since : .zero,
+          sequence: active.attempt.rawValue
+        )
+      )
+    }
+    for row in earlier { room.add(cluster.shapes.needs(of: row.shape)) }
+    return PreemptionSite(node: node, room: room, candidates: candidates)
+  }
+
+  /// The attempts that the first task of a run may preempt. `nil`: the policy forbids it, or no rack has any.
+  mutating func preemption(for run: ReadyQueue.LaneRun) -> ReservationRequest.Preemption? {
+    guard cluster.state.policy.preempts else { return nil }
+    let preemption = ReservationRequest.Preemption(
       role: cluster.roleNumber(of: run.front.job),
       below: priority(of: run.front.first)
     )
+    return cluster.racks.rows.contains { $0.mayPreempt(preemption) } ? preemption : nil
   }
 
-  /// The maximum number of tasks of a shape that preempt others at the same time.
-  private static let preemptedForMax = 16
+  /// Releases the queue's reservations whose tasks no longer wait.
+  mutating func dropUnneededPreemptions() {
+    for id in allocator.reservations.all(where: { $0.lane != nil }) {
+      if let row = allocator.reservations[id], !mayBePlaced(row) { drop(id) }
+    }
+  }
 
   func priority(of task: TaskNumber) -> Int32 {
     let job = cluster.state.jobs.job(of: task)
@@ -63,21 +173,24 @@ extension MasterCore {
 
   /// Notes the preemptors of the attempts that a rack preempts.
   mutating func handle(preempted: [PreemptedAttempt], on rack: RackNumber) {
-    for victim in preempted {
-      if let reservation = allocator.reservations[victim.reservation], reservation.rack == rack,
-        reservation.task != TaskNumber(0)
-      {
-        usage.notePreemption(of: victim.attempt, for: reservation.task)
+    for (id, victims) in Dictionary(grouping: preempted, by: \.reservation) {
+      guard let row = allocator.reservations[id], row.rack == rack, row.task != TaskNumber(0) else {
+        continue
       }
+      for victim in victims { usage.notePreemption(of: victim.attempt, for: row.task) }
+      let node = cluster.nodes.nodes(of: rack).first {
+        cluster.occupancy.has(victims[0].attempt, on: cluster.nodes.rooms[$0].number)
+      }
+      allocator.reservations.change(id) { ($0.predictedNode, $0.victims) = (node, victims.map(\.attempt)) }
     }
   }
 
-  /// Whether the next task of a shape has the priority for which its reservation preempted others.
+  /// Whether the next task of a reservation's lane has its shape, and the priority for which it preempts.
   mutating func mayBePlaced(_ row: ReservationTable.MasterReservation) -> Bool {
-    guard let preemption = row.preemption else { return true }
-    return queue.firstReady(of: row.shape, in: cluster).map {
-      priority(of: $0.front.first) >= preemption.below
-    } ?? false
+    guard let lane = row.lane else { return true }
+    guard let run = queue.firstReady(at: lane, in: cluster), run.shape == row.shape else { return false }
+    return row.preemption.map { cluster.state.policy.preempts && priority(of: run.front.first) >= $0.below }
+      ?? true
   }
 
   /// Reports the priorities of active attempts to their racks, except 0.
@@ -127,9 +240,4 @@ extension MasterCore {
     let name = "\(cluster.state.jobs[job].spec.id)/\(cluster.state.jobs[job].name(at: place))"
     return "The task was preempted for \(name) (priority \(urgency(at: place, of: job)))\(times)."
   }
-}
-
-extension ReservationRequest.Preemption {
-  /// Whether the attempts with this use may be preempted.
-  func mayEnd(_ use: PriorityUse) -> Bool { use.role == role && use.priority < below }
 }

@@ -1,38 +1,20 @@
 import OrderedCollections
 import ReeveModel
 
-// Reservations. They serve pinned offers, requests that others keep passing, and roles below their guarantee.
+// Reservations that racks grant. They serve pinned offers, preemptors, and roles below their guarantee.
 extension MasterCore {
   /// Asks a rack to reserve resources for one task of a shape. They count as the framework's use from now on.
-  mutating func reserve(
-    _ name: StarvationTable.Name,
-    on rack: RackNumber,
-    gathering isGathered: Bool,
-    takes: [ReservationRequest.Take] = [],
-    preempting: (preemption: ReservationRequest.Preemption, task: TaskNumber)? = nil,
-    at now: Instant
-  ) {
-    let resources = cluster.shapes.resources(of: name.shape)
-    var row = ReservationTable.MasterReservation(
-      name: name,
-      resources: resources,
-      rack: rack,
-      isGathered: isGathered,
-      since: now,
-      reclaimed: takes.isEmpty ? nil : now
-    )
-    if let preempting { (row.preemption, row.task) = preempting }
-    let id = allocator.reservations.add(row)
+  mutating func reserve(_ row: ReservationTable.MasterReservation) {
     let request = ReservationRequest(
-      id: id,
-      shape: name.shape,
-      mayGather: isGathered,
-      takes: takes,
+      id: allocator.reservations.add(row),
+      shape: row.shape,
+      suggestedNode: row.predictedNode.map { cluster.nodes.rooms[$0].number },
+      takes: row.takes,
       preemption: row.preemption
     )
-    cluster.racks.reserve(request, resources, on: rack)
-    frameworks[name.framework].offer(1, of: name.key, name.shape, cluster.shapes.amounts(of: name.shape))
-    allocator.starvation.forget(name)
+    cluster.define(row.shape, on: row.rack)
+    cluster.racks.reserve(request, on: row.rack)
+    frameworks[row.framework].offer(1, of: row.key, row.shape, cluster.shapes.amounts(of: row.shape))
   }
 
   /// Removes a reservation that is used or no longer needed, and tells the rack to release it.
@@ -61,7 +43,9 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) {
     for id in unheld where allocator.reservations[id]?.rack == rack {
-      allocator.noteFailure(of: id, at: now)
+      if let row = allocator.reservations[id], row.preemption != nil, row.node == nil {
+        allocator.failedPreemptions.noteRefusal(by: rack, row.shape, until: now + settings.preemptAgain)
+      }
       if allocator.reservations[id]?.isOffered == true {
         rescind(allocator.offers.all { $0.reservations.contains(id) }, for: .nodeLost, into: &effects)
       } else {
@@ -118,7 +102,6 @@ extension MasterCore {
         mayBePlaced(row) && cluster.antiAffinityLimit(row.shape, on: row.rack) > 0 ? takeReady(of: row) : []
       let attempt = cluster.state.firstFreeAttempt
       assign(tasks, to: row.rack, at: now, into: &effects)
-      if !tasks.isEmpty { allocator.starvation.served(row.name) }
       if !tasks.isEmpty {
         cluster.racks.claim([ReservationClaim(attempt: attempt, reservation: id)], on: row.rack)
       }
@@ -129,12 +112,10 @@ extension MasterCore {
   /// The next ready task for a reservation, if there still is one.
   private mutating func takeReady(of row: ReservationTable.MasterReservation) -> [TaskNumber] {
     let isReady = queue.readiness(as: row.shape, in: cluster).isReady
-    if row.framework == .batch {
-      queue.ready.beginRound()
-      return queue.ready.nextRun(among: [row.shape]).map {
+    if let lane = row.lane {
+      return queue.firstReady(at: lane, in: cluster).map {
         queue.ready.accept($0, count: 1, isReady: isReady)
-      }
-        ?? []
+      } ?? []
     }
     let tasks = frameworks[row.framework].returned.take(1, of: row.shape, isReady: isReady)
     for task in tasks { frameworks[row.framework].note(task) }
@@ -142,98 +123,51 @@ extension MasterCore {
   }
 }
 
-// Reservations for starved requests, and resources reclaimed for them.
+// Resources that are reclaimed for roles below their guarantee.
 extension MasterCore {
-  /// Reserves resources for the first request in fair order that hasn't fitted for `gatherAfter`.
-  ///
-  /// The head of the queue gets its reservation sooner if the policy backfills.
-  mutating func reserveForStarved(_ round: AllocationRound, at now: Instant) {
-    // Drop the queue's reservations that its current head doesn't need.
-    for (id, row) in allocator.reservations.gathering where row.framework == .batch {
-      // A reservation that preempted tasks stays valid, even if another shape is now first.
-      let isWanted =
-        row.preemption == nil
-        ? row.shape == round.queueHead : cluster.state.policy.preempts && mayBePlaced(row)
-      if !isWanted { drop(id) }
-    }
-    preempt(round, at: now)
-    guard let first = round.blocked.first, cluster.isKnown(first.shape) else { return }
-    allocator.starvation.note(first, othersGot: round.served.contains { $0 != first.framework }, at: now)
-    let gathered = allocator.reservations.gathering.filter { $0.row.framework == first.framework }
-    if first.framework == .batch, cluster.state.policy.preempts, !gathered.isEmpty { return }
-    if first.framework == .batch, gathered.isEmpty, needsReservation(first, at: now) {
-      return gather(first, 1, at: now)
-    }
-    guard let contention = allocator.starvation[first], contention.since + settings.gatherAfter <= now else {
-      return
-    }
-    if let lack = allocator.lackOfGuarantee(of: first.framework, in: cluster.state.frameworks, frameworks) {
-      let count = min(
-        first.key == nil ? 1 : demand(of: first)?.open ?? 0,
-        cluster.shapes.resources(of: first.shape).count(in: lack),
-        Self.reclaimedMax
-      )
-      gather(first, count - gathered.count, at: now)
-    } else if contention.isOvertaken, gathered.isEmpty {
-      gather(first, 1, at: now)
-    }
-  }
-
-  /// The maximum number of pending reservations for a framework below its guarantee.
+  /// The maximum number of tasks for which resources are reclaimed at a time, and the pause after that.
   private static let reclaimedMax = 16
+  private static let reclaimInterval = TimeSpan.seconds(1)
 
-  private func demand(of name: StarvationTable.Name) -> FrameworkSession.OpenDemand? {
-    frameworks[name.framework].demands.first { $0.wanted.key == name.key && $0.shape == name.shape }
-  }
-
-  private mutating func gather(_ name: StarvationTable.Name, _ count: Int, at now: Instant) {
-    for _ in 0..<max(0, count) {
-      guard let rack = allocator.rackToReserve(for: name, demand(of: name), in: cluster, at: now) else {
-        return
-      }
-      reserve(name, on: rack, gathering: true, at: now)
+  /// Reclaims resources from roles above their share, for a request that has waited for `reclaimAfter`.
+  mutating func reclaim(after round: AllocationRound) {
+    // One reclaim runs at a time. Otherwise the same surplus could be taken twice.
+    guard frameworks.hasOthers, round.shares.hasGuarantees,
+      allocator.reservations.pending.allSatisfy(\.takes.isEmpty)
+    else { return }
+    var due: [(request: AllocationRequest, count: Int)] = []
+    for request in round.blocked.prefix(Allocator.shallowDepth) {
+      let lacking = round.shares.countWithinGuarantee(
+        of: request.name.framework,
+        cluster.shapes.amounts(of: request.shape)
+      )
+      let count = min(lacking, waitingCount(of: request), Self.reclaimedMax)
+      guard count > 0, let since = allocator.starvation[request.name] else { continue }
+      let time = max(since + settings.reclaimAfter, allocator.reclaims.next)
+      if time <= round.now { due.append((request, count)) } else { allocator.scheduleRound(at: time) }
     }
-  }
-
-  /// Reclaims resources for roles below their guarantee from roles above their share.
-  mutating func reclaim(at now: Instant) {
-    // All pending reservations are updated together. Otherwise the same surplus could be taken twice.
-    let due = allocator.reservations.gathering.filter {
-      allocator.lackOfGuarantee(of: $0.row.framework, in: cluster.state.frameworks, frameworks) != nil
-    }
-    guard due.contains(where: { ($0.row.reclaimed ?? $0.row.since) + settings.reclaimAfter <= now }) else {
-      return
-    }
+    guard !due.isEmpty else { return }
+    // Requests and racks take turns, because the surplus on one rack may be useless for one request.
+    let turn = allocator.reclaims.count
+    allocator.reclaims = (round.now + Self.reclaimInterval, turn + 1)
+    allocator.scheduleRound(at: allocator.reclaims.next)
+    let (request, count) = due[turn % due.count]
     var surplus = ReclaimableShares(
       in: cluster,
-      besides: Set(due.map { cluster.state.frameworks[$0.row.framework].info.role })
+      besides: Set(due.map { cluster.state.frameworks[$0.request.name.framework].info.role })
     )
-    for (id, row) in due {
-      allocator.reservations.change(id) { $0.reclaimed = now }
-      let takes = surplus.takes(from: row.rack, &cluster.roleNumbers)
-      let elsewhere = surplus.racks.first {
-        cluster.racks[$0].isSynchronized && cluster.racks[$0].asked.contains(row.shape)
-          && cluster.mayTake(row.shape, on: $0)
-      }
-      guard takes.isEmpty, let elsewhere else {
-        // An empty `takes` is sent, too, because it replaces the previous one.
-        let request = ReservationRequest(id: id, shape: row.shape, mayGather: true, takes: takes)
-        cluster.racks.reserve(request, row.resources, on: row.rack)
-        continue
-      }
-      drop(id)
-      reserve(
-        row.name,
-        on: elsewhere,
-        gathering: true,
-        takes: surplus.takes(from: elsewhere, &cluster.roleNumbers),
-        at: now
-      )
+    let racks = surplus.racks.filter {
+      (request.racks.isEmpty || request.racks.contains($0)) && cluster.mayTake(request.shape, on: $0)
     }
-  }
-
-  /// Drops reservations that took too long, so that their requests try another rack.
-  mutating func dropOverdueReservations(at now: Instant) {
-    for id in allocator.noteOverdue(at: now) { drop(id) }
+    guard !racks.isEmpty else { return }
+    var row = ReservationTable.MasterReservation(
+      name: request.name,
+      rack: racks[turn / due.count % racks.count],
+      lane: request.run?.place
+    )
+    row.takes = surplus.takes(from: row.rack, &cluster.roleNumbers)
+    for _ in 0..<min(count, cluster.antiAffinityLimit(row.shape, on: row.rack)) where !row.takes.isEmpty {
+      reserve(row)
+    }
   }
 }

@@ -14,6 +14,8 @@ struct OfferTable: Sendable {
     /// The node and the reservation of each slice, if the slices are pinned.
     var node: NodeNumber?
     var reservations: [ReservationID] = []
+    /// The number of its charges in `OfferedNodes`. `nil`: the slices are pinned.
+    var charges: UInt64?
     var made: Instant
 
     /// The demand that the offer is for.
@@ -24,8 +26,15 @@ struct OfferTable: Sendable {
   /// All offers since the oldest open one, in the order of their creation. Some may be answered.
   private var made = Deque<OfferID>()
   private var nextNumber: UInt64 = 1
+  private var lastChargeNumber: UInt64 = 0
 
   subscript(id: OfferID) -> OutstandingOffer? { rows[id] }
+
+  /// A number for the charges of slices, which are set aside before their offer has an ID.
+  mutating func newChargeNumber() -> UInt64 {
+    lastChargeNumber += 1
+    return lastChargeNumber
+  }
 
   mutating func make(_ row: OutstandingOffer, in term: Term) -> OfferID {
     let id = OfferID(term: term, number: nextNumber)

@@ -6,14 +6,15 @@ struct ReservationTable: Sendable {
   struct MasterReservation: Sendable {
     /// The demand to offer it for, or the ready tasks to assign to it.
     let name: StarvationTable.Name
-    var resources: Resources
     var rack: RackNumber
-    /// The rack may wait until a node has freed enough resources.
-    var isGathered: Bool
-    /// When the rack was asked.
-    var since: Instant
-    /// When the rack last got the amounts to take from other roles.
-    var reclaimed: Instant?
+    /// The lane of the tasks, if they are in the queue.
+    var lane: ReadyQueue.LanePlace?
+    /// The index in `OfferedNodes` of the node that the rack is expected to choose.
+    var predictedNode: Int?
+    /// The attempts that are expected to end for the reservation.
+    var victims: [AttemptID] = []
+    /// The amounts that the rack may reclaim from other roles.
+    var takes: [ReservationRequest.Take] = []
     /// The reserved node. `nil`: the rack hasn't granted the reservation yet.
     var node: NodeNumber?
     /// The reservation is part of an open offer.
@@ -49,14 +50,14 @@ struct ReservationTable: Sendable {
     rows.filter { isWanted($0.value) }.map(\.key)
   }
 
-  /// Pending reservations: the rack waits until a node has freed enough resources.
-  var gathering: [(id: ReservationID, row: MasterReservation)] {
-    rows.compactMap { $0.value.isGathered && $0.value.node == nil ? (id: $0.key, row: $0.value) : nil }
+  /// The reservations whose racks are preempting attempts.
+  var pending: [MasterReservation] {
+    rows.values.filter { $0.node == nil && ($0.preemption != nil || !$0.takes.isEmpty) }
   }
 
-  /// The pending reservation of the queue for a shape.
-  func ofQueue(for shape: ShapeNumber) -> MasterReservation? {
-    gathering.first { $0.row.framework == .batch && $0.row.shape == shape }?.row
+  /// Number of reservations for the tasks of a lane.
+  func pendingCount(for lane: ReadyQueue.LanePlace) -> Int {
+    rows.isEmpty ? 0 : rows.values.count { $0.lane == lane }
   }
 }
 
@@ -78,72 +79,21 @@ struct StarvationTable: Sendable {
     var shape: ShapeNumber
   }
 
-  struct Starvation: Sendable {
-    var since: Instant
-    /// Others have received resources meanwhile.
-    var isOvertaken = false
+  private var since: [Name: Instant] = [:]
+
+  subscript(name: Name) -> Instant? { since[name] }
+
+  func hasWaited(_ name: Name, for span: TimeSpan, at now: Instant) -> Bool {
+    since[name].map { $0 + span <= now } ?? false
   }
 
-  private var rows: [Name: Starvation] = [:]
-  /// Whether tasks of several shapes are ready, so that some could pass others.
-  private(set) var isMixed = false
-  /// The deadline for load reports of racks, if a choice waits for them.
-  private(set) var answersDue: Instant?
-  /// The head of the queue, if it waits for its role's limit. All other tasks then wait for it.
-  var limited: ShapeNumber?
-  /// Shapes that waited in a backlog while others started there. Until the given time, they join no backlog.
-  private var stalled: [ShapeNumber: Instant] = [:]
-  private static let stalledFor = TimeSpan.seconds(10)
-
-  /// The number of reservations that took too long, by rack.
-  private var tries: [Name: [RackNumber: Int]] = [:]
-
-  /// Begins a round of the allocator, with the number of shapes in the queue.
-  mutating func beginRound(shapeCount: Int) { (isMixed, limited, answersDue) = (shapeCount > 1, nil, nil) }
-
-  /// Whether a choice waits for load reports that are due at this time.
-  mutating func awaits(_ due: Instant?, at now: Instant) -> Bool {
-    guard let due, due > now else { return false }
-    answersDue = due
-    return true
-  }
-
-  func tries(_ name: Name, on rack: RackNumber) -> Int { tries.isEmpty ? 0 : tries[name]?[rack] ?? 0 }
-
-  mutating func noteTry(_ name: Name, on rack: RackNumber) {
-    tries[name, default: [:]][rack, default: 0] += 1
-  }
-
-  /// Forgets the waiting time and the failed tries, because a task has received its resources.
-  mutating func served(_ name: Name) {
-    forget(name)
-    if !tries.isEmpty { tries[name] = nil }
-  }
-
-  mutating func noteStalled(_ shape: ShapeNumber, at now: Instant) {
-    stalled = stalled.filter { $0.value > now }
-    stalled[shape] = now + Self.stalledFor
-  }
-
-  func isStalled(_ shape: ShapeNumber, at now: Instant) -> Bool {
-    !stalled.isEmpty && stalled[shape].map { $0 > now } ?? false
-  }
-
-  subscript(name: Name) -> Starvation? { rows[name] }
-
-  /// Notes that a request is next in line and doesn't fit.
-  mutating func note(_ name: Name, othersGot: Bool, at now: Instant) {
-    rows[name, default: Starvation(since: now)].isOvertaken = (rows[name]?.isOvertaken ?? false) || othersGot
-  }
-
-  mutating func forget(_ name: Name) { if !rows.isEmpty { rows[name] = nil } }
-
-  mutating func keep(where isWanted: (Name) -> Bool) {
-    if !rows.isEmpty { rows = rows.filter { isWanted($0.key) } }
-  }
-
-  /// The next time at which a request will have waited for `wait`.
-  func next(after wait: TimeSpan, from now: Instant) -> Instant? {
-    rows.values.lazy.map { $0.since + wait }.filter { $0 > now }.min()
+  /// Adds the blocked requests of a round. If the round has seen all requests, the others are removed.
+  mutating func update(blocked: [Name], isComplete: Bool, at now: Instant) {
+    guard !blocked.isEmpty || !since.isEmpty else { return }
+    if isComplete {
+      since = Dictionary(blocked.map { ($0, since[$0] ?? now) }) { first, _ in first }
+    } else {
+      for name in blocked where since[name] == nil { since[name] = now }
+    }
   }
 }

@@ -4,6 +4,8 @@ import ReeveModel
 struct Cluster: Sendable {
   private(set) var state: ClusterState
   var racks = RackSessions()
+  var nodes = OfferedNodes()
+  var occupancy = NodeOccupancy()
   var shapes = ShapeTable()
   var roleNumbers = RoleNumbers()
   var templateInterner = TemplateInterner()
@@ -18,16 +20,6 @@ struct Cluster: Sendable {
 
 // Look-ups that need both the state and the racks' reports.
 extension Cluster {
-  /// The resources of all nodes that are up.
-  var total: ResourceSet {
-    var total = ResourceSet.zero
-    for rack in racks.rows where rack.isSynchronized {
-      total.standard += rack.offer?.total ?? .zero
-      for node in rack.nodes.values where node.state == .up { total += ResourceSet(.zero, node.units) }
-    }
-    return total
-  }
-
   /// Whether the node has registered with its rack.
   func isUp(_ node: NodeNumber) -> Bool { racks[state.registry[node].rack].nodes[node]?.state == .up }
 

@@ -33,8 +33,6 @@ extension RackSessions {
   ///   - place: index of the first task in its job.
   ///   - spec: the job.
   ///   - layout: the layout of the job.
-  ///   - shape: shape of each task.
-  ///   - resources: resources of the shape.
   ///   - rack: rack of the tasks.
   /// - Returns: The number of tasks in the message.
   mutating func launch(
@@ -42,13 +40,9 @@ extension RackSessions {
     from place: Int,
     of spec: JobSpec,
     _ layout: TaskLayout,
-    _ shape: ShapeNumber,
-    _ resources: Resources,
     on rack: RackNumber
   ) -> Int {
-    let count = self[rack].commands.launches.append(launches, from: place, of: spec, layout)
-    if count > 0 { self[rack].sent(shape, resources, count: count) }
-    return count
+    self[rack].commands.launches.append(launches, from: place, of: spec, layout)
   }
 
   /// Sends a template before the first launch with it.
@@ -61,37 +55,42 @@ extension RackSessions {
     self[rack].commands.launches.referLast(to: outputs)
   }
 
-  // MARK: Backlog
-
-  /// Asks a rack how many tasks of some shapes fit. This replaces the shapes that it was asked about before.
-  mutating func ask(
-    _ rack: RackNumber,
-    about asked: [ShapeNumber],
-    in shapes: ShapeTable,
-    at now: Instant
-  ) {
-    self[rack].asked = asked
-    self[rack].askedAt = now
-    self[rack].commands.shapes = asked.map { NumberedShape(number: $0, shape: shapes[$0]) }
+  /// Sends a shape, unless the session has defined it.
+  mutating func define(_ shape: ShapeNumber, in shapes: ShapeTable, on rack: RackNumber) {
+    if self[rack].mustDefine(shape) {
+      self[rack].commands.shapes.append(NumberedShape(number: shape, shape: shapes[shape]))
+    }
   }
 
+  mutating func suggest(_ suggestion: NodeSuggestion, to rack: RackNumber) {
+    self[rack].commands.suggestions.append(suggestion)
+  }
+
+  // MARK: Backlog
+
   /// Makes a rack return waiting tasks of a shape, the last ones first.
-  mutating func recall(_ shape: ShapeNumber, _ count: Int, on rack: RackNumber) {
+  mutating func recall(_ shape: ShapeNumber, _ count: Int, on rack: RackNumber, at now: Instant) {
+    self[rack].recalledAt = now
     self[rack].commands.recalls.append(Recall(shape: shape, count: count))
   }
 
   /// Makes a rack return all waiting tasks of a shape, unless it must return some anyway.
   mutating func recallAll(of shape: ShapeNumber, on rack: RackNumber) {
     guard !self[rack].commands.recalls.contains(where: { $0.shape == shape }) else { return }
-    recall(shape, Int(UInt32.max), on: rack)
+    self[rack].commands.recalls.append(Recall(shape: shape, count: Int(UInt32.max)))
   }
 
   // MARK: Reservations
 
-  /// Reserves resources, or changes what a known reservation may take from other roles.
-  mutating func reserve(_ request: ReservationRequest, _ resources: Resources, on rack: RackNumber) {
+  mutating func reserve(_ request: ReservationRequest, on rack: RackNumber) {
     self[rack].commands.reservations.append(request)
-    if !request.mayGather { self[rack].sent(request.shape, resources) }
+  }
+
+  /// Replaces the nodes on which a rack starts only suggested launches.
+  mutating func reserve(_ nodes: [NodeNumber], on rack: RackNumber) {
+    guard nodes != self[rack].reservedNodes else { return }
+    self[rack].reservedNodes = nodes
+    self[rack].commands.reservedNodes = nodes
   }
 
   /// Tells a rack which launches of the same message use a reservation.
@@ -127,11 +126,12 @@ extension RackSessions {
 
   // MARK: Data
 
-  /// Asks a rack how much it has of each data set. This replaces earlier questions of the same turn.
-  mutating func askAboutAll(_ sets: [String], on rack: RackNumber) { self[rack].commands.data.sets = sets }
-
-  /// Asks a rack how much it has of a data set.
-  mutating func ask(about set: String, on rack: RackNumber) { self[rack].commands.data.sets.append(set) }
+  /// Asks a rack which nodes have the inputs of queued tasks. The IDs must ascend.
+  mutating func ask(_ queries: [InputQuery], of rack: RackNumber) {
+    guard let first = queries.first, let last = queries.last else { return }
+    self[rack].openQueries = (self[rack].openQueries?.lowerBound ?? first.id)...last.id
+    self[rack].commands.data.queries += queries
+  }
 
   /// Asks a rack where it has some data.
   mutating func seek(_ names: [DataName], on rack: RackNumber) { self[rack].commands.data.sought += names }

@@ -5,8 +5,11 @@ package struct ShapeTable: Sendable {
   private var numbers: [Shape: ShapeNumber] = [:]
   private var shapes: [Shape] = []
   /// Resources of each shape, kept apart because whole shapes are slow to copy.
-  private var resources: [Resources] = []
+  private var needs: [TaskNeeds] = []
   private var amounts: [ResourceSet] = []
+  /// Numbers of the different lists of constraints, and the list of each shape.
+  private var listNumbers: [[AttributeConstraint]: Int] = [:]
+  private var lists: [Int?] = []
 
   package init() {}
 
@@ -15,7 +18,10 @@ package struct ShapeTable: Sendable {
     let number = ShapeNumber(UInt32(shapes.count))
     numbers[shape] = number
     shapes.append(shape)
-    resources.append(shape.resources)
+    needs.append(TaskNeeds(shape.resources, shape.placement))
+    let list = shape.constraints.isEmpty ? nil : listNumbers[shape.constraints] ?? listNumbers.count
+    listNumbers[shape.constraints] = list
+    lists.append(list)
     amounts.append(shape.amounts)
     return number
   }
@@ -25,7 +31,14 @@ package struct ShapeTable: Sendable {
 
   subscript(number: ShapeNumber) -> Shape { _read { yield shapes[number.index] } }
 
-  func resources(of number: ShapeNumber) -> Resources { resources[number.index] }
+  func resources(of number: ShapeNumber) -> Resources { needs[number.index].resources }
+
+  func needs(of number: ShapeNumber) -> TaskNeeds { needs[number.index] }
+
+  /// A number that all shapes with the same constraints share. `nil`: the shape has none.
+  func constraintList(of number: ShapeNumber) -> Int? { lists[number.index] }
+
+  func has(_ number: ShapeNumber) -> Bool { number.index < shapes.count }
 
   /// The resources of a shape that count towards shares.
   func amounts(of number: ShapeNumber) -> ResourceSet { amounts[number.index] }

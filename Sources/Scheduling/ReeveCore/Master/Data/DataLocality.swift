@@ -1,23 +1,46 @@
+import DequeModule
 import ReeveModel
 
-/// Where input data is: what racks have reported, and their open lookups of each other's data.
+/// Where the inputs of the next tasks are, and the racks' open lookups of each other's data.
 struct DataLocality: Sendable {
   private var lookups = DataLookupRouter()
-  private var inputs = InputLocations()
+  var windows: [ReadyQueue.LanePlace: InputWindow] = [:]
+  /// The lanes of the queries that some rack may still answer, each with its last ID.
+  private var openQueries = Deque<(lastID: UInt64, lane: ReadyQueue.LanePlace, askedAt: Instant)>()
+  private var lastQuery: UInt64 = 0
+  /// All racks have answered the queries up to this ID.
+  private var lastAnswered: UInt64 = 0
+  /// Number of tasks and names that may still enter windows in this round, and at all.
+  private var room = (inRound: 0, inMemory: 0)
+  /// The shapes whose tasks left nodes idle in the last round, with the reason.
+  private(set) var delays: [ShapeNumber: Explanation.ReasonCode] = [:]
+  private(set) var nextDeadline: Instant?
 
-  /// Data sets that a rack is asked about when its session opens.
-  var sets: [String] { inputs.all }
+  /// A node finds no task of its own in about one of this many cases.
+  private static let tasksPerNode = 64
+  private static let windowSizes = 4_096...65_536
+  /// Limits for the tasks and names that enter windows in one round, and that are in all of them.
+  private static let entriesPerRound = 2_048
+  private static let entriesMax = 262_144
+  /// Only the first inputs of a task are located.
+  private static let inputsMax = 64
+  /// Time that a task waits for the racks' answers before it is placed without them.
+  static let timeout = TimeSpan.milliseconds(500)
 
-  /// The time at which the next question to racks times out. `nil`: none is open.
-  func deadline(after now: Instant) -> Instant? { inputs.deadline(after: now) }
-
-  /// Records a rack's report, and passes its lookups and answers on to other racks.
+  /// Records a rack's answers, and passes its lookups on to other racks.
   mutating func handle(_ exchange: DataExchange, from rack: RackNumber, in cluster: inout Cluster) {
     guard !exchange.isEmpty else { return }
-    for held in exchange.held { inputs.note(held, in: rack) }
+    for holder in exchange.holders {
+      let index = openQueries.partitioningIndex { $0.lastID >= holder.query }
+      guard index < openQueries.count, let shape = windows[openQueries[index].lane]?.shape,
+        let node = cluster.nodes.index(of: holder.node, in: rack), cluster.suitableNodes(for: shape)[node]
+      else { continue }
+      windows[openQueries[index].lane]?.addHolder(node, bytes: holder.bytes, of: holder.query)
+    }
+    cluster.racks[rack].noteAnswers(upTo: exchange.lastAnswered)
     for name in exchange.sought { lookups.ask(name, for: rack) }
     for other in cluster.state.registry.rackList
-    where other != rack && cluster.racks[other].isSynchronized {
+    where !exchange.sought.isEmpty && other != rack && cluster.racks[other].isSynchronized {
       cluster.racks.seek(exchange.sought, on: other)
     }
     for location in exchange.located {
@@ -28,66 +51,131 @@ struct DataLocality: Sendable {
     }
   }
 
-  /// Location of the input data of a run's first task. Racks are asked about data sets that are new.
-  mutating func locality(
+  /// Begins a round of the allocator, and drops the windows of lanes that have no tasks in them.
+  mutating func beginRound(_ ready: ReadyQueue, _ racks: RackSessions, at now: Instant) {
+    (delays, nextDeadline, room) = ([:], nil, (Self.entriesPerRound, Self.entriesMax))
+    guard !windows.isEmpty || !openQueries.isEmpty else { return }
+    for lane in windows.keys.filter({ ready.count(at: $0) == 0 }) { windows[lane] = nil }
+    room.inMemory -= windows.values.reduce(0) { $0 + $1.size }
+    lastAnswered = racks.rows.reduce(lastQuery) { last, rack in
+      rack.isSynchronized ? min(last, rack.openQueries.map { $0.lowerBound - 1 } ?? last) : last
+    }
+    // Late answers still help the tasks that are left.
+    while let first = openQueries.first, first.lastID <= lastAnswered || first.askedAt + .seconds(10) < now {
+      openQueries.removeFirst()
+    }
+  }
+
+  /// Adds the next tasks of a lane to its window, and asks the racks for their inputs.
+  ///
+  /// The first task of the lane is in the window afterwards.
+  mutating func extendWindow(
     of run: ReadyQueue.LaneRun,
-    in cluster: inout Cluster,
+    in ready: inout ReadyQueue,
+    _ cluster: inout Cluster,
     at now: Instant
-  ) -> InputLocality {
-    let sets = Self.sets(
-      of: cluster.state.templates[cluster.state.templateIndex(of: run)],
-      in: cluster.state.jobs[run.front.job].spec.id,
-      cluster
+  ) {
+    let target = min(
+      max(Self.tasksPerNode * cluster.nodes.rows.count, Self.windowSizes.lowerBound),
+      Self.windowSizes.upperBound
     )
-    ask(about: sets, in: &cluster, at: now)
-    return locality(of: sets, in: cluster, at: now)
-  }
-
-  /// Whether tasks of a template wait for the racks' answers.
-  func isLocating(_ template: TaskTemplate, of job: JobID, in cluster: Cluster, at now: Instant) -> Bool {
-    locality(of: Self.sets(of: template, in: job, cluster), in: cluster, at: now) == .unknown
-  }
-
-  private func locality(of sets: Set<String>, in cluster: Cluster, at now: Instant) -> InputLocality {
-    let reported = cluster.state.registry.rackList.filter { cluster.racks[$0].isSynchronized }
-    guard reported.count > 1 else { return .alike }
-    guard let bytes = inputs.bytes(of: sets, in: reported, at: now) else { return .unknown }
-    return bytes.isEmpty ? .alike : .known(bytes)
-  }
-
-  /// Asks racks about the inputs of a new job. The answers should arrive before its tasks are ready.
-  mutating func ask(about spec: JobSpec, in cluster: inout Cluster, at now: Instant) {
-    for template in spec.templates.prefix(Self.templatesLookedAt)
-    where !template.inputs.isEmpty || template.hasImage {
-      ask(about: Self.sets(of: template, in: spec.id, cluster), in: &cluster, at: now)
+    var window = windows.removeValue(forKey: run.place) ?? InputWindow(shape: run.shape)
+    defer { windows[run.place] = window }
+    let (count, lacksFront) = (ready.windowCount(at: run.place), window.groupOf[run.front.first] == nil)
+    if window.shape != run.shape || window.groupOf.count > 2 * count + 64 || count > 2 * target
+      || lacksFront && ready.isFrontInWindow(at: run.place)
+    {
+      ready.closeWindow(at: run.place)
+      window = InputWindow(shape: run.shape)
     }
-  }
-
-  private mutating func ask(about sets: Set<String>, in cluster: inout Cluster, at now: Instant) {
-    for set in sets.sorted() where inputs.want(set, at: now) {
-      for rack in cluster.state.registry.rackList where cluster.racks[rack].isSynchronized {
-        cluster.racks.ask(about: set, on: rack)
+    // The window is refilled in steps, because each step costs a message to every rack.
+    guard window.groupOf[run.front.first] == nil || count < target - target / 16 else { return }
+    var (queries, names) = ([InputQuery](), InputNames(limit: Self.inputsMax))
+    while min(room.inRound, room.inMemory) > 0 || window.groupOf[run.front.first] == nil,
+      let task = ready.extendWindow(at: run.place, to: target)
+    {
+      let (inputs, before) = (names.inputs(of: task, in: cluster.state), window.size)
+      if window.add(task, reading: inputs, as: lastQuery + 1, at: now) {
+        lastQuery += 1
+        if !inputs.isEmpty { queries.append(InputQuery(id: lastQuery, names: inputs)) }
       }
+      room = (room.inRound - (window.size - before), room.inMemory - (window.size - before))
+    }
+    if room.inRound <= 0 { wake(at: now + .microseconds(1)) }
+    guard !queries.isEmpty else { return }
+    openQueries.append((lastQuery, run.place, now))
+    for rack in cluster.state.registry.rackList where cluster.racks[rack].isSynchronized {
+      cluster.racks.ask(queries, of: rack)
     }
   }
 
-  /// The data sets of a template's inputs, or that of its image.
-  private static func sets(of template: TaskTemplate, in job: JobID, _ cluster: Cluster) -> Set<String> {
-    if let image = template.preferredImage(under: cluster.state.policy.placement ?? .pack) {
-      return [image.set]
-    }
-    return Set(template.inputs.lazy.prefix(inputsLookedAt).map { DataName.set(of: $0, in: job) })
+  /// Whether all racks have answered the query of a group, or had enough time.
+  func isLocated(_ id: UInt64, in window: InputWindow, at now: Instant) -> Bool {
+    id <= lastAnswered
+      || window.groups[id].map { $0.names.isEmpty || $0.askedAt + Self.timeout <= now } ?? true
   }
 
-  /// Only the first inputs and templates are checked. Most inputs of a job are in the same data sets.
-  private static let inputsLookedAt = 64
-  private static let templatesLookedAt = 1_000
+  /// The racks in whose backlog the first task of a run is near its inputs. `nil`: all are alike.
+  func racks(near run: ReadyQueue.LaneRun, in cluster: Cluster, at now: Instant) -> Set<RackNumber>? {
+    guard let window = windows[run.place], let id = window.groupOf[run.front.first] else { return nil }
+    guard isLocated(id, in: window, at: now) else { return [] }
+    let nodes = window.groups[id]?.nearNodes ?? []
+    return nodes.isEmpty ? nil : Set(nodes.map { cluster.nodes.rows[$0].rack })
+  }
+
+  /// Notes that the tasks of a shape leave nodes idle, at most until a deadline.
+  mutating func noteDelay(
+    of shape: ShapeNumber,
+    because reason: Explanation.ReasonCode,
+    until deadline: Instant
+  ) {
+    delays[shape] = reason
+    wake(at: deadline)
+  }
+
+  private mutating func wake(at time: Instant) { nextDeadline = min(nextDeadline ?? time, time) }
 }
 
-extension ClusterState {
-  /// The index in `templates` of a run's first task.
-  func templateIndex(of run: ReadyQueue.LaneRun) -> Int {
-    let job = run.front.job
-    return jobs[job].template(at: jobs[job].place(run.front.first)).index
+/// Computes the names of the files that tasks read, or of their image.
+private struct InputNames {
+  let limit: Int
+  /// The names of the last template without placeholders.
+  private var shared: (template: TemplateNumber, names: [DataName])?
+  private var referred = ReferredValues()
+
+  init(limit: Int) { self.limit = limit }
+
+  /// Invalid names are left out. The node reports them.
+  mutating func inputs(of task: ReadyTaskRange, in state: ClusterState) -> [DataName] {
+    let place = state.jobs[task.job].place(task.first)
+    let number = state.jobs[task.job].template(at: place)
+    if let shared, shared.template == number { return shared.names }
+    let (texts, job) = (state.templates[number.index].inputs.prefix(limit), state.jobs[task.job].spec.id)
+    guard texts.contains(where: { $0.utf8.contains(UInt8(ascii: "%")) }) else {
+      let image = state.templates[number.index].preferredImage(under: state.policy.placement ?? .pack)
+      let names = image.map { [$0] } ?? texts.compactMap { try? DataName(parsing: $0, of: job) }
+      shared = (number, names)
+      return names
+    }
+    let (spec, layout) = (state.jobs[task.job].spec, state.jobs[task.job].layout)
+    let placeholders = Placeholders(
+      job: job,
+      task: spec.taskName(at: place, layout),
+      attempt: .none,
+      index: spec.arrayIndex(at: place, layout),
+      value: layout.array(at: place).flatMap {
+        spec.arrays[$0].values.isEmpty ? nil : spec.arrays[$0].values[place - layout.arrays[$0].start]
+      },
+      outputs: state.jobs[task.job].references.isEmpty ? [] : referred.values(of: place, in: task.job, state)
+    )
+    return texts.compactMap { try? DataName(parsing: placeholders.expand($0), of: job) }
+  }
+}
+
+extension Cluster {
+  /// The longest time that a task waits for a node with its inputs. `nil`: their location doesn't matter.
+  var localityWait: TimeSpan? {
+    nodes.rows.count > 1
+      ? racks.rows.lazy.compactMap { $0.isSynchronized ? $0.localityWait : nil }.max() : nil
   }
 }

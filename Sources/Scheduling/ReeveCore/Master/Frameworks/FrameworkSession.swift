@@ -65,6 +65,15 @@ struct FrameworkSession: Sendable {
     return place
   }
 
+  func demand(named name: StarvationTable.Name) -> OpenDemand? {
+    name.key.flatMap { place(of: $0, name.shape) }.map { demands[$0] }
+  }
+
+  /// Number of slices of a demand, or of returned tasks, that need a node.
+  func waitingCount(of name: StarvationTable.Name) -> Int {
+    name.key == nil ? returned.count(of: name.shape) : demand(named: name)?.open ?? 0
+  }
+
   mutating func changeDemand(_ key: UInt32, _ shape: ShapeNumber, _ body: (inout OpenDemand) -> Void) {
     if let place = place(of: key, shape) { body(&demands[place]) }
   }
@@ -139,6 +148,8 @@ struct ReturnedTasks: Sendable {
 
   var isEmpty: Bool { queues.isEmpty }
   var shapes: [ShapeNumber] { queues.map(\.shape) }
+
+  func count(of shape: ShapeNumber) -> Int { queues.first { $0.shape == shape }?.tasks.count ?? 0 }
 
   mutating func add(_ run: ReadyTaskRange, shape: ShapeNumber) {
     if let i = queues.firstIndex(where: { $0.shape == shape }) { return queues[i].tasks.push(run) }

@@ -47,12 +47,11 @@ extension MasterCore {
     }
     rescind(void, for: .notDemanded, into: &effects)
     dropReservations { isUndemanded($0.name) }
-    allocator.starvation.keep { !isUndemanded($0) }
   }
 
   /// Creates offers from slices that the allocator has set aside.
   mutating func offer(
-    _ slices: [AllocationRound.Slices: Int],
+    _ slices: [AllocationRound.Slices: (count: Int, charges: UInt64)],
     at now: Instant,
     into effects: inout [MasterEffect]
   ) {
@@ -61,7 +60,7 @@ extension MasterCore {
       ($0.key.framework, $0.key.key, $0.key.shape, $0.key.rack)
         < ($1.key.framework, $1.key.key, $1.key.shape, $1.key.rack)
     }
-    for (slice, count) in inOrder {
+    for (slice, (count, charges)) in inOrder {
       let resources = cluster.shapes.resources(of: slice.shape)
       let row = OfferTable.OutstandingOffer(
         framework: slice.framework,
@@ -70,6 +69,7 @@ extension MasterCore {
         resources: resources,
         count: count,
         rack: slice.rack,
+        charges: charges,
         made: now
       )
       made[slice.framework, default: []].append(makeOffer(row))
@@ -94,9 +94,7 @@ extension MasterCore {
   /// Removes an offer that is answered or void, and frees its resources.
   @discardableResult mutating func takeBack(_ id: OfferID) -> OfferTable.OutstandingOffer? {
     guard let row = allocator.offers.remove(id) else { return nil }
-    if row.reservations.isEmpty {
-      cluster.racks[row.rack].unpromise(row.shape, row.resources, count: row.count)
-    }
+    if let charges = row.charges { cluster.nodes.removeCharges(of: row.rack) { $0 == .slices(charges) } }
     for reservation in row.reservations { release(reservation) }
     frameworks[row.framework].offer(-row.count, of: row.key, row.shape, cluster.shapes.amounts(of: row.shape))
     return row
@@ -106,7 +104,6 @@ extension MasterCore {
   mutating func takeOffersBack(from framework: FrameworkNumber) {
     for id in allocator.offers.all(where: { $0.framework == framework }) { takeBack(id) }
     dropReservations { $0.framework == framework && $0.key != nil }
-    allocator.starvation.keep { $0.framework != framework || $0.key == nil }
   }
 
   /// Rescinds all offers and reservations of a rack whose session is over. The next session reports the free
@@ -114,6 +111,7 @@ extension MasterCore {
   mutating func voidOffers(of rack: RackNumber, into effects: inout [MasterEffect]) {
     rescind(allocator.offers.all { $0.rack == rack }, for: .rackLost, into: &effects)
     dropReservations { $0.rack == rack }
+    for node in cluster.nodes.nodes(of: rack) { allocator.plan.release(node) }
   }
 
   mutating func rescind(
@@ -209,6 +207,7 @@ extension MasterCore {
     guard hasRoom, !leadership.isDiskLow else { throw Self.diskLow }
     // Send earlier commands first, so that the reservations apply to these launches alone.
     if isPinned { sendCommands(to: rack, at: now, into: &effects) }
+    let placements = zip(rows, packing.used).flatMap { cluster.chargeLaunches(for: $0, usedSlices: $1) }
     for id in ids { takeBack(id) }
     for (row, count) in zip(rows, packing.used) {
       frameworks[framework].changeDemand(row.key, row.shape) { demand in
@@ -228,6 +227,7 @@ extension MasterCore {
     let first = cluster.state.firstFreeAttempt
     assign((0..<spec.count).map { cluster.state.jobs[job].task($0) }, to: rack, at: now, into: &effects)
     if isPinned { pin(job, from: first, to: rows, packing) }
+    cluster.suggest(placements.filter { allocator.plan.nodes[$0.node] }, from: first)
     return spec.count
   }
 

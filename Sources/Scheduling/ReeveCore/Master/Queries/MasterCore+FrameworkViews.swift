@@ -86,11 +86,11 @@ extension MasterCore {
       return (.away, "The framework is disconnected, so it gets no offers.")
     }
     if leadership.isDiskLow { return (.diskLow, "The master's disk is nearly full, so no tasks start.") }
-    if let gathered = allocator.reservations.gathering.first(where: { $0.row.framework == number }) {
+    if let gathered = reservation(where: { $0.framework == number }) {
       return (
         .gathering,
-        "Rack \(cluster.state.registry[gathered.row.rack].name) is reserving "
-          + "\(gathered.row.resources.words) for the framework."
+        "Rack \(cluster.state.registry[gathered.rack].name) is reserving "
+          + "\(cluster.shapes.resources(of: gathered.shape).words) for the framework."
       )
     }
     if shapes.isEmpty {
@@ -110,7 +110,7 @@ extension MasterCore {
     if !shapes.contains(where: { role.allows(use, and: cluster.shapes.amounts(of: $0)) }) {
       return (.limit, "Role \(role.name.quoted) has reached its limit.")
     }
-    if !cluster.racks.rows.contains(where: { $0.isSynchronized && $0.offer?.total ?? .zero != .zero }) {
+    if cluster.total == .zero {
       return (.noRack, "No rack with a node is connected.")
     }
     guard allocator.contenders.contains(number) else {

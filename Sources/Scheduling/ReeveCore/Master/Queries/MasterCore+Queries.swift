@@ -255,8 +255,8 @@ extension MasterCore {
       state: row.isSynchronized ? .connected : row.session != nil ? .recovering : .away,
       address: row.address,
       nodes: known.nodeCount,
-      total: row.offer?.total ?? .zero,
-      free: row.offer?.free ?? .zero,
+      total: cluster.nodes.sums(of: rack).total,
+      free: cluster.nodes.sums(of: rack).free,
       assigned: known.waitingCount + known.runningCount,
       generation: known.generation
     )

@@ -9,10 +9,17 @@ extension MasterCore {
     let (task, user) = (
       cluster.state.candidate(view.number, in: job, queue.factors), cluster.state.jobs.user(of: job)
     )
-    let place = QueuePosition(rank: queue.ready.policy.rank(of: task), task: view.number)
+    let index = cluster.state.jobs[job].place(view.number)
+    let chain = queue.factors.chains.run(in: index..<index + 1, of: job, in: cluster.state).seconds
+    let place = ReadyTaskRange(
+      rank: queue.ready.policy.rank(of: task),
+      first: view.number,
+      job: job,
+      chain: chain
+    ).place
     let ahead = queue.ready.count(before: place, of: user)
     let funnels = cluster.state.registry.rackList.map { funnel(of: $0, for: view.shape) }
-    var found = because(view, job, ahead: ahead, funnels, at: now.boot)
+    var found = because(view, ahead: ahead, funnels)
     found = withPools(found, for: view.shape, at: now)
     switch cluster.state.retryStates[view.number] {
     case .some(let retryState) where retryState.reason == .preempted:
@@ -30,13 +37,7 @@ extension MasterCore {
     return found
   }
 
-  private func because(
-    _ view: TaskView,
-    _ job: JobNumber,
-    ahead: Int,
-    _ racks: [Explanation.RackFunnel],
-    at now: Instant
-  ) -> Explanation {
+  private func because(_ view: TaskView, ahead: Int, _ racks: [Explanation.RackFunnel]) -> Explanation {
     if let why = noNode(for: view, racks) { return why }
     if leadership.isDiskLow {
       return Explanation(
@@ -45,10 +46,11 @@ extension MasterCore {
         sentence: "The master's disk is nearly full, so no tasks start."
       )
     }
-    if ahead == 0, let gathered = cluster.shapes.known(view.shape).flatMap(allocator.reservations.ofQueue) {
-      return isNext(view, gathered)
+    if let why = ownReservation(view, ahead: ahead) ?? beyondLimit(view) ?? waitsForInputs(view)
+      ?? reserved(view, racks)
+    {
+      return why
     }
-    if let why = beyondLimit(view) ?? reserved(view, racks) { return why }
     let hasRoom = racks.contains { $0.fitsNow > 0 }
     if ahead > 0 {
       let nodes = suitableNodes(for: view.shape)
@@ -58,13 +60,6 @@ extension MasterCore {
         sentence:
           "Waiting in the queue: \(ahead == 1 ? "1 task" : "\(ahead) tasks") ahead, "
           + "\(cluster.state.policy.order.words)." + (hasRoom ? nodes.outOfService : nodes.withoutRoom)
-      )
-    }
-    if isLocatingData(of: view, job, at: now) {
-      return Explanation(
-        task: view,
-        code: .locatingData,
-        sentence: "The task is next. The master is asking the racks for the location of its inputs."
       )
     }
     if hasRoom {
@@ -170,25 +165,6 @@ extension MasterCore {
     )
   }
 
-  /// Explains that the task is next and has a pending reservation.
-  private func isNext(_ view: TaskView, _ gathered: ReservationTable.MasterReservation) -> Explanation {
-    let rack = cluster.state.registry[gathered.rack].name
-    return gathered.preemption != nil
-      ? Explanation(
-        task: view,
-        code: .preempting,
-        sentence:
-          "The task is next. Tasks with a lower priority are being preempted for it in rack "
-          + "\(rack.quoted)."
-      )
-      : Explanation(
-        task: view,
-        code: .gathering,
-        sentence:
-          "The task is next. Rack \(rack) is reserving \(view.resources.words) for it."
-      )
-  }
-
   /// Explains that the task exceeds the limit of its role.
   private func beyondLimit(_ view: TaskView) -> Explanation? {
     let role = cluster.state.frameworks.role(of: .batch)
@@ -202,76 +178,6 @@ extension MasterCore {
       : "The task requests \(view.shape.amounts.words), but role \(role.name.quoted) is limited to "
         + "\(role.limit.words). \(change)"
     return Explanation(task: view, code: .limit, sentence: sentence)
-  }
-
-  /// Explains that the task would fit without a reservation for another task.
-  private func reserved(_ view: TaskView, _ racks: [Explanation.RackFunnel]) -> Explanation? {
-    let own = cluster.shapes.known(view.shape)
-    if let shape = allocator.starvation.limited, shape != own {
-      let role = cluster.state.frameworks.role(of: .batch)
-      return Explanation(
-        task: view,
-        code: .reserved,
-        sentence:
-          "The rest of the limit of role \(role.name.quoted) is reserved for \(first(of: shape)), "
-          + "which is ahead in the queue."
-      )
-    }
-    guard !racks.contains(where: { $0.fitsNow > 0 }),
-      let kept = allocator.reservations.gathering.lazy.map(\.row).first(where: {
-        $0.name.framework != .batch || $0.shape != own
-      }),
-      racks[kept.rack.index - 1].isConnected, hasFreeNode(for: view.shape, on: kept.rack)
-    else { return nil }
-    let owner =
-      kept.framework == .batch
-      ? first(of: kept.shape) : "framework \(cluster.state.frameworks[kept.framework].info.id.text.quoted)"
-    let hint = view.timeLimit == nil ? " With a short enough time limit, this task could start first." : ""
-    return Explanation(
-      task: view,
-      code: .reserved,
-      sentence:
-        "Rack \(cluster.state.registry[kept.rack].name.quoted) is reserving \(kept.resources.words) "
-        + "for \(owner), which is ahead in the queue.\(hint)"
-    )
-  }
-
-  /// The first task of a shape, by its name.
-  private func first(of shape: ShapeNumber) -> String {
-    guard let task = queue.ready.first(1, of: shape).first else { return "another task" }
-    let job = cluster.state.jobs[task.run.job]
-    return "\(job.spec.id)/\(job.name(at: job.place(task.task)))"
-  }
-
-  private func hasFreeNode(for shape: Shape, on rack: RackNumber) -> Bool {
-    let name = cluster.state.registry[rack].name
-    return cluster.racks[rack].nodes.values.contains { node in
-      node.state == .up && node.health.isWell && cluster.state.registry.drains[node.number] == nil
-        && shape.resources.fits(in: node.free) && shape.constraints.areMet(by: node.attributes(in: name))
-    }
-  }
-
-  /// Explains that the task would fit without an open offer to a framework.
-  private func offered(_ view: TaskView) -> Explanation? {
-    guard let shape = cluster.shapes.known(view.shape),
-      let oldest = allocator.offers.all(where: {
-        cluster.racks[$0.rack].hasRoom(for: shape, view.resources, without: $0)
-      }).first,
-      let offer = allocator.offers[oldest]
-    else { return nil }
-    return Explanation(
-      task: view,
-      code: .offered,
-      sentence:
-        "The task is next, but the free resources are offered to framework "
-        + "\(cluster.state.frameworks[offer.framework].info.id.text.quoted), which hasn't answered yet."
-    )
-  }
-
-  private func isLocatingData(of view: TaskView, _ job: JobNumber, at now: Instant) -> Bool {
-    let own = cluster.state.jobs[job]
-    let template = cluster.state.templates[own.template(at: own.place(view.number)).index]
-    return data.isLocating(template, of: own.spec.id, in: cluster, at: now)
   }
 
   private func funnel(of rack: RackNumber, for shape: Shape) -> Explanation.RackFunnel {
@@ -297,8 +203,10 @@ extension MasterCore {
       failing: largeEnough(well.filter { !$0.doubt.isEmpty }),
       matching: matching(well).count,
       largeEnough: largeEnough(well),
-      fitsNow: cluster.shapes.known(shape).map { cluster.room(for: $0, on: rack) } ?? 0,
-      free: row.offer?.free ?? .zero
+      fitsNow: cluster.room(for: shape, on: rack).reduce(0) {
+        allocator.plan.nodes[$1.node] ? $0 : min($0 + $1.count, NodeCapacity.countMax)
+      },
+      free: cluster.nodes.sums(of: rack).free
     )
   }
 
@@ -319,7 +227,7 @@ extension QueueOrder {
   fileprivate var words: String {
     switch self {
     case .fcfs: "ordered by submission"
-    case .priority: "ordered by priority and submission"
+    case .priority: "ordered by priority, fair share and submission"
     case .sjf: "ordered by run time and submission"
     case .fair: "ordered by fair share and submission"
     }

@@ -3,20 +3,23 @@ import ReeveModel
 /// Checks whether a shape fits on any node when it is empty.
 struct NodeFeasibility: Sendable {
   private let racks: RackSessions
+  private let offered: OfferedNodes
   private let registry: NodeRegistry
   /// The total resources of the nodes that meet some constraints. Shapes of a job often have the same ones.
   private var totals: [[AttributeConstraint]: [Resources]] = [:]
 
-  init(of cluster: Cluster) { (racks, registry) = (cluster.racks, cluster.state.registry) }
+  init(of cluster: Cluster) {
+    (racks, offered, registry) = (cluster.racks, cluster.nodes, cluster.state.registry)
+  }
 
   /// The reason why a shape fits on no empty node. `nil`: it fits, or not all nodes have reported yet.
   mutating func neverFits(_ shape: Shape, field: String) -> Refusal? {
     if let refusal = neverHasUnits(shape, field: field) { return refusal }
     guard !shape.constraints.isEmpty else {
       // Racks that haven't reported their nodes yet may have the largest ones.
-      let isUnknown = zip(registry.populations, racks.rows).contains { $0 > 0 && $1.offer == nil }
-      guard !isUnknown else { return nil }
-      return Self.neverFits(shape, racks.rows.flatMap { $0.offer?.largest ?? [] }, field: field)
+      let isUnknown = zip(registry.populations, racks.rows).contains { $0 > 0 && !$1.hasOffered }
+      guard !isUnknown, !offered.sizes.contains(where: { shape.resources.fits(in: $0) }) else { return nil }
+      return Self.neverFits(shape, Array(offered.sizes), field: field)
     }
     guard isHeard else { return nil }
     if let refusal = unmet(shape.constraints, field: "\(field).constraints") { return refusal }

@@ -5,6 +5,7 @@ extension MasterCore {
   ///
   /// A change of the policy requeues all tasks. Without the limit, other requests would wait meanwhile.
   mutating func enqueueReadyTasks(at now: Now) {
+    cluster.refreshNodes(reserved: allocator.plan.nodes, at: now.boot)
     for task in queue.retryDue(at: now.boot) { markChanged(task) }
     queue.beginDue(atMost: settings.piecesMax, in: cluster.state, at: now)
     for tasks in queue.enqueuePending(atMost: settings.piecesMax, in: &cluster, at: now) {
@@ -26,5 +27,7 @@ extension MasterCore {
   mutating func rebuildQueue(at now: Now) {
     queue.rebuild(from: cluster.state, at: now)
     frameworks.clearReturned()
+    data.windows = [:]
+    for node in allocator.plan.nodes.members() { allocator.plan.release(node) }
   }
 }

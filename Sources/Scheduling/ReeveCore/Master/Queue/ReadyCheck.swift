@@ -53,10 +53,9 @@ extension SchedulingQueue {
     )
   }
 
-  /// The next run of a shape. Its first task is ready.
-  mutating func firstReady(of shape: ShapeNumber, in cluster: Cluster) -> ReadyQueue.LaneRun? {
-    ready.beginRound()
-    while let run = ready.nextRun(among: [shape]) {
+  /// The next run of a lane. Its first task is ready.
+  mutating func firstReady(at lane: ReadyQueue.LanePlace, in cluster: Cluster) -> ReadyQueue.LaneRun? {
+    while let run = ready.run(at: lane) {
       guard dropStale(run, in: cluster) else { return run }
     }
     return nil

@@ -7,9 +7,13 @@ package import ReeveModel
 package struct ReadyQueue: Sendable {
   package private(set) var policy: any QueuePolicy = FirstComeFirstServed()
   private var backfills = false
-  /// Rank penalty for a user with 100 % share. 0: the policy doesn't distinguish users.
+  /// Rank penalty for a user with 100 % share. 0: shares only decide between equal ranks.
   private var fallback = 0.0
-  private var shares = FairShares()
+  private(set) var distinguishesUsers = false
+  /// The resources of the cluster.
+  private var total = ResourceSet.zero
+  /// Grows with each turn of a user.
+  private var turnCount: UInt64 = 0
   /// Number of ready tasks for each shape.
   private var counts: [Int] = []
   /// Queue of each user, or a single queue if the policy doesn't distinguish users.
@@ -28,8 +32,8 @@ package struct ReadyQueue: Sendable {
   /// First ready tasks of a lane, and the point where another lane comes first.
   package struct LaneRun: Comparable, Sendable {
     package var shape: ShapeNumber
-    /// Resources of each task.
-    package var resources: Resources
+    /// Whether the tasks prefer nodes with their inputs or their image.
+    var readsData: Bool
     /// Time limit of each task. `nil`: no limit, or the queue doesn't use backfilling.
     package var limit: TimeSpan?
     package var front: ReadyTaskRange
@@ -37,12 +41,14 @@ package struct ReadyQueue: Sendable {
     var before: QueuePosition?
     /// Number of tasks after which another user comes first.
     var most = Int.max
+    /// The rank of the next lane of any user. `nil`: there is none.
+    var nextRank: Double?
     package var place: LanePlace
     /// Position among all users.
     var standing: QueuePosition
 
-    package static func < (a: LaneRun, b: LaneRun) -> Bool { a.standing < b.standing }
-    package static func == (a: LaneRun, b: LaneRun) -> Bool { a.standing == b.standing }
+    package static func < (a: LaneRun, b: LaneRun) -> Bool { (a.standing, a.front) < (b.standing, b.front) }
+    package static func == (a: LaneRun, b: LaneRun) -> Bool { (a.standing, a.front) == (b.standing, b.front) }
   }
 
   package init() {}
@@ -51,6 +57,7 @@ package struct ReadyQueue: Sendable {
   package mutating func begin(_ setting: PolicySetting) {
     policy = setting.policy
     fallback = policy.fallback
+    distinguishesUsers = setting.order == .priority || setting.order == .fair
     backfills = setting.backfills
     queues = []
     queueOf = [:]
@@ -66,15 +73,17 @@ package struct ReadyQueue: Sendable {
   ///   - resources: resources of the shape.
   ///   - user: owner of the tasks.
   ///   - limit: time limit of each task.
+  ///   - readsData: whether the tasks prefer nodes with their inputs or their image.
   package mutating func add(
     _ run: ReadyTaskRange,
     shape: ShapeNumber,
-    _ resources: Resources,
+    _ resources: ResourceSet,
     of user: UserNumber,
-    limit: TimeSpan?
+    limit: TimeSpan?,
+    readsData: Bool = false
   ) {
     let queue = queue(of: distinguishesUsers ? user : UserNumber(0))
-    let kind = UserQueue.LaneKey(shape: shape, limit: backfills ? limit : nil)
+    let kind = UserQueue.LaneKey(shape: shape, limit: backfills ? limit : nil, readsData: readsData)
     queues[queue].add(run, of: kind, resources)
     while counts.count <= shape.index { counts.append(0) }
     counts[shape.index] += Int(run.count)
@@ -84,76 +93,56 @@ package struct ReadyQueue: Sendable {
   private mutating func queue(of user: UserNumber) -> Int {
     if let known = queueOf[user] { return known }
     queueOf[user] = queues.count
-    queues.append(UserQueue(of: user, offset: fallback * shares[user]))
+    queues.append(UserQueue(of: user))
     return queues.count - 1
   }
 
   private mutating func refresh(_ queue: Int) { fronts[queue] = queues[queue].front }
 
-  var distinguishesUsers: Bool { fallback != 0 }
+  /// Whether no lane is left in this round.
+  var isEmpty: Bool { fronts.winner == nil }
 
   /// Updates the shares of all users. They depend on current use and on the size of the cluster.
   package mutating func weigh(in total: ResourceSet, _ account: (UserNumber) -> UserAccount) {
     guard distinguishesUsers else { return }
-    shares.total = total
-    for queue in queues.indices {
-      shares.set(account(queues[queue].user), of: queues[queue].user)
+    self.total = total
+    for queue in queues.indices where !queues[queue].isEmpty {
+      queues[queue].account = account(queues[queue].user)
       moveBack(queue)
     }
   }
 
-  /// Share of a user, relative to the user's weight. 0: the policy doesn't distinguish users.
-  func share(of user: UserNumber) -> Double { shares[user] }
+  /// Share of a user with ready tasks, relative to the user's weight. 0: the policy doesn't distinguish users.
+  func share(of user: UserNumber) -> Double { queueOf[user].map { queues[$0].share } ?? 0 }
 
   /// Moves a user's tasks back in proportion to the user's share.
   private mutating func moveBack(_ queue: Int) {
-    queues[queue].offset = fallback * shares[queues[queue].user]
+    queues[queue].share = abs(queues[queue].account.share(of: total))
+    queues[queue].offset = fallback * queues[queue].share
     refresh(queue)
-  }
-
-  /// Shapes of the next ready tasks, in policy order.
-  ///
-  /// Some of the tasks may have moved in the queue meanwhile. `accept` skips their old entries.
-  package mutating func demand(_ most: Int) -> [ShapeNumber] {
-    beginRound()
-    var shapes: [ShapeNumber] = []
-    var isListed = Array(repeating: false, count: counts.count)
-    var lanes = LaneCursor(fronts: fronts, queues: queues)
-    while shapes.count < most, let place = lanes.next() {
-      let shape = queues[place.queue].lanes[place.lane].kind.shape
-      if !isListed[shape.index] { shapes.append(shape) }
-      isListed[shape.index] = true
-    }
-    return shapes
   }
 
   /// Next ready tasks in policy order.
   package var first: LaneRun? { fronts.winner.flatMap(firstRun) }
-
-  /// Next ready tasks with one of these shapes. Lanes with other shapes are passed over until the next
-  /// `demand`.
-  package mutating func nextRun(among shapes: [ShapeNumber]) -> LaneRun? {
-    guard !shapes.isEmpty else { return nil }
-    while let run = first {
-      if shapes.contains(run.shape) { return run }
-      passOver(run)
-    }
-    return nil
-  }
 
   private func firstRun(of queue: Int) -> LaneRun? {
     guard let lane = queues[queue].fronts.winner,
       var run = run(at: LanePlace(queue: queue, lane: lane))
     else { return nil }
     run.before = queues[queue].fronts.runnerUp
-    if let next = fronts.runnerUp { run.most = turn(of: run, until: next) }
+    run.nextRank = run.before?.rank
+    if let next = fronts.runnerUp {
+      run.most = max(turn(of: run, until: next), leastTurn(of: run))
+      run.before = min(run.before ?? .last, run.front.place.endOfRank)
+      run.nextRank = min(run.nextRank ?? .infinity, fallback == 0 ? next.rank : run.front.rank)
+    }
     // A task whose shape has changed can be the first of two lanes.
     if run.before == run.front.place { run.before = run.front.place.next }
     return run
   }
 
   /// Includes all lanes again that were passed over.
-  mutating func beginRound() {
+  package mutating func beginRound() {
     for place in aside {
       queues[place.queue].refresh(place.lane)
       refresh(place.queue)
@@ -186,26 +175,62 @@ package struct ReadyQueue: Sendable {
 
   /// Number of tasks in a run before another user comes first.
   private func turn(of run: LaneRun, until next: QueuePosition) -> Int {
-    let growth = shares.growth(ResourceSet(run.resources), of: queues[run.place.queue].user)
-    let step = fallback * growth
-    guard step > 0 else { return .max }
-    return 1 + Int(min(1e9, (next.rank - run.standing.rank) / step))
+    let step = shareStep(of: run)
+    guard step > 0, fallback > 0 || next.rank == run.standing.rank else { return .max }
+    let lead =
+      fallback > 0
+      ? (next.rank - run.standing.rank) / fallback
+      : Double(bitPattern: next.order) - queues[run.place.queue].share
+    return 1 + Int(max(0, min(1e9, lead / step)))
+  }
+
+  /// The shortest turn. Otherwise users with level shares would alternate after each task.
+  ///
+  /// It raises the user's share by at most 1/32, or by 0.2 % of the cluster.
+  private func leastTurn(of run: LaneRun) -> Int {
+    let step = shareStep(of: run)
+    let tolerance = max(queues[run.place.queue].share / 32, 0.002 / queues[run.place.queue].account.due)
+    return step > 0 ? Int(min(1e9, tolerance / step)) : 1
+  }
+
+  /// The most that one task of a run adds to its user's share.
+  private func shareStep(of run: LaneRun) -> Double {
+    queues[run.place.queue].lanes[run.place.lane].resources.dominantShare(of: total)
+      / queues[run.place.queue].account.due
+  }
+
+  /// Number of tasks in the lane of a run that come before a later run, from 1 to `most`.
+  func count(of run: LaneRun, before later: LaneRun, atMost most: Int) -> Int {
+    let isSameUser = run.place.queue == later.place.queue
+    // The other user's share falls as this one's rises, so the two meet halfway.
+    let limit = isSameUser ? most : min(most, turn(of: run, until: later.standing) / 2)
+    let end = isSameUser ? later.front.place : run.front.place.endOfRank
+    return min(
+      most,
+      max(1, queues[run.place.queue].lanes[run.place.lane].ready.count(before: end, atMost: limit))
+    )
+  }
+
+  /// Number of tasks in a lane. 0: it no longer exists.
+  func count(at place: LanePlace) -> Int {
+    guard place.queue < queues.count, place.lane < queues[place.queue].lanes.count else { return 0 }
+    return queues[place.queue].lanes[place.lane].ready.count
   }
 
   /// First ready tasks of a lane, even if other lanes come first.
   package func run(at place: LanePlace) -> LaneRun? {
-    let queue = queues[place.queue]
-    let lane = queue.lanes[place.lane]
-    return lane.ready.front.map {
-      LaneRun(
-        shape: lane.kind.shape,
-        resources: lane.resources,
-        limit: lane.kind.limit,
-        front: $0,
-        place: place,
-        standing: $0.place.moved(by: queue.offset)
-      )
+    guard count(at: place) > 0, let front = queues[place.queue].lanes[place.lane].ready.front else {
+      return nil
     }
+    let kind = queues[place.queue].lanes[place.lane].kind
+    return LaneRun(
+      shape: kind.shape,
+      readsData: kind.readsData,
+      limit: kind.limit,
+      front: front,
+      place: place,
+      standing: queues[place.queue].standing(of: front.place)
+    )
   }
 
   /// All tasks of a lane.
@@ -238,61 +263,88 @@ package struct ReadyQueue: Sendable {
     var tasks: [TaskNumber] = []
     let count = min(count, run.most)
     // A task that was released or changed its priority twice can be in two runs. Take it only once.
-    var next = QueuePosition(rank: -.infinity, task: TaskNumber(0))
     while tasks.count < count,
       let taken = queues[run.place.queue].pop(run.place.lane, count - tasks.count, before: run.before)
     {
       counts[run.shape.index] -= Int(taken.count)
       for number in taken.first.rawValue..<taken.first.rawValue + UInt64(taken.count) {
-        let place = QueuePosition(rank: taken.rank, task: TaskNumber(number))
-        guard place >= next, isReady(place.task, taken) else { continue }
-        tasks.append(place.task)
-        next = QueuePosition(rank: taken.rank, task: TaskNumber(number + 1))
-      }
-    }
-    if distinguishesUsers {
-      shares.add(ResourceSet(run.resources * tasks.count), to: queues[run.place.queue].user)
-      moveBack(run.place.queue)
-    } else {
-      refresh(run.place.queue)
-    }
-    return tasks
-  }
-
-  /// Runs with the first `most` tasks of the queue, in policy order.
-  func first(_ most: Int) -> [(run: ReadyTaskRange, shape: ShapeNumber)] { first(most) { _ in true } }
-
-  /// First tasks of a shape in policy order, with their runs.
-  func first(_ most: Int, of shape: ShapeNumber) -> [(task: TaskNumber, run: ReadyTaskRange)] {
-    let tasks = first(most) { $0 == shape }.lazy.flatMap { run, _ in
-      (0..<UInt64(run.count)).lazy.map { (TaskNumber(run.first.rawValue + $0), run) }
-    }
-    return Array(tasks.prefix(most))
-  }
-
-  private func first(
-    _ most: Int,
-    where isWanted: (ShapeNumber) -> Bool
-  ) -> [(run: ReadyTaskRange, shape: ShapeNumber)] {
-    var found: [(place: QueuePosition, run: ReadyTaskRange, shape: ShapeNumber)] = []
-    for queue in queues {
-      for lane in queue.lanes where isWanted(lane.kind.shape) {
-        for run in lane.ready.first(most) {
-          found.append((run.place.moved(by: queue.offset), run, lane.kind.shape))
+        if tasks.last != TaskNumber(number), isReady(TaskNumber(number), taken) {
+          tasks.append(TaskNumber(number))
         }
       }
     }
-    return found.sorted { $0.place < $1.place }.map { ($0.run, $0.shape) }
+    noteServed(tasks.count, at: run.place)
+    return tasks
   }
 
-  /// Number of tasks before a position of a user's task.
+  private mutating func noteServed(_ count: Int, at place: LanePlace) {
+    guard distinguishesUsers, count > 0 else { return refresh(place.queue) }
+    turnCount += 1
+    queues[place.queue].lastServed = turnCount
+    queues[place.queue].account.used += queues[place.queue].lanes[place.lane].resources * count
+    moveBack(place.queue)
+  }
+
+  /// Runs with the first `most` tasks of the queue, in policy order at the current shares.
+  func first(_ most: Int) -> [(run: ReadyTaskRange, shape: ShapeNumber)] {
+    var found: [(standing: QueuePosition, run: ReadyTaskRange, shape: ShapeNumber)] = []
+    for queue in queues {
+      for lane in queue.lanes {
+        for run in lane.ready.first(most) {
+          found.append((queue.standing(of: run.place), run, lane.kind.shape))
+        }
+      }
+    }
+    return found.sorted { ($0.standing, $0.run) < ($1.standing, $1.run) }.map { ($0.run, $0.shape) }
+  }
+
+  /// Number of tasks before a position of a user's task, at the current shares.
   func count(before place: QueuePosition, of user: UserNumber) -> Int {
     let own = queueOf[distinguishesUsers ? user : UserNumber(0)]
-    let offset = own.map { queues[$0].offset } ?? 0
+    let standing = own.map { queues[$0].standing(of: place) } ?? place
     return queues.indices.reduce(0) { count, queue in
       // Ranks of the same user are compared directly. Adding and subtracting the offset wouldn't be exact.
-      let limit = queue == own ? place : place.moved(by: offset - queues[queue].offset)
+      var limit = place
+      if queue != own {
+        let other = queues[queue].standing(of: place)
+        limit = QueuePosition(rank: standing.rank - queues[queue].offset, task: TaskNumber(0))
+        if (other.order, other.task, queue) < (standing.order, standing.task, own ?? .max) {
+          limit = limit.endOfRank
+        }
+      }
       return queues[queue].lanes.reduce(count) { $0 + $1.ready.count(before: limit) }
     }
+  }
+}
+
+// The window of a lane: its first tasks, which may pass each other to start near their inputs.
+extension ReadyQueue {
+  func windowCount(at place: LanePlace) -> Int { queues[place.queue].lanes[place.lane].ready.windowCount }
+
+  func isFrontInWindow(at place: LanePlace) -> Bool {
+    queues[place.queue].lanes[place.lane].ready.isFrontInWindow
+  }
+
+  /// Moves the next task of a lane into its window. `nil`: the window has `size` tasks, or all of them.
+  mutating func extendWindow(at place: LanePlace, to size: Int) -> ReadyTaskRange? {
+    changeWindow(at: place) { $0.extendWindow(to: size) }
+  }
+
+  mutating func closeWindow(at place: LanePlace) { changeWindow(at: place) { $0.closeWindow() } }
+
+  /// Takes a task out of the window of a run's lane.
+  /// - Returns: whether the task was still there, and ready.
+  mutating func accept(_ task: ReadyTaskRange, of run: LaneRun, isReady: (TaskNumber, ReadyTaskRange) -> Bool)
+    -> Bool
+  {
+    let isAccepted = changeWindow(at: run.place) { $0.removeFromWindow(task) } && isReady(task.first, task)
+    noteServed(isAccepted ? 1 : 0, at: run.place)
+    return isAccepted
+  }
+
+  private mutating func changeWindow<T>(at place: LanePlace, _ body: (inout ReadyTasks) -> T) -> T {
+    let (before, shape) = (count(at: place), queues[place.queue].lanes[place.lane].kind.shape)
+    defer { counts[shape.index] += count(at: place) - before }
+    return queues[place.queue].changeWindow(of: place.lane, body)
   }
 }

@@ -2,27 +2,35 @@ import DequeModule
 import HeapModule
 package import ReeveModel
 
-/// Consecutive ready tasks of one job with the same rank.
+/// Consecutive ready tasks of one job with the same rank and chain.
 package struct ReadyTaskRange: Comparable, Hashable, Sendable {
   package var rank: Double
   package var first: TaskNumber
   package var count: UInt32
   package var job: JobNumber
+  /// The longest chain of dependent tasks that each of them begins, in seconds.
+  package var chain: Float
 
-  package init(rank: Double, first: TaskNumber, count: UInt32 = 1, job: JobNumber) {
+  package init(rank: Double, first: TaskNumber, count: UInt32 = 1, job: JobNumber, chain: Float = 0) {
     self.rank = rank
     self.first = first
     self.count = count
     self.job = job
+    self.chain = chain
   }
 
-  package var place: QueuePosition { QueuePosition(rank: rank, task: first) }
+  package var place: QueuePosition {
+    QueuePosition(rank: rank, order: UInt64(job.rawValue) << 32 | UInt64(~chain.bitPattern), task: first)
+  }
+
+  /// The range of one of the tasks.
+  func only(_ task: TaskNumber) -> ReadyTaskRange { part(from: task, to: TaskNumber(task.rawValue + 1)) }
 
   package static func < (a: ReadyTaskRange, b: ReadyTaskRange) -> Bool { a.place < b.place }
 
   /// Number of tasks before a position.
   package func count(before limit: QueuePosition) -> Int {
-    if rank != limit.rank { return rank < limit.rank ? Int(count) : 0 }
+    if rank != limit.rank || place.order != limit.order { return place < limit ? Int(count) : 0 }
     return limit.task <= first ? 0 : Int(min(UInt64(count), limit.task.rawValue - first.rawValue))
   }
 }
@@ -30,34 +38,40 @@ package struct ReadyTaskRange: Comparable, Hashable, Sendable {
 /// Position of a task in the queue.
 package struct QueuePosition: Comparable, Sendable {
   package var rank: Double
+  /// Decides between equal ranks: the earlier job, and then the longer chain.
+  package var order: UInt64
   package var task: TaskNumber
 
-  package init(rank: Double, task: TaskNumber) {
+  package init(rank: Double, order: UInt64 = 0, task: TaskNumber) {
+    self.order = order
     self.rank = rank
     self.task = task
   }
 
   package static func < (a: QueuePosition, b: QueuePosition) -> Bool {
-    a.rank == b.rank ? a.task < b.task : a.rank < b.rank
+    a.rank != b.rank ? a.rank < b.rank : a.order != b.order ? a.order < b.order : a.task < b.task
   }
 
   /// Position directly after this one.
-  var next: QueuePosition { QueuePosition(rank: rank, task: TaskNumber(task.rawValue + 1)) }
+  var next: QueuePosition { QueuePosition(rank: rank, order: order, task: TaskNumber(task.rawValue + 1)) }
+
+  /// Position after all tasks of the same rank.
+  var endOfRank: QueuePosition { QueuePosition(rank: rank, order: .max, task: TaskNumber(.max)) }
 
   /// Position after all tasks.
-  static let last = QueuePosition(rank: .infinity, task: TaskNumber(.max))
-
-  /// Position with a rank that is higher by `offset`.
-  func moved(by offset: Double) -> QueuePosition { QueuePosition(rank: rank + offset, task: task) }
+  static let last = QueuePosition(rank: .infinity, order: .max, task: TaskNumber(.max))
 }
 
 /// Ready tasks of one lane, sorted by position.
 ///
-/// Most tasks arrive in order and are appended to a deque. Others, such as retried tasks, go into a heap. The
-/// first task is the smaller of the two fronts.
+/// Most tasks arrive in order and are appended to a deque. Others, such as retried tasks, go into a heap. Tasks
+/// whose inputs are located move into a window, from which they can leave in any order.
 package struct ReadyTasks: Sendable {
   private var ordered = Deque<ReadyTaskRange>()
   private var late = Heap<ReadyTaskRange>()
+  /// Single tasks, sorted. One that has left from the middle stays with a count of 0.
+  private var window = Deque<ReadyTaskRange>()
+  private(set) var windowCount = 0
   /// Number of tasks in all ranges.
   package private(set) var count = 0
 
@@ -65,7 +79,11 @@ package struct ReadyTasks: Sendable {
 
   package var isEmpty: Bool { count == 0 }
 
-  package var front: ReadyTaskRange? {
+  package var front: ReadyTaskRange? { isFrontInWindow ? window.first : frontOutsideWindow }
+
+  var isFrontInWindow: Bool { windowCount > 0 && frontOutsideWindow.map { !($0 < window[0]) } ?? true }
+
+  private var frontOutsideWindow: ReadyTaskRange? {
     guard let a = ordered.first else { return late.min }
     guard let b = late.min else { return a }
     return min(a, b)
@@ -82,9 +100,19 @@ package struct ReadyTasks: Sendable {
 
   /// Takes up to `most` tasks from the first range. All of them are before `limit`.
   package mutating func pop(_ most: Int, before limit: QueuePosition?) -> ReadyTaskRange? {
-    guard var run = front else { return nil }
+    guard isFrontInWindow else { return popOutsideWindow(most, before: limit) }
+    let task = window[0]
+    return most > 0 && limit.map { task.place < $0 } ?? true && removeFromWindow(task) ? task : nil
+  }
+
+  private mutating func popOutsideWindow(_ most: Int, before limit: QueuePosition?) -> ReadyTaskRange? {
+    guard var run = frontOutsideWindow else { return nil }
     let isLate = ordered.first.map { run < $0 } ?? true
-    let allowed = min(most, Int(run.count), limit.map(run.count(before:)) ?? .max)
+    var allowed = min(most, Int(run.count), limit.map(run.count(before:)) ?? .max)
+    // A task can be in two ranges. Its entries must leave one after the other, so that callers notice that.
+    if allowed > 1, let next = secondPosition(isFirstLate: isLate) {
+      allowed = min(allowed, max(1, run.count(before: next)))
+    }
     guard allowed > 0 else { return nil }
     count -= allowed
     var rest = run
@@ -104,16 +132,59 @@ package struct ReadyTasks: Sendable {
     return run
   }
 
+  /// The position of the range after the first.
+  private mutating func secondPosition(isFirstLate: Bool) -> QueuePosition? {
+    let first = isFirstLate ? late.popMin() : nil
+    defer { if let first { late.insert(first) } }
+    let next = isFirstLate ? 0 : 1
+    let position = min(
+      next < ordered.count ? ordered[next].place : .last,
+      late.min?.place ?? .last,
+      window.first?.place ?? .last
+    )
+    return position == .last ? nil : position
+  }
+
+  /// Moves the next task into the window, if that has fewer than `size` tasks or the task is the first of all.
+  mutating func extendWindow(to size: Int) -> ReadyTaskRange? {
+    guard windowCount < size || !isFrontInWindow, let task = popOutsideWindow(1, before: nil) else {
+      return nil
+    }
+    let index = window.partitioningIndex { !($0 < task) }
+    let isKnown = index < window.count && window[index].place == task.place
+    if !isKnown || window[index].count == 0 { (count, windowCount) = (count + 1, windowCount + 1) }
+    if isKnown { window[index] = task } else { window.insert(task, at: index) }
+    return task
+  }
+
+  /// - Returns: whether the task was in the window.
+  mutating func removeFromWindow(_ task: ReadyTaskRange) -> Bool {
+    let index = window.partitioningIndex { !($0 < task) }
+    guard index < window.count, window[index] == task else { return false }
+    window[index].count = 0
+    (count, windowCount) = (count - 1, windowCount - 1)
+    while window.first?.count == 0 { window.removeFirst() }
+    if window.count > 2 * windowCount + 64 { window.removeAll { $0.count == 0 } }
+    return true
+  }
+
+  /// Returns the tasks of the window to the others.
+  mutating func closeWindow() {
+    late.insert(contentsOf: window.filter { $0.count > 0 })
+    (window, windowCount) = ([], 0)
+  }
+
   /// Removes tasks from all ranges.
   /// - Parameter gone: The tasks, in ascending order.
   /// - Returns: The number of removed tasks.
   /// - Complexity: O(ranges).
   package mutating func remove(_ gone: [TaskRange]) -> Int {
+    let before: Int = count
+    for task in window.filter({ $0.count > 0 && $0.overlaps(gone) }) { _ = removeFromWindow(task) }
     var hit: [ReadyTaskRange] = []
     for run in ordered where run.overlaps(gone) { hit.append(run) }
     for run in late.unordered where run.overlaps(gone) { hit.append(run) }
-    guard !hit.isEmpty else { return 0 }
-    let before: Int = count
+    guard !hit.isEmpty else { return before - count }
     ordered.removeAll { $0.overlaps(gone) }
     late = Heap(late.unordered.filter { !$0.overlaps(gone) })
     for run in hit { count -= Int(run.count) }
@@ -127,6 +198,7 @@ package struct ReadyTasks: Sendable {
   package func first(_ most: Int) -> [ReadyTaskRange] {
     // Taking ranges from a copy is cheaper than sorting the whole heap.
     var late = late
+    if windowCount > 0 { late.insert(contentsOf: window.lazy.filter { $0.count > 0 }.prefix(most)) }
     var found: [ReadyTaskRange] = []
     var tasks = 0
     var next = 0
@@ -141,18 +213,31 @@ package struct ReadyTasks: Sendable {
     return found
   }
 
-  /// Number of tasks before a position.
-  /// - Complexity: O(ranges).
-  package func count(before limit: QueuePosition) -> Int {
-    // Binary search for the last ordered range that starts before the position.
-    var (low, high) = (0, ordered.count)
-    while low < high {
-      let middle = (low + high) / 2
-      if ordered[middle].place < limit { low = middle + 1 } else { high = middle }
+  /// The first tasks in order, each as a range of its own.
+  func firstTasks(_ most: Int) -> [ReadyTaskRange] {
+    let tasks = first(most).lazy.flatMap { run in
+      (0..<UInt64(run.count)).lazy.map { run.only(TaskNumber(run.first.rawValue + $0)) }
     }
+    return Array(tasks.prefix(most))
+  }
+
+  /// Number of tasks before a position, counted up to `most`.
+  /// - Complexity: O(ranges).
+  package func count(before limit: QueuePosition, atMost most: Int = .max) -> Int {
     var tasks = 0
-    for i in 0..<low { tasks += ordered[i].count(before: limit) }
-    return late.unordered.reduce(tasks) { $0 + $1.count(before: limit) }
+    func add(_ sorted: Deque<ReadyTaskRange>) {
+      for run in sorted {
+        guard run.place < limit, tasks < most else { return }
+        tasks += run.count(before: limit)
+      }
+    }
+    add(window)
+    add(ordered)
+    for run in late.unordered {
+      guard tasks < most else { break }
+      tasks += run.count(before: limit)
+    }
+    return min(tasks, most)
   }
 }
 
@@ -179,7 +264,13 @@ extension ReadyTaskRange {
     return rest
   }
 
-  private func part(from start: TaskNumber, to end: TaskNumber) -> ReadyTaskRange {
-    ReadyTaskRange(rank: rank, first: start, count: UInt32(end.rawValue - start.rawValue), job: job)
+  fileprivate func part(from start: TaskNumber, to end: TaskNumber) -> ReadyTaskRange {
+    ReadyTaskRange(
+      rank: rank,
+      first: start,
+      count: UInt32(end.rawValue - start.rawValue),
+      job: job,
+      chain: chain
+    )
   }
 }

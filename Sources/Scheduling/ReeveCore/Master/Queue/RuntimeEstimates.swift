@@ -5,6 +5,7 @@ struct RankFactors: Sendable {
   var estimates = RuntimeEstimates()
   /// Empty if the policy ignores priorities.
   var priorities = InheritedPriorities()
+  var chains = RemainingChains()
 }
 
 /// Estimated run times that queued tasks were ranked by. Newer estimates may exist.

@@ -73,7 +73,7 @@ extension SchedulingQueue {
     }
   }
 
-  /// Enqueues tasks in pieces that share a template and a priority.
+  /// Enqueues tasks in pieces that share a template, a priority and a chain.
   /// - Returns: The end of the tasks that were enqueued before the pass ran out of pieces.
   private mutating func enqueue(
     _ places: Range<Int>,
@@ -81,6 +81,7 @@ extension SchedulingQueue {
     in cluster: inout Cluster,
     _ pass: inout EnqueuePass
   ) -> Int {
+    factors.chains.add(job, in: cluster.state)
     var start = places.lowerBound
     while start < places.upperBound, pass.pieces > 0 {
       let template = cluster.state.jobs[job].template(at: start)
@@ -95,8 +96,12 @@ extension SchedulingQueue {
         pass.pieces -= 1
       }
       // `end` is computed once, because its cost grows with the number of tasks before it.
+      var chainEnd = start
       while start < end, pass.pieces > 0 {
-        let inherited = factors.priorities.run(in: start..<end, of: job, in: cluster.state)
+        if start == chainEnd {
+          chainEnd = factors.chains.run(in: start..<end, of: job, in: cluster.state).end
+        }
+        let inherited = factors.priorities.run(in: start..<chainEnd, of: job, in: cluster.state)
         let effective = max(priority, inherited.priority ?? priority)
         for (places, areAlone) in cluster.state.split(inherited.places, of: job, by: suspicion) {
           let template = areAlone ? template.alone : template
@@ -137,8 +142,9 @@ extension SchedulingQueue {
     let task = cluster.state.candidate(own, priority: priority, in: job, factors.estimates)
     let rank = ready.policy.rank(of: task)
     let key = array.flatMap { cluster.state.limitKey(of: $0, in: job) }
+    let chain = factors.chains.run(in: places.prefix(1), of: job, in: cluster.state).seconds
     for run in backoffs.undelayed(in: cluster.state.jobs[job].run(places)) {
-      let ready = ReadyTaskRange(rank: rank, first: run.first, count: run.count, job: job)
+      let ready = ReadyTaskRange(rank: rank, first: run.first, count: run.count, job: job, chain: chain)
       if let key {
         admit(ready, of: key, template, shape, in: &cluster)
       } else {
@@ -154,13 +160,16 @@ extension SchedulingQueue {
     _ shape: ShapeNumber,
     in cluster: Cluster
   ) {
-    let limit = cluster.state.templates[template.submitted.index].timeLimit?.roundedUp
+    let index = template.submitted.index
     ready.add(
       run,
       shape: shape,
-      cluster.shapes.resources(of: shape),
+      cluster.shapes.amounts(of: shape),
       of: cluster.state.jobs.user(of: run.job),
-      limit: limit
+      limit: cluster.state.templates[index].timeLimit,
+      readsData: !cluster.state.templates[index].inputs.isEmpty
+        || cluster.state.templates[index].preferredImage(under: cluster.state.policy.placement ?? .pack)
+          != nil
     )
   }
 }
@@ -178,7 +187,7 @@ extension SchedulingQueue {
     // queue.
     let out = throttle.out(run, of: key)
     for task in out {
-      add(ReadyTaskRange(rank: run.rank, first: task, job: run.job), template, shape, in: cluster)
+      add(run.only(task), template, shape, in: cluster)
     }
     guard out.count < run.count else { return }
     throttle.add(run, of: key)
@@ -233,15 +242,5 @@ extension SchedulingQueue {
     for run in runs {
       for number in run.first.rawValue..<run.end.rawValue { leave(TaskNumber(number), in: &cluster) }
     }
-  }
-}
-
-extension TimeSpan {
-  /// Rounds up by at most an eighth, so that tasks with many different limits share a few lanes in the queue.
-  fileprivate var roundedUp: TimeSpan {
-    let bits = Int64.bitWidth - microseconds.leadingZeroBitCount
-    guard bits > 4 else { return self }
-    let step = Int64(1) << (bits - 4)
-    return TimeSpan(microseconds: (microseconds + step - 1) / step * step)
   }
 }

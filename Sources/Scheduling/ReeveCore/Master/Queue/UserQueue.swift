@@ -10,12 +10,14 @@ struct UserQueue: Sendable {
     var shape: ShapeNumber
     /// Time limit of each task. Always `nil` without backfilling, because only backfilling looks at it.
     var limit: TimeSpan?
+    /// Whether the tasks prefer nodes with their inputs or their image.
+    var readsData: Bool
   }
 
   struct Lane: Sendable {
     var kind: LaneKey
     /// Resources of each task.
-    var resources: Resources
+    var resources: ResourceSet
     var ready = ReadyTasks()
   }
 
@@ -26,20 +28,40 @@ struct UserQueue: Sendable {
   private(set) var fronts = WinnerTree()
   let user: UserNumber
   /// Offset of all ranks in this queue, in proportion to the user's share.
-  var offset: Double
+  var offset = 0.0
+  /// The resources of the user's tasks, and the user's weight.
+  var account = UserAccount()
+  /// The dominant share of the cluster, divided by the user's weight.
+  var share = 0.0
+  /// A counter of the queue at the user's last start.
+  var lastServed: UInt64 = 0
 
-  init(of user: UserNumber, offset: Double) { (self.user, self.offset) = (user, offset) }
+  init(of user: UserNumber) { self.user = user }
+
+  var isEmpty: Bool { numbers.isEmpty }
 
   /// First position of this queue among all users, without lanes that are set aside.
-  var front: QueuePosition? { fronts.winner.flatMap { fronts[$0] }?.moved(by: offset) }
+  var front: QueuePosition? { fronts.winner.flatMap { fronts[$0] }.map(standing) }
 
-  mutating func add(_ run: ReadyTaskRange, of kind: LaneKey, _ resources: Resources) {
+  /// The position of a task among all users: by rank, then by share, and then the least recently served.
+  func standing(of position: QueuePosition) -> QueuePosition {
+    QueuePosition(rank: position.rank + offset, order: share.bitPattern, task: TaskNumber(lastServed))
+  }
+
+  /// Changes the window of a lane.
+  mutating func changeWindow<T>(of lane: Int, _ body: (inout ReadyTasks) -> T) -> T {
+    guard !lanes[lane].ready.isEmpty else { return body(&lanes[lane].ready) }
+    defer { noteShrunk(lane) }
+    return body(&lanes[lane].ready)
+  }
+
+  mutating func add(_ run: ReadyTaskRange, of kind: LaneKey, _ resources: ResourceSet) {
     let lane = number(of: kind, resources)
     lanes[lane].ready.push(run)
     refresh(lane)
   }
 
-  private mutating func number(of kind: LaneKey, _ resources: Resources) -> Int {
+  private mutating func number(of kind: LaneKey, _ resources: ResourceSet) -> Int {
     if let known = numbers[kind] { return known }
     let lane = vacant.popLast() ?? lanes.count
     if lane == lanes.count { lanes.append(Lane(kind: kind, resources: resources)) }

@@ -2,7 +2,7 @@ import ReeveModel
 
 /// Winner tree (tournament tree) that finds the smallest of many positions.
 ///
-/// Each change costs O(log players). The other positions can be visited in order. Source: D. Knuth, "The Art
+/// Each change costs O(log players). Source: D. Knuth, "The Art
 /// of Computer Programming" 3, 5.4.1.
 struct WinnerTree: Sendable {
   /// Position of each player. `.last`: the player takes no part.
@@ -31,33 +31,21 @@ struct WinnerTree: Sendable {
   }
 
   /// Player with the smallest position. `nil`: no player takes part.
-  var winner: Int? { winner(of: Self.final) }
-
-  func winner(of match: Match) -> Int? {
+  var winner: Int? {
     guard !places.isEmpty else { return nil }
-    let player = finalist(of: match)
+    let player = finalist(of: Self.final)
     return places[player] == .last ? nil : player
   }
 
-  /// Calls `body` with matches that together contain all players except the winner.
-  ///
-  /// Only players of `match` count. The position is that of each match's own winner.
-  func forEachRival(ofWinnerOf match: Match, _ body: (Match, QueuePosition) -> Void) {
-    guard let winner = winner(of: match) else { return }
-    var own = winner + places.count
-    while own > match {
-      let rival = own ^ 1
-      let place = places[finalist(of: rival)]
-      if place != .last { body(rival, place) }
-      own /= 2
-    }
-  }
-
-  /// The second smallest position.
+  /// The second smallest position. It has lost against the winner.
   var runnerUp: QueuePosition? {
-    var least: QueuePosition?
-    forEachRival(ofWinnerOf: Self.final) { least = min(least ?? $1, $1) }
-    return least
+    guard let winner else { return nil }
+    var (match, least) = (winner + places.count, QueuePosition.last)
+    while match > Self.final {
+      least = min(least, places[finalist(of: match ^ 1)])
+      match /= 2
+    }
+    return least == .last ? nil : least
   }
 
   private func finalist(of match: Match) -> Int {

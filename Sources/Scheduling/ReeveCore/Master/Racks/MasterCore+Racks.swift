@@ -122,7 +122,8 @@ extension MasterCore {
     guard let rack = cluster.racks.rack(of: session) else { return }
     cluster.racks[rack].isSynchronized = true
     membership.mayBeUneven = true
-    cluster.racks.askAboutAll(data.sets, on: rack)
+    // The rack may have inputs of the waiting tasks.
+    data.windows = [:]
     sendKnownAttempts(
       registration.started.filter { cluster.state.current($0.task, $0.attempt)?.hasStarted == false },
       to: rack
@@ -164,6 +165,8 @@ extension MasterCore {
     end(report.ends, on: rack, at: now, into: &effects)
     note(report.nodes, on: rack, into: &effects)
     data.handle(report.data, from: rack, in: &cluster)
+    noteReturns(report.returned, from: rack, at: now.boot)
+    if !report.started.isEmpty || !report.ends.isEmpty { cluster.racks[rack].noteProgress() }
     takeBack(report.returned, at: now, into: &effects)
     let lost = report.lost.filter { lost in
       cluster.state.current(lost.name.task, lost.name.attempt).map { !isForged($0, by: lost.node, on: rack) }
@@ -171,7 +174,7 @@ extension MasterCore {
     }
     lose(dropAttemptsOfMovedNodes(lost, by: rack, at: now, into: &effects), at: now, into: &effects)
     loseUnstated(on: report.nodes, of: rack, at: now, into: &effects)
-    if let offer = report.offer { cluster.racks[rack].took(offer, countedIn: report.countedIn, at: now.boot) }
+    if let offer = report.offer { cluster.store(offer, of: rack, countedIn: report.countedIn, at: now.boot) }
     handle(preempted: report.preempted, on: rack)
     handle(held: report.held, unheld: report.unheld, on: rack, at: now.boot, into: &effects)
   }
@@ -208,6 +211,7 @@ extension MasterCore {
       if isForged(known, by: start.node, on: rack) { continue }
       // The node has moved. Its new rack reports the attempt.
       if known.hasStarted, cluster.state.registry[start.node].rack != rack { continue }
+      if known.hasStarted { cluster.occupancy.add(registered: start, cluster.state, at: now) }
       // The node may have been lost before the start was reported.
       let isBack = cluster.state.awaited[start.task] != nil
       if isBack, known.hasStarted { back.append(start.task) }
@@ -231,6 +235,7 @@ extension MasterCore {
     guard !counting.isEmpty else { return }
     commit(.started(counting), into: &effects)
     awaitArrivals(counting, from: rack, at: now, into: &effects)
+    cluster.noteStarts(counting, at: now.boot)
     for start in counting {
       markChanged(start.task)
       if cluster.state.registry.drains[start.node] != nil { evict(started: start.task) }
@@ -268,15 +273,12 @@ extension MasterCore {
       if known.hasStarted { end.placement = known.placement }
       counting.append(end)
     }
-    if let last = counting.last.flatMap({ cluster.state.active[$0.task] }) {
-      let freed = cluster.state.templates[last.template.index].resources
-      cluster.racks[rack].counted(ends: counting.count, freeing: freed, at: now.boot)
-    }
+    cluster.noteRunTimes(of: counting, on: rack, at: now.boot)
     if !cluster.state.pools.table.isEmpty { membership.observer.note(counting) }
     finish(counting, at: now, into: &effects)
   }
 
-  /// Sends the role, time limit and priority of attempts that the rack scheduler hasn't launched itself.
+  /// Sends the role and priority of attempts that the rack scheduler hasn't launched itself.
   private mutating func sendKnownAttempts(_ starts: [TaskStart], to rack: RackNumber) {
     for start in starts {
       guard let known = cluster.state.current(start.task, start.attempt) else { continue }
@@ -288,7 +290,6 @@ extension MasterCore {
     let facts = AttemptFacts(
       attempt: active.attempt,
       role: cluster.roleNumber(of: active.job),
-      timeLimit: cluster.state.templates[active.template.index].timeLimit,
       priority: rackPriority(of: task, at: cluster.state.jobs[active.job].place(task), in: active.job)
     )
     cluster.racks.send(facts, to: rack)

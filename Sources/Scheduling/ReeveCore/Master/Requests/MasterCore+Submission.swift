@@ -65,7 +65,6 @@ extension MasterCore {
     // Tasks of frameworks don't get this, because they must keep the shape of their offer.
     job.needsTimeLeft = needsTimeLeft(spec)
     commit(.jobSubmitted(job), into: &effects)
-    data.ask(about: spec, in: &cluster, at: now.boot)
     // Subscribers of an open job are notified about added tasks.
     markJobChanged(cluster.state.jobs[job.number].head)
     if !spec.externalDependencies.isEmpty {

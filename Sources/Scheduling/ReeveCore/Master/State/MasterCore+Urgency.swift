@@ -47,6 +47,7 @@ extension MasterCore {
       guard !known.hasStarted, let shape = cluster.shapes.known(cluster.state.shape(of: template)) else {
         continue
       }
+      cluster.define(shape, on: known.rack)
       cluster.racks.recallAll(of: shape, on: known.rack)
     }
   }

@@ -248,7 +248,11 @@ struct ShapeQueue: Sendable {
   mutating func insert(_ item: QueuedAttempt) {
     if items.isEmpty { (delayedUntil, blockedSince) = (nil, nil) }
     guard let last = items.last, item.sequence < last.sequence else { return items.append(item) }
-    items.insert(item, at: index(of: item.sequence))
+    let i = index(of: item.sequence)
+    guard items[i].sequence == item.sequence else { return items.insert(item, at: i) }
+    // The launch has left from the middle, and its node has returned it.
+    items[i] = item
+    removed -= 1
   }
 
   mutating func remove(_ sequence: UInt64) -> Bool {

@@ -7,6 +7,7 @@ package struct RackReservations: Sendable {
   package struct RackReservation: Sendable {
     package let id: ReservationID
     package let shape: RackShape
+    package let suggestedNode: NodeNumber?
     package fileprivate(set) var takes: [ReservationRequest.Take]
     package let preemption: ReservationRequest.Preemption?
     /// Index in `NodeTable` of the node that grants the reservation or gathers resources for it.
@@ -33,6 +34,7 @@ package struct RackReservations: Sendable {
       RackReservation(
         id: request.id,
         shape: shape,
+        suggestedNode: request.suggestedNode,
         takes: request.takes,
         preemption: request.preemption
       )

@@ -29,7 +29,8 @@ extension RackCore {
       if head.inputs != .none, !locality.catalogue.isImage(head.inputs), !full.contains(head.shape) {
         if nodes.bestNode(for: head.shape) == nil {
           full.insert(head.shape)
-        } else if let near = Near(head.shape, head.inputs, locality.catalogue, nodes), let node = near.bestWithRoom(nodes),
+        } else if let near = Near(head.shape, head.inputs, locality.catalogue, nodes),
+          let node = near.bestWithRoom(nodes),
           near.isNear(node)
         {
           if !isKnown, head.launch != first.launch {
@@ -89,7 +90,8 @@ extension RackCore {
 
   /// A node with free resources that has clearly more of a launch's input than another node. `nil`: none.
   func nodeWithMoreInput(of launch: RackAttempts.RackAttempt, than other: Int) -> Int? {
-    guard settings.locality == .prefer, let near = Near(launch.shape, launch.inputs, locality.catalogue, nodes),
+    guard settings.locality == .prefer,
+      let near = Near(launch.shape, launch.inputs, locality.catalogue, nodes),
       !near.isNear(other), let best = near.bestWithRoom(nodes)
     else { return nil }
     return Near.isNear(near.bytes[other], most: near.bytes[best]) ? nil : best

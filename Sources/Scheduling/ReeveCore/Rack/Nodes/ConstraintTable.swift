@@ -53,7 +53,11 @@ package struct ConstraintTable: Sendable {
     guard !constraints.isEmpty || placement != .none else { return .none }
     let asked = Requirements(constraints: constraints, placement: placement)
     if let known = numbers[asked] { return known }
-    let record = ConstraintRow(asked: asked, needs: TaskNeeds(.zero, placement), isMet: nodes.map { constraints.areMet(by: $0) })
+    let record = ConstraintRow(
+      asked: asked,
+      needs: TaskNeeds(.zero, placement),
+      isMet: nodes.map { constraints.areMet(by: $0) }
+    )
     let number = ConstraintNumber(rawValue: vacant.popLast() ?? records.count)
     if number.rawValue < records.count { records[number.rawValue] = record } else { records.append(record) }
     numbers[asked] = number

@@ -57,7 +57,8 @@ extension NodeTable {
   /// Whether the shape would fit on any node in service if it were empty. Suspect nodes count.
   package func mayFit(_ shape: RackShape) -> Bool {
     indices.contains { node in
-      (rows[node].state == .up || rows[node].state == .suspect) && !isOutOfService(node) && wouldFit(shape, on: node)
+      (rows[node].state == .up || rows[node].state == .suspect) && !isOutOfService(node)
+        && wouldFit(shape, on: node)
     }
   }
 

@@ -62,7 +62,8 @@ extension NodeTable {
       health: row.health,
       doubt: row.state == .lost ? row.lostBecause : row.doubt,
       units: row.units,
-      unitsFree: row.state == .lost ? [] : row.units.map { CustomResourceAmount($0.name, rooms[node].idleUnits(of: $0.name)) }
+      unitsFree: row.state == .lost
+        ? [] : row.units.map { CustomResourceAmount($0.name, rooms[node].idleUnits(of: $0.name)) }
     )
     status.data = row.data
     status.awaitingDriver = row.state == .lost ? [] : row.awaitingDriver

@@ -291,7 +291,8 @@ package struct NodeTable: Sendable {
   ///
   /// All must have the same resources, and the last end must have freed enough for one of them.
   mutating func aheadRoom(for need: Resources, on node: Int, at now: Instant) -> Int {
-    guard rooms[node].isOpen, rows[node].trust == .trusted, rows[node].asides == 0, rooms[node].claimed.exclusiveCount == 0,
+    guard rooms[node].isOpen, rows[node].trust == .trusted, rows[node].asides == 0,
+      rooms[node].claimed.exclusiveCount == 0,
       need.fits(in: rows[node].endShape)
     else { return 0 }
     guard !rooms[node].free.isNonNegative else { return backlogTarget(on: node, waiting: 0, at: now) }

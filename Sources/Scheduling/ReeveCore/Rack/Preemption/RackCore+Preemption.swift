@@ -14,7 +14,13 @@ extension RackCore {
   mutating func preemptAttempts(for i: Int, among held: [[Int]], at now: Now) -> Bool {
     let row = reservations.rows[i]
     let left = limits(of: row, among: held)
-    let suitable = row.node.map { [$0] } ?? nodes.indices.filter { nodes.mayBeHeld($0, for: row.shape) }
+    // Only the master knows whether a task comes before the one for which a node is reserved.
+    let suitable =
+      row.node.map { [$0] }
+      ?? nodes.indices.filter {
+        nodes.mayBeHeld($0, for: row.shape)
+          && (!nodes[$0].isReserved || row.preemption == nil || nodes[$0].number == row.suggestedNode)
+      }
     let sites = suitable.map { preemptionSite($0, with: held[$0], for: i, left, at: now) }
     guard let best = sites.cheapest(for: nodes.needs(of: row.shape), within: left) else { return false }
     if row.node == nil {

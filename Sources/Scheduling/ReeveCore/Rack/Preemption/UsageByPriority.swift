@@ -42,7 +42,9 @@ package struct UsageByPriority: Equatable, Sendable {
   /// The lowest priority of each role.
   var lowest: [RackOffer.RolePriority] {
     rows.reduce(into: []) { found, row in
-      if found.last?.role != row.role { found.append(RackOffer.RolePriority(role: row.role, priority: row.priority)) }
+      if found.last?.role != row.role {
+        found.append(RackOffer.RolePriority(role: row.role, priority: row.priority))
+      }
     }
   }
 }

@@ -1,6 +1,6 @@
 package import ReeveModel
 
-/// Starts tasks with a higher priority first. Equal ones are first come, first served.
+/// Starts tasks with a higher priority first. Users with equal ones take turns by their shares.
 ///
 /// The priority is a weighted sum of criteria, such as age or deadline. Ranks never change, because age and
 /// deadline are measured from a fixed time: as time passes, they grow equally for all tasks. A user's share

@@ -6,7 +6,7 @@ package import ReeveModel
 /// return to their old position. If the first task doesn't fit, later ones may pass it.
 package protocol QueuePolicy: Sendable {
   static var order: QueueOrder { get }
-  /// Rank of a task. Lower ranks go first, and equal ranks are sorted by task number.
+  /// Rank of a task. Lower ranks go first, and `ReadyQueue` decides between equal ones.
   ///
   /// The result must depend only on `task`.
   func rank(of task: Candidate) -> Double
@@ -14,7 +14,7 @@ package protocol QueuePolicy: Sendable {
   ///
   /// `share` is the user's share relative to the user's weight.
   func terms(of task: Candidate, at now: WallTime, share: Double) -> [Explanation.PriorityPart]
-  /// Rank penalty for a user with 100 % share. 0: the policy doesn't distinguish users.
+  /// Rank penalty for a user with 100 % share. 0: shares don't change ranks.
   var fallback: Double { get }
   /// Whether new estimates of run times move queued tasks.
   var looksAtEstimates: Bool { get }

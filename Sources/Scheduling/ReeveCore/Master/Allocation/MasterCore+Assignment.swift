@@ -1,0 +1,98 @@
+import ReeveModel
+
+// Commits assignments, and adds their launches to the messages for racks.
+extension MasterCore {
+  /// Assigns tasks to a rack. The assignment is committed before the launches are sent.
+  mutating func assign(
+    _ tasks: [TaskNumber],
+    to rack: RackNumber,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) {
+    guard !tasks.isEmpty else { return }
+    let first = cluster.state.firstFreeAttempt
+    commit(.assigned(rack, first: first, tasks: tasks), into: &effects)
+    var attempt = first
+    var (job, start) = (JobNumber(0), 0)
+    var (own, template): (TemplateNumber?, TemplateNumber) = (nil, TemplateNumber(0))
+    var referred = ReferredValues()
+    var common: Int32?
+    // Launches of adjacent tasks with the same template. Their common values are looked up once.
+    var run: [LaunchBatch.Launch] = []
+    run.reserveCapacity(tasks.count)
+    for task in tasks {
+      let next = cluster.state.jobs.job(of: task, guess: job)
+      let place = cluster.state.jobs[next].place(task)
+      let its = cluster.state.launchTemplate(of: task, at: place, in: next, queue.suspicion)
+      if its != own || place != start + run.count {
+        launch(run, from: start, of: job, on: rack, at: now, into: &effects)
+        run.removeAll(keepingCapacity: true)
+        (job, start) = (next, place)
+      }
+      if its != own {
+        own = its
+        template = carry(its, of: job, to: rack)
+        common = commonPriority(at: place, in: job)
+      }
+      var launch = LaunchBatch.Launch(attempt: attempt, task: task, template: template)
+      launch.priority = common ?? rackPriority(of: task, at: place, in: job)
+      run.append(launch)
+      if !cluster.state.jobs[job].references.isEmpty {
+        self.launch(run, from: start, of: job, on: rack, at: now, into: &effects)
+        run.removeAll(keepingCapacity: true)
+        start = place + 1
+        cluster.racks.attach(referred.values(of: place, in: job, cluster.state), on: rack)
+      }
+      attempt = attempt.advanced(by: 1)
+    }
+    launch(run, from: start, of: job, on: rack, at: now, into: &effects)
+  }
+
+  /// Adds launches of adjacent tasks with the same template to the next message to a rack.
+  ///
+  /// A few long command lines can fill a message. The rest then goes into further ones.
+  private mutating func launch(
+    _ launches: [LaunchBatch.Launch],
+    from start: Int,
+    of job: JobNumber,
+    on rack: RackNumber,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) {
+    var rest = launches[...]
+    while !rest.isEmpty {
+      let count = cluster.racks.launch(
+        rest,
+        from: start + launches.count - rest.count,
+        of: cluster.state.jobs[job].spec,
+        cluster.state.jobs[job].layout,
+        on: rack
+      )
+      rest = rest.dropFirst(count)
+      if !rest.isEmpty { sendCommands(to: rack, at: now, into: &effects) }
+    }
+  }
+
+  /// Adds a template to the next message to a rack, unless the rack has it.
+  /// - Returns: the number under which the rack knows the template.
+  private mutating func carry(
+    _ own: TemplateNumber,
+    of job: JobNumber,
+    to rack: RackNumber
+  ) -> TemplateNumber {
+    let shared = cluster.sharedTemplate(own.submitted, of: job)
+    let template = own.isAlone ? shared.alone : shared
+    guard cluster.racks[rack].mustCarry(template) else { return template }
+    cluster.define(cluster.shapes.number(of: cluster.state.shape(of: own)), on: rack)
+    let carried = NumberedTemplate(
+      number: template,
+      job: cluster.state.jobs[job].spec.id,
+      role: cluster.roleNumber(of: job),
+      // The parts of an open job share their templates and their owner.
+      user: cluster.state.jobs[cluster.state.jobs[job].head].spec.user,
+      template: cluster.state.launched(template)
+    )
+    cluster.racks.carry(carried, to: rack)
+    return template
+  }
+}

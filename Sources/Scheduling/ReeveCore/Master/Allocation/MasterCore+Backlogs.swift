@@ -1,0 +1,125 @@
+import ReeveModel
+
+// Backlogs: short tasks wait at a rack, so that it can fill a free slot without a round trip.
+extension MasterCore {
+  /// Sends tasks that fit on no node now to the rack whose backlog is furthest below its target.
+  ///
+  /// No task joins a backlog while a framework waits, because the backlog would take all resources that become
+  /// free. A task that has a reserved node or could preempt others stays in the queue, too.
+  /// - Returns: whether any task has left the queue.
+  mutating func joinBacklog(
+    _ most: Int,
+    of request: AllocationRequest,
+    _ run: ReadyQueue.LaneRun,
+    in round: inout AllocationRound,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) -> Bool {
+    guard round.blockedDemands.isEmpty, var choice = rackWithBacklog(for: run, in: &round),
+      allocator.plan.nodes(of: request.key).count < waitingCount(of: request), preemption(for: run) == nil
+    else { return false }
+    if !round.unreserved.isEmpty {
+      reserveNodes(before: request, in: &round)
+      guard let unreserved = rackWithBacklog(for: run, in: &round) else { return false }
+      choice = unreserved
+    }
+    let sharingInputs = run.readsData ? data.windows[run.place]?.count(sharingInputsOf: run.front.first) : nil
+    let tasks = queue.ready.accept(
+      run,
+      count: min(most, choice.room, sharingInputs ?? .max),
+      isReady: queue.readiness(as: run.shape, in: cluster).isReady
+    )
+    guard !tasks.isEmpty else { return true }
+    if sharingInputs != nil { for task in tasks { data.windows[run.place]?.remove(task) } }
+    let charge = NodeCharge(
+      owner: .batch(cluster.racks[choice.rack].nextBatch),
+      shape: run.shape,
+      count: tasks.count
+    )
+    cluster.nodes.charge(charge, cluster.shapes.needs(of: run.shape), to: choice.rack)
+    assign(tasks, to: choice.rack, at: now, into: &effects)
+    round.shares.take(cluster.shapes.amounts(of: run.shape) * tasks.count, .batch)
+    return true
+  }
+
+  private mutating func rackWithBacklog(for run: ReadyQueue.LaneRun, in round: inout AllocationRound) -> (
+    rack: RackNumber, room: Int
+  )? {
+    let now = round.now
+    let racks =
+      round.shortBacklogs ?? cluster.state.registry.rackList.filter { backlogRoom(on: $0, at: now) > 0 }
+    round.shortBacklogs = racks
+    guard !racks.isEmpty else { return nil }
+    let needs = cluster.shapes.needs(of: run.shape)
+    let near = run.readsData ? data.racks(near: run, in: cluster, at: now) : nil
+    var best: (rack: RackNumber, room: Int)?
+    for rack in racks where near?.contains(rack) ?? true {
+      let room = backlogRoom(on: rack, at: now)
+      guard room > best?.room ?? 0, cluster.racks[rack].mayWait(run.shape, needs, at: now),
+        cluster.mayTake(run.shape, on: rack, besides: allocator.plan.nodes)
+      else { continue }
+      best = (rack, room)
+    }
+    return best
+  }
+
+  private mutating func backlogRoom(on rack: RackNumber, at now: Instant) -> Int {
+    cluster.racks[rack].backlogTarget(at: now) - cluster.state.registry[rack].waitingCount
+  }
+
+  /// Recalls tasks from backlogs that could start elsewhere, or beside a reservation.
+  ///
+  /// Idle racks get tasks through the master, never from each other.
+  mutating func recallForIdleNodes(at now: Instant) {
+    for rack in cluster.state.registry.rackList
+    where cluster.racks[rack].mayRecall(every: settings.recallInterval, at: now) {
+      for waiting in cluster.racks[rack].backlog
+      where cluster.shapes.has(waiting.shape) && queue.ready.readyCount(waiting.shape) == 0 {
+        let count = idleRoom(for: waiting.shape, besides: rack)
+        if count > 0 { cluster.racks.recall(waiting.shape, min(count, waiting.count), on: rack, at: now) }
+      }
+    }
+  }
+
+  /// Number of tasks of a shape that fit on nodes which a rack's backlog can't use.
+  private mutating func idleRoom(for shape: ShapeNumber, besides rack: RackNumber) -> Int {
+    var count = 0
+    for node in cluster.nodes.fittingNodes(for: shape, in: cluster.shapes, by: .pack).lazy.map(\.index) {
+      let other = cluster.nodes.rows[node].rack
+      // Tasks that wait although they fit are waiting for a node with their data.
+      if other == rack, !allocator.plan.nodes[node] { return 0 }
+      count += min(
+        cluster.nodes.rooms[node].count(of: cluster.shapes.needs(of: shape)),
+        cluster.antiAffinityLimit(shape, on: other)
+      )
+    }
+    return count
+  }
+
+  /// Recalls the backlogs of all racks, including tasks that are on their way there.
+  mutating func recallAll() {
+    for rack in cluster.state.registry.rackList
+    where cluster.racks[rack].isSynchronized && cluster.state.registry[rack].waitingCount > 0 {
+      cluster.racks.recallAll(of: .any, on: rack)
+    }
+  }
+
+  /// Notes the tasks that a rack has returned, so that it doesn't get them again at once.
+  mutating func noteReturns(_ returned: [TaskAttempt], from rack: RackNumber, at now: Instant) {
+    guard !returned.isEmpty else { return }
+    let current = returned.compactMap { cluster.state.current($0.task, $0.attempt) }
+    let templates = Set(current.lazy.filter { $0.ordered == .none }.map(\.template))
+    guard !templates.isEmpty else { return }
+    cluster.racks[rack].noteReturn(
+      of: templates.compactMap { cluster.shapes.known(cluster.state.shape(of: $0)) },
+      at: now
+    )
+  }
+
+  /// The next time at which a delayed recall may leave, or a rack that returned its tasks gets new ones.
+  var backlogDeadline: Instant? {
+    cluster.racks.rows.lazy.compactMap {
+      $0.nextDeadline(after: leadership.decidedAt, recallInterval: settings.recallInterval)
+    }.min()
+  }
+}

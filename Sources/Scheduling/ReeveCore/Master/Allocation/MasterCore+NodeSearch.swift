@@ -1,0 +1,116 @@
+import HeapModule
+import ReeveModel
+
+/// The nodes on which the tasks of one request fit. They are scored once for a whole run of equal tasks.
+struct NodeSearch {
+  let request: AllocationRequest
+  let needs: TaskNeeds
+  let rule: PlacementRule
+  fileprivate var candidates: Heap<ScoredNode>
+  /// Number of tasks that each reserved node still admits.
+  fileprivate var admitted: [Int: Int] = [:]
+
+  /// The nodes that may still have room, in no particular order.
+  var nodes: [Int] { candidates.unordered.map { $0.index } }
+}
+
+// Predicts the nodes that racks will choose. The rack with the best node gets the task.
+extension MasterCore {
+  /// Moves a request's own reserved nodes before all others, and those of other requests behind them.
+  private static let reservationPenalty = 1e6
+
+  /// Finds the nodes for a request, after reserving nodes for the blocked requests that it would pass.
+  /// - Returns: `nil` if the tasks can start on no node now.
+  mutating func searchNodes(for request: AllocationRequest, in round: inout AllocationRound) -> NodeSearch? {
+    let rule = cluster.rule(for: request.shape)
+    var found = cluster.nodes.fittingNodes(for: request.shape, in: cluster.shapes, by: rule)
+    guard !found.isEmpty else { return nil }
+    if !request.racks.isEmpty || cluster.shapes[request.shape].placement.rackAntiAffinity != nil {
+      found.removeAll { !cluster.isAllowed($0.index, for: request) }
+      guard !found.isEmpty else { return nil }
+    }
+    reserveNodes(before: request, in: &round)
+    if allocator.plan.count > 0 {
+      for index in found.indices { found[index].score += penalty(of: found[index].index, for: request) }
+    }
+    var search = NodeSearch(
+      request: request,
+      needs: cluster.shapes.needs(of: request.shape),
+      rule: rule,
+      candidates: Heap(found)
+    )
+    return bestNode(in: &search, &round) == nil ? nil : search
+  }
+
+  private func penalty(of node: Int, for request: AllocationRequest) -> Double {
+    guard allocator.plan.nodes[node] else { return 0 }
+    return allocator.plan[node]?.request == request.key ? -Self.reservationPenalty : Self.reservationPenalty
+  }
+
+  /// The best node, with the number of tasks that go there before the choice is repeated. `nil`: all are full.
+  mutating func bestNode(in search: inout NodeSearch, _ round: inout AllocationRound) -> (
+    node: Int, room: Int
+  )? {
+    while let node = search.candidates.min?.index {
+      let room = room(on: node, in: &search, &round)
+      if room > 0 {
+        return (node, min(room, cluster.nodes.rooms[node].runLength(of: search.needs, by: search.rule)))
+      }
+      search.candidates.removeMin()
+    }
+    return nil
+  }
+
+  /// Number of tasks that can start on a node of the search.
+  mutating func room(on node: Int, in search: inout NodeSearch, _ round: inout AllocationRound) -> Int {
+    let count = cluster.nodes.limit(cluster.nodes.rooms[node].count(of: search.needs), on: node)
+    guard count > 0, isBound(search.request, byReservationOn: node, round) else { return count }
+    let admitted = search.admitted[node] ?? backfillCount(of: search.request, on: node, in: &round)
+    if admitted > 0 { search.admitted[node] = admitted }
+    return min(count, admitted)
+  }
+
+  /// Charges tasks to a node. A reservation that doesn't bind them ends.
+  /// - Parameters:
+  ///   - count: the number of tasks.
+  ///   - node: a node with room for them.
+  ///   - owner: the reason for the charge. `nil`: the next message to the node's rack.
+  ///   - search: the search that has found the node.
+  /// - Returns: the placement, with a cause if the node is or was reserved.
+  mutating func charge(
+    _ count: Int,
+    to node: Int,
+    for owner: NodeCharge.ChargeOwner? = nil,
+    in search: inout NodeSearch
+  ) -> PredictedPlacement {
+    var placement = PredictedPlacement(node: node, count: count)
+    if allocator.plan.nodes[node] {
+      if let admitted = search.admitted[node] {
+        (search.admitted[node], placement.cause) = (admitted - count, .beside)
+      } else if owner != .round {
+        placement.cause = allocator.plan[node]?.request == search.request.key ? .gathered : .bestFit
+        allocator.plan.release(node)
+      }
+    }
+    let rack = cluster.nodes.rows[node].rack
+    let charge = NodeCharge(
+      owner: owner ?? .batch(cluster.racks[rack].nextBatch),
+      shape: search.request.shape,
+      count: count,
+      node: node
+    )
+    cluster.nodes.charge(charge, search.needs, to: rack)
+    if search.candidates.min?.index == node, cluster.nodes.rooms[node].fits(search.needs) {
+      var scored = cluster.nodes.score(node, for: search.needs, by: search.rule)
+      scored.score += penalty(of: node, for: search.request)
+      search.candidates.replaceMin(with: scored)
+    }
+    return placement
+  }
+
+  /// Notes that a request was next and can't start. Requests that suit no node are ignored.
+  mutating func block(_ request: AllocationRequest, in round: inout AllocationRound) {
+    guard !cluster.suitableNodes(for: request.shape).isEmpty else { return }
+    round.block(request, reserved: allocator.plan.nodes(of: request.key))
+  }
+}

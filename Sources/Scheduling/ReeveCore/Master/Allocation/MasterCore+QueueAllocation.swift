@@ -1,0 +1,118 @@
+import ReeveModel
+
+// Assigns the tasks of the queue in the order of its policy.
+extension MasterCore {
+  /// Assigns the next tasks of the queue that can start now, or that can join a backlog.
+  /// - Returns: `false` if no task is left that could be assigned in this round.
+  mutating func giveToQueue(in round: inout AllocationRound, at now: Now, into effects: inout [MasterEffect])
+    -> Bool
+  {
+    while let run = queue.ready.first {
+      guard round.passedLaneCount < Allocator.shallowDepth || allocator.nextDeepRound <= now.boot else {
+        round.isCutShort = true
+        return false
+      }
+      // No room may be kept for a task that isn't ready any more.
+      if queue.dropStale(run, in: cluster) { continue }
+      let allowance = round.shares.allowance(of: .batch, for: cluster.shapes.amounts(of: run.shape))
+      if allowance == 0, keepsLimit(for: run, round) { return false }
+      if allowance > 0 {
+        let request = AllocationRequest(
+          name: StarvationTable.Name(framework: .batch, key: nil, shape: run.shape),
+          run: run
+        )
+        // Anti-affinity between racks is read from the state, so each task is committed before the next.
+        let most = cluster.shapes[run.shape].placement.rackAntiAffinity == nil ? min(allowance, run.most) : 1
+        if place(most, of: request, run, in: &round, at: now, into: &effects) { return true }
+      }
+      queue.ready.passOver(run)
+      round.passedLaneCount += 1
+    }
+    return false
+  }
+
+  /// Assigns up to `most` tasks of a run.
+  /// - Returns: whether any task has left the queue.
+  private mutating func place(
+    _ most: Int,
+    of request: AllocationRequest,
+    _ run: ReadyQueue.LaneRun,
+    in round: inout AllocationRound,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) -> Bool {
+    let wait = run.readsData ? cluster.localityWait : nil
+    if wait != nil { data.extendWindow(of: run, in: &queue.ready, &cluster, at: now.boot) }
+    if var search = searchNodes(for: request, in: &round) {
+      if let wait {
+        return placeNearInputs(most, of: run, in: &search, waitingUpTo: wait, &round, at: now, into: &effects)
+      }
+      let (tasks, placements) = takeTasks(most, in: &search, &round)
+      assign(tasks, of: request, to: placements, in: &round, at: now, into: &effects)
+      return true
+    }
+    if wait != nil { data.windows[run.place]?.noteFullCluster() }
+    if joinBacklog(most, of: request, run, in: &round, at: now, into: &effects) { return true }
+    block(request, in: &round)
+    return false
+  }
+
+  /// Takes up to `most` ready tasks of a request, as far as they fit, and charges them to the best nodes.
+  /// - Returns: the tasks in their order, and their placements grouped by rack.
+  mutating func takeTasks(_ most: Int, in search: inout NodeSearch, _ round: inout AllocationRound) -> (
+    tasks: [TaskNumber], placements: [PredictedPlacement]
+  ) {
+    let (request, readiness) = (search.request, queue.readiness(as: search.request.shape, in: cluster))
+    var (tasks, placements) = ([TaskNumber](), [PredictedPlacement]())
+    while tasks.count < most, let (node, room) = bestNode(in: &search, &round) {
+      // A task can be in the queue twice, and its state only changes with the commit.
+      let (count, last) = (min(room, most - tasks.count), tasks.last)
+      let isReady: (TaskNumber, ReadyTaskRange) -> Bool = { $0 != last && readiness.isReady($0, $1) }
+      let taken =
+        if let run = request.run {
+          queue.ready.accept(run, count: count, isReady: isReady)
+        } else {
+          frameworks[request.name.framework].returned.take(count, of: request.shape, isReady: isReady)
+        }
+      guard !taken.isEmpty else { break }
+      tasks += taken
+      placements.append(charge(taken.count, to: node, in: &search))
+    }
+    // The tasks are equal, so any of them can take any placement.
+    return (tasks, placements.sorted { cluster.nodes.rows[$0.node].rack < cluster.nodes.rows[$1.node].rack })
+  }
+
+  /// Assigns tasks to the racks of their placements, with one journal entry for adjacent placements of a rack.
+  mutating func assign(
+    _ tasks: [TaskNumber],
+    of request: AllocationRequest,
+    to placements: [PredictedPlacement],
+    in round: inout AllocationRound,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) {
+    var (rest, unassigned) = (placements[...], tasks[...])
+    while let rack = rest.first.map({ cluster.nodes.rows[$0.node].rack }) {
+      let ofRack = rest.prefix { cluster.nodes.rows[$0.node].rack == rack }
+      rest = rest.dropFirst(ofRack.count)
+      var attempt = cluster.state.firstFreeAttempt
+      assign(Array(unassigned.prefix(ofRack.reduce(0) { $0 + $1.count })), to: rack, at: now, into: &effects)
+      for placement in ofRack {
+        round.launches.append((attempt, placement))
+        let node = cluster.nodes.rooms[placement.node].number
+        for task in unassigned.prefix(placement.count) {
+          cluster.occupancy.add(
+            TaskAttempt(attempt: attempt, task: task),
+            on: node,
+            since: now.boot,
+            isPredicted: true,
+            cluster.state
+          )
+          attempt = attempt.advanced(by: 1)
+        }
+        unassigned = unassigned.dropFirst(placement.count)
+      }
+    }
+    round.shares.take(cluster.shapes.amounts(of: request.shape) * tasks.count, request.name.framework)
+  }
+}

@@ -1,0 +1,262 @@
+import ReeveModel
+
+// Reserves nodes for blocked tasks, so that later ones never delay them (backfilling).
+//
+// Nodes are reserved only when a later request is about to get resources. Until then the order alone protects
+// a blocked task, and racks can use their backlogs on all nodes.
+extension MasterCore {
+  /// The first interval after which a reservation moves if its shortage hasn't fallen.
+  private static let firstReview = TimeSpan.seconds(2)
+
+  /// Reserves nodes for the blocked tasks that come before a request.
+  mutating func reserveNodes(before passer: AllocationRequest, in round: inout AllocationRound) {
+    guard !round.unreserved.isEmpty else { return }
+    var unreserved: [Int] = []
+    for index in round.unreserved {
+      let blocked = round.blocked[index]
+      let isProtected =
+        blocked.run != nil && passer.run != nil
+        ? cluster.state.policy.backfills
+        : allocator.starvation.hasWaited(blocked.name, for: settings.reserveAfter, at: round.now)
+      if !isProtected || reserveNodes(for: blocked, before: passer, in: &round) { unreserved.append(index) }
+    }
+    round.unreserved = unreserved
+  }
+
+  /// Reserves a node for each task of a request that comes before another request.
+  /// - Returns: whether a still later request may need more reservations for it.
+  private mutating func reserveNodes(
+    for blocked: AllocationRequest,
+    before passer: AllocationRequest,
+    in round: inout AllocationRound
+  ) -> Bool {
+    let limit = blocked.run == nil ? .max : cluster.state.policy.reservationsMax ?? .max
+    guard round.forecastsLeft > 0, round.bindingCount < min(limit, cluster.nodes.rows.count) else {
+      return false
+    }
+    let waiting = waitingCount(of: blocked)
+    let wanted = min(waiting, count(of: blocked, before: passer, in: round))
+    let missing = min(wanted - allocator.plan.nodes(of: blocked.key).count, limit - round.bindingCount)
+    guard missing > 0 else { return wanted < waiting }
+    let candidates = cluster.suitableNodes(for: blocked.shape).members(besides: round.binding).filter {
+      !isBound(blocked, byReservationOn: $0, round) && cluster.isAllowed($0, for: blocked)
+    }
+    let best = rankForReservation(candidates, blocked.shape, in: &round).prefix(missing)
+    for forecast in best {
+      if allocator.plan.count >= limit, !allocator.plan.nodes[forecast.node] {
+        // An earlier task takes the reservation of a later one.
+        guard
+          let later = allocator.plan.nodes.members().last(where: {
+            !isBound(blocked, byReservationOn: $0, round)
+          })
+        else { return false }
+        allocator.plan.release(later)
+      }
+      allocator.plan.reserve(
+        forecast.node,
+        forecast.reservation(for: blocked.key, reviewedAfter: Self.firstReview, at: round.now)
+      )
+      round.bind(forecast.node)
+    }
+    return best.count == missing && wanted < waiting
+  }
+
+  /// Number of tasks of a request that still need a node. Preemptors have one.
+  func waitingCount(of request: AllocationRequest) -> Int {
+    guard let run = request.run else {
+      return frameworks[request.name.framework].waitingCount(of: request.name)
+    }
+    return queue.ready.count(at: run.place) - allocator.reservations.pendingCount(for: run.place)
+  }
+
+  /// Number of tasks of a blocked request that would start before a later request, if they fitted.
+  private func count(
+    of blocked: AllocationRequest,
+    before passer: AllocationRequest,
+    in round: AllocationRound
+  ) -> Int {
+    let framework = blocked.name.framework
+    let byShares = round.shares.lead(
+      of: framework,
+      over: passer.name.framework,
+      in: cluster.shapes.amounts(of: blocked.shape)
+    )
+    guard let run = blocked.run, let later = passer.run else { return byShares }
+    return queue.ready.count(of: run, before: later, atMost: min(byShares, cluster.nodes.rows.count))
+  }
+
+  /// Whether a request must respect the reservation of a node. Otherwise it comes first and may take the node.
+  func isBound(_ request: AllocationRequest, byReservationOn node: Int, _ round: AllocationRound) -> Bool {
+    guard allocator.plan.nodes[node] else { return false }
+    guard !round.binding[node] else { return true }
+    guard let rank = allocator.plan[node]?.protectedRank, let owner = allocator.plan[node]?.request else {
+      return false
+    }
+    return owner.owner != request.key.owner && (owner.lane == nil || request.run?.front.rank ?? rank >= rank)
+  }
+
+  /// Number of tasks of a request that don't delay the task for which a node is reserved.
+  mutating func backfillCount(of request: AllocationRequest, on node: Int, in round: inout AllocationRound)
+    -> Int
+  {
+    guard let owner = allocator.plan[node]?.request else { return .max }
+    // Without backfilling, the queue's reservations only protect it against frameworks.
+    guard cluster.state.policy.backfills || owner.lane == nil || request.run == nil else { return .max }
+    let revision = cluster.revision(of: node)
+    if allocator.plan[node]?.window?.revision != revision {
+      let limits = round.timeline(of: node, in: &cluster).backfillWindow(
+        for: cluster.shapes.needs(of: owner.name.shape)
+      )
+      allocator.plan[node]?.window = (limits, revision)
+    }
+    let end = request.run?.limit.map { round.now + $0 }
+    return allocator.plan[node]?.window?.limits.admittedCount(
+      of: cluster.shapes.needs(of: request.shape),
+      until: end
+    ) ?? 0
+  }
+
+  /// Sorts nodes by the expected start of a task. Nodes on which it may never start are left out.
+  private mutating func rankForReservation(
+    _ nodes: [Int],
+    _ shape: ShapeNumber,
+    in round: inout AllocationRound
+  ) -> [NodeForecast] {
+    guard !nodes.isEmpty else { return [] }
+    let (needs, hopeless) = (cluster.shapes.needs(of: shape), allocator.plan.hopelessNodes(for: shape))
+    var found: [NodeForecast] = []
+    for node in nodes where !hopeless[node] && cluster.nodes.isDependable(node) {
+      round.forecastsLeft -= 1
+      guard let (wait, validUntil) = round.timeline(of: node, in: &cluster).forecast(for: needs) else {
+        allocator.plan.noteHopeless(node, for: shape)
+        continue
+      }
+      found.append(
+        NodeForecast(
+          node: node,
+          wait: wait,
+          shortage: cluster.nodes.rooms[node].shortage(of: needs),
+          validUntil: validUntil
+        )
+      )
+    }
+    return found.sorted { ($0.wait, $0.shortage) < ($1.wait, $1.shortage) }
+  }
+
+  /// Releases reserved nodes that no longer suit their task, and moves reservations that make no progress.
+  mutating func reviewReservedNodes(in round: inout AllocationRound) {
+    allocator.plan.expireHopeless(at: round.now, longRunCount: cluster.occupancy.longRunCount)
+    guard allocator.plan.count > 0 else { return }
+    for node in allocator.plan.nodes.members() {
+      guard let shape = allocator.plan[node]?.request.name.shape else { continue }
+      if !cluster.suitableNodes(for: shape)[node]
+        || cluster.antiAffinityLimit(shape, on: cluster.nodes.rows[node].rack) == 0
+      {
+        allocator.plan.release(node)
+      } else if allocator.plan[node]?.due ?? round.now <= round.now {
+        reviewReservation(on: node, in: &round)
+      }
+    }
+  }
+
+  private mutating func reviewReservation(on node: Int, in round: inout AllocationRound) {
+    guard let row = allocator.plan[node],
+      var best = rankForReservation([node], row.request.name.shape, in: &round).first
+    else { return allocator.plan.release(node) }
+    allocator.plan[node]?.validUntil = best.validUntil
+    guard row.reviewAt <= round.now else { return }
+    // Half of the round's work is left for new reservations.
+    if best.shortage >= row.shortage, round.forecastsLeft > AllocationRound.forecastsMax / 2 {
+      let request = request(for: row.request.name, at: round.now)
+      let others = cluster.suitableNodes(for: request.shape).members(besides: allocator.plan.nodes).filter {
+        cluster.isAllowed($0, for: request)
+      }
+      if let other = rankForReservation(others, request.shape, in: &round).first,
+        other.wait + other.wait < best.wait
+      {
+        best = other
+      }
+    }
+    let interval = min(row.reviewInterval + row.reviewInterval, Limits.timeLimit)
+    var reviewed = best.reservation(for: row.request, reviewedAfter: interval, at: round.now)
+    reviewed.protectedRank = row.protectedRank
+    guard best.node != node else { return allocator.plan[node] = reviewed }
+    allocator.plan.release(node)
+    allocator.plan.reserve(best.node, reviewed)
+  }
+
+  /// Releases the nodes that no blocked task needs, and protects the first reservation of each owner.
+  mutating func settleReservedNodes(after round: AllocationRound) {
+    guard allocator.plan.count > 0 else { return }
+    var needed = round.postponed
+    var owners: Set<AllocationRequest.RequestOwner> = []
+    for request in round.blocked where !allocator.plan.nodes(of: request.key).isEmpty {
+      needed.insert(request.key)
+      allocator.plan.trim(request.key, to: waitingCount(of: request))
+      for (index, node) in allocator.plan.nodes(of: request.key).enumerated() {
+        let isFirst = index == 0 && owners.insert(request.key.owner).inserted
+        allocator.plan[node]?.protectedRank = isFirst ? request.run?.front.rank ?? 0 : nil
+      }
+    }
+    for key in allocator.plan.nodesByRequest.keys.filter({ !needed.contains($0) }) {
+      let isUnvisited = round.isCutShort && key.lane.flatMap(queue.ready.run(at:))?.shape == key.name.shape
+      if !isUnvisited { allocator.plan.trim(key, to: 0) }
+    }
+  }
+
+  /// Tells racks which of their nodes are reserved, and suggests the nodes of this round's launches there.
+  mutating func announceReservedNodes(after round: AllocationRound) {
+    for rack in Set(allocator.plan.changedNodes.map { cluster.nodes.rows[$0].rack }) {
+      let reserved = cluster.nodes.nodes(of: rack).filter { allocator.plan.nodes[$0] }
+      cluster.racks.reserve(reserved.map { cluster.nodes.rooms[$0].number }, on: rack)
+    }
+    allocator.plan.changedNodes.removeAll(keepingCapacity: true)
+    for (first, placement) in round.launches
+    where placement.cause != nil || allocator.plan.nodes[placement.node] {
+      cluster.suggest(placement, from: first)
+    }
+  }
+
+  /// Keeps the rest of a role's limit for the head of the queue, which doesn't fit into it yet.
+  /// - Returns: whether the tasks behind it have to wait.
+  mutating func keepsLimit(for run: ReadyQueue.LaneRun, _ round: AllocationRound) -> Bool {
+    guard cluster.state.policy.backfills, round.blockedLaneCount == 0,
+      allocator.reservations.pendingCount(for: run.place) == 0,
+      cluster.state.frameworks.role(of: .batch).allows(.zero, and: cluster.shapes.amounts(of: run.shape)),
+      !cluster.suitableNodes(for: run.shape).isEmpty
+    else { return false }
+    allocator.limitedShape = run.shape
+    return true
+  }
+}
+
+/// The expected start of a blocked task on one node.
+private struct NodeForecast {
+  var node: Int
+  var wait: TimeSpan
+  var shortage: Double
+  var validUntil: Instant?
+
+  func reservation(
+    for request: AllocationRequest.RequestKey,
+    reviewedAfter interval: TimeSpan,
+    at now: Instant
+  ) -> ReservationPlan.ReservedNode {
+    ReservationPlan.ReservedNode(
+      request: request,
+      shortage: shortage,
+      reviewAt: now + interval,
+      reviewInterval: interval,
+      validUntil: validUntil
+    )
+  }
+}
+
+extension NodeCapacity {
+  /// The largest share of one of the node's resources that a task lacks.
+  fileprivate func shortage(of needs: TaskNeeds) -> Double {
+    let missing = ((needs.isExclusive ? total : needs.resources) - free).orZero.dominantShare(of: total)
+    return gpuCount > 0
+      ? max(missing, Double(needs.gpuMillis - largestGPURequest) / Double(gpuCount * 1_000)) : missing
+  }
+}

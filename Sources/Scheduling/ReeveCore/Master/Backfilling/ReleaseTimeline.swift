@@ -1,0 +1,129 @@
+import ReeveModel
+
+/// The attempts of a node in the order of their expected ends. It tells when a blocked task can start there.
+struct ReleaseTimeline: Sendable {
+  private let room: NodeCapacity
+  private let occupants: [NodeOccupant]
+  private let now: Instant
+
+  init(of room: NodeCapacity, with occupants: [NodeOccupant], at now: Instant) {
+    (self.room, self.now) = (room, now)
+    self.occupants = occupants.indices.sorted { occupants[$0].expectedEnd < occupants[$1].expectedEnd }.map {
+      occupants[$0]
+    }
+  }
+
+  /// The expected wait of a task for this node, and the time at which an attempt in its way counts as endless.
+  ///
+  /// `nil`: an attempt in its way already does. A reservation would then keep the node idle for ever.
+  func forecast(for needs: TaskNeeds) -> (wait: TimeSpan, validUntil: Instant?)? {
+    var (future, start, hasEndless) = (room, now, false)
+    var validUntil: Instant?
+    for index in occupants.indices where future.lacks(partOf: occupants[index].needs, for: needs) {
+      if let endless = occupants[index].endlessFrom {
+        hasEndless = hasEndless || endless <= now
+        guard endless > now else { continue }
+        validUntil = min(validUntil ?? endless, endless)
+      }
+      future.remove(occupants[index].needs)
+      start = max(start, occupants[index].expectedEnd)
+    }
+    if future.fits(needs) { return (start - now, validUntil) }
+    // Otherwise open offers, or launches that the rack has placed from its backlog, are in the way.
+    return hasEndless ? nil : (start - now + Self.unknownWait, validUntil)
+  }
+
+  private static let unknownWait = TimeSpan.seconds(1)
+
+  /// The limits for other tasks on the node, so that they don't delay a reserved one.
+  func backfillWindow(for needs: TaskNeeds) -> BackfillWindow {
+    let limited = occupants.indices.compactMap { index in
+      occupants[index].latestEnd.map { (end: $0, index: index) }
+    }
+    var (future, start) = (room, now)
+    // Attempts that end at the same time count together.
+    for (end, index) in limited.sorted(by: { $0.end < $1.end }) where !future.fits(needs) || end <= start {
+      future.remove(occupants[index].needs)
+      start = max(start, end)
+    }
+    let isKnown = future.fits(needs)
+    // An attempt without a limit may end long before the others, and the master doesn't know the GPUs of fractions.
+    if !isKnown || limited.count < occupants.count || !room.claimed.sharedGPUs.isEmpty {
+      future = leastRoom(fitting: needs)
+    }
+    if needs.gpuMillis > future.largestGPURequest {
+      (future.claimed.wholeGPUs, future.claimed.sharedGPUs) = (future.gpuCount, [])
+      future.add(needs)
+      future.claimed.sharedGPUs = []
+    } else {
+      future.add(needs)
+    }
+    future.free = future.free.orZero
+    return BackfillWindow(start: isKnown ? start : nil, spare: future)
+  }
+
+  /// The resources that are certain to be free when a task fits, in whichever order the attempts end.
+  private func leastRoom(fitting needs: TaskNeeds) -> NodeCapacity {
+    var future = room
+    let missing = needs.resources - room.free
+    let freed = Resources(
+      cpuMillis: leastRelease(of: missing.cpuMillis) { $0.resources.cpuMillis },
+      memory: leastRelease(of: missing.memory) { $0.resources.memory },
+      disk: leastRelease(of: missing.disk) { $0.resources.disk }
+    )
+    // At least one of the attempts in the way ends, and frees its other resources, too.
+    var smallest: Resources?
+    for index in occupants.indices where room.lacks(partOf: occupants[index].needs, for: needs) {
+      smallest = occupants[index].needs.resources.minimum(smallest ?? occupants[index].needs.resources)
+    }
+    future.free += freed.maximum(smallest ?? .zero)
+    if room.claimed.sharedGPUs.isEmpty {
+      future.claimed.wholeGPUs -= leastRelease(of: needs.gpuMillis / 1_000 - room.idleGPUs) {
+        $0.gpuMillis / 1_000
+      }
+    }
+    for unit in needs.units {
+      let count = leastRelease(of: unit.count - room.idleUnits(of: unit.name)) {
+        $0.units[unit.name]?.count ?? 0
+      }
+      future.addUse(-count, of: unit.name)
+    }
+    return future
+  }
+
+  /// The smallest sum of the attempts' amounts that covers a shortage, or a lower bound (subset sum).
+  private func leastRelease(of shortage: Int64, _ amount: (TaskNeeds) -> Int64) -> Int64 {
+    guard shortage > 0 else { return 0 }
+    guard occupants.count >= room.occupants else { return shortage }
+    var (sums, least): ([Int64], Int64?) = ([0], nil)
+    for index in occupants.indices {
+      let own = amount(occupants[index].needs)
+      for known in sums.indices where own > 0 {
+        let sum = sums[known].saturatingAdd(own)
+        if sum >= shortage { least = min(least ?? sum, sum) } else if !sums.contains(sum) { sums.append(sum) }
+      }
+      if least == shortage || sums.count > Self.sumsMax { return shortage }
+    }
+    return least ?? shortage
+  }
+
+  /// With more partial sums than this, one of them comes close to the shortage anyway.
+  private static let sumsMax = 24
+}
+
+/// The limits for tasks on a reserved node.
+///
+/// Source: A. Mu'alem and D. Feitelson, "Utilization, Predictability, Workloads, and User Runtime Estimates
+/// in Scheduling the IBM SP2 with Backfilling", IEEE TPDS 12(6), 2001. This version handles all resources, and
+/// attempts without time limits.
+struct BackfillWindow: Sendable {
+  /// The latest start of the reserved task (shadow time). `nil`: unknown.
+  let start: Instant?
+  /// The node at that start, with the reserved task on it.
+  let spare: NodeCapacity
+
+  /// Number of tasks that don't delay the reserved one. `end` is their latest end. `nil`: they have no limit.
+  func admittedCount(of needs: TaskNeeds, until end: Instant?) -> Int {
+    if let start, let end, end <= start { .max } else { spare.count(of: needs) }
+  }
+}

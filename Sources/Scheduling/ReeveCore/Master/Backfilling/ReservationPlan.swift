@@ -1,0 +1,85 @@
+import ReeveModel
+
+/// The nodes that are reserved for tasks that don't fit yet, each for one task.
+struct ReservationPlan: Sendable {
+  struct ReservedNode: Sendable {
+    let request: AllocationRequest.RequestKey
+    /// The rank of the task, if this is the first reservation of its user or framework.
+    ///
+    /// Only a better rank overrides such a reservation. Otherwise users with level shares would take each
+    /// other's reserved nodes in turn, and no large task would start.
+    var protectedRank: Double?
+    /// The share of the node that the task lacked at the last review.
+    var shortage: Double
+    /// The next time at which the reservation may move. The interval doubles, so that it stays in the end.
+    var reviewAt: Instant
+    var reviewInterval: TimeSpan
+    /// The time at which an attempt in the task's way counts as endless.
+    var validUntil: Instant?
+    /// The limits for other tasks, and the revision of the node for which they hold.
+    var window: (limits: BackfillWindow, revision: UInt64)?
+
+    var due: Instant { min(reviewAt, validUntil ?? reviewAt) }
+  }
+
+  /// By index in `OfferedNodes`.
+  private var rows: [ReservedNode?] = []
+  private(set) var nodes = NodeBitset()
+  private(set) var count = 0
+  /// The nodes of each request, the oldest reservation first.
+  private(set) var nodesByRequest: [AllocationRequest.RequestKey: [Int]] = [:]
+  /// Nodes that were reserved or released since the racks were told.
+  var changedNodes: [Int] = []
+  /// Nodes on which an endless attempt was in the way of each shape. They are examined again later.
+  private var hopeless: [ShapeNumber: NodeBitset] = [:]
+  private var hopelessSince = (time: Instant(microseconds: 0), longRunCount: UInt64(0))
+
+  subscript(node: Int) -> ReservedNode? {
+    _read { if node < rows.count { yield rows[node] } else { yield nil } }
+    _modify { yield &rows[node] }
+  }
+
+  func nodes(of request: AllocationRequest.RequestKey) -> [Int] {
+    count == 0 ? [] : nodesByRequest[request] ?? []
+  }
+
+  /// Reserves a node. This replaces its earlier reservation.
+  mutating func reserve(_ node: Int, _ row: ReservedNode) {
+    release(node)
+    while rows.count <= node { rows.append(nil) }
+    (rows[node], nodes[node]) = (row, true)
+    nodesByRequest[row.request, default: []].append(node)
+    changedNodes.append(node)
+    count += 1
+  }
+
+  mutating func release(_ node: Int) {
+    guard let request = self[node]?.request else { return }
+    (rows[node], nodes[node]) = (nil, false)
+    nodesByRequest[request]?.removeAll { $0 == node }
+    if nodesByRequest[request]?.isEmpty == true { nodesByRequest[request] = nil }
+    changedNodes.append(node)
+    count -= 1
+  }
+
+  /// Releases the newest nodes of a request, until at most `count` are left.
+  mutating func trim(_ request: AllocationRequest.RequestKey, to count: Int) {
+    for node in nodes(of: request).dropFirst(max(0, count)) { release(node) }
+  }
+
+  var nextDeadline: Instant? { count == 0 ? nil : nodes.members().lazy.compactMap { rows[$0]?.due }.min() }
+
+  func hopelessNodes(for shape: ShapeNumber) -> NodeBitset { hopeless[shape] ?? NodeBitset() }
+
+  mutating func noteHopeless(_ node: Int, for shape: ShapeNumber) {
+    hopeless[shape, default: NodeBitset()][node] = true
+  }
+
+  /// Forgets the hopeless nodes after a second, and when the end of a long attempt has raised hope.
+  mutating func expireHopeless(at now: Instant, longRunCount: UInt64) {
+    guard hopelessSince.time + .seconds(1) <= now || hopelessSince.longRunCount != longRunCount else {
+      return
+    }
+    (hopeless, hopelessSince) = ([:], (now, longRunCount))
+  }
+}

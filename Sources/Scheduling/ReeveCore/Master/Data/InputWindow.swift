@@ -1,0 +1,109 @@
+import HeapModule
+import ReeveModel
+
+/// The first tasks of a lane, with the nodes that have their inputs.
+///
+/// Tasks that have left the queue in another way stay here until they are chosen, or the window is rebuilt.
+struct InputWindow: Sendable {
+  /// Tasks with the same inputs.
+  struct InputGroup: Sendable {
+    let names: [DataName]
+    let askedAt: Instant
+    /// The tasks. Some may have left.
+    fileprivate var tasks = Heap<ReadyTaskRange>()
+    fileprivate(set) var count = 0
+    /// Suitable nodes with some of the inputs, as indices in `OfferedNodes`.
+    fileprivate(set) var holders: [(node: Int, bytes: Int64)] = []
+    fileprivate(set) var mostBytes: Int64 = 0
+
+    /// The nodes with most of the inputs.
+    var nearNodes: [Int] { holders.compactMap { isNear($0.bytes) ? $0.node : nil } }
+
+    /// Differences of up to 5 % are ignored, because waiting costs more.
+    fileprivate func isNear(_ bytes: Int64) -> Bool { bytes >= mostBytes - mostBytes / 20 }
+  }
+
+  private struct HeldGroup: Comparable, Sendable {
+    var position: QueuePosition
+    var id: UInt64
+    var bytes: Int64
+
+    static func < (a: HeldGroup, b: HeldGroup) -> Bool { a.position < b.position }
+  }
+
+  let shape: ShapeNumber
+  /// By the ID of their query.
+  private(set) var groups: [UInt64: InputGroup] = [:]
+  private(set) var groupOf: [TaskNumber: UInt64] = [:]
+  private var groupByNames: [[DataName]: UInt64] = [:]
+  /// The groups of which each node has inputs. Some may be gone.
+  private var heldBy: [Int: Heap<HeldGroup>] = [:]
+  /// Number of tasks and names, as a measure of the memory.
+  private(set) var size = 0
+
+  /// Since when the lane has left nodes idle, because they have none of its inputs.
+  var idleSince: Instant?
+  var wasLastStartNear = false
+  /// The job and chain at the front of the lane, and when other jobs or chains began to pass it.
+  var passed: (order: UInt64, since: Instant)?
+
+  init(shape: ShapeNumber) { self.shape = shape }
+
+  /// Adds a task. `id` becomes the ID of its group if no other task has these inputs.
+  /// - Returns: whether the group is new.
+  mutating func add(_ task: ReadyTaskRange, reading names: [DataName], as id: UInt64, at now: Instant) -> Bool
+  {
+    remove(task.first)
+    let group = groupByNames[names] ?? id
+    if group == id {
+      (groups[id], groupByNames[names]) = (InputGroup(names: names, askedAt: now), id)
+      size += names.count
+    }
+    groups[group]?.tasks.insert(task)
+    groups[group]?.count += 1
+    groupOf[task.first] = group
+    size += 1
+    return group == id
+  }
+
+  mutating func remove(_ task: TaskNumber) {
+    guard let id = groupOf.removeValue(forKey: task) else { return }
+    size -= 1
+    groups[id]?.count -= 1
+    if groups[id]?.count == 0, let group = groups.removeValue(forKey: id) {
+      groupByNames[group.names] = nil
+      size -= group.names.count
+      for holder in group.holders { _ = firstTask(near: holder.node) }
+    }
+    while let first = groups[id]?.tasks.min, groupOf[first.first] != id { groups[id]?.tasks.removeMin() }
+  }
+
+  /// Notes that a node has inputs of a group, or will have them.
+  mutating func addHolder(_ node: Int, bytes: Int64, of id: UInt64) {
+    guard bytes > 0, let index = groups.index(forKey: id), let first = groups.values[index].tasks.min else {
+      return
+    }
+    groups.values[index].holders.append((node, bytes))
+    groups.values[index].mostBytes = max(groups.values[index].mostBytes, bytes)
+    heldBy[node, default: Heap()].insert(HeldGroup(position: first.place, id: id, bytes: bytes))
+  }
+
+  /// The first task that has most of its inputs on a node.
+  mutating func firstTask(near node: Int) -> (task: ReadyTaskRange, group: UInt64)? {
+    while let held = heldBy[node]?.min {
+      guard groups[held.id]?.isNear(held.bytes) == true, let task = groups[held.id]?.tasks.min else {
+        heldBy[node]?.removeMin()
+        continue
+      }
+      guard held.position < task.place else { return (task, held.id) }
+      heldBy[node]?.replaceMin(with: HeldGroup(position: task.place, id: held.id, bytes: held.bytes))
+    }
+    return nil
+  }
+
+  /// Number of tasks that can go to the same rack as one of them.
+  func count(sharingInputsOf task: TaskNumber) -> Int { groups.count == 1 ? max(1, groupOf.count) : 1 }
+
+  /// Notes that no node is idle. After a start near the inputs, the lane may then wait again.
+  mutating func noteFullCluster() { if wasLastStartNear { idleSince = nil } }
+}

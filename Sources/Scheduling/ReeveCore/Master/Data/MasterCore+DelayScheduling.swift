@@ -1,0 +1,223 @@
+import ReeveModel
+
+// Matches tasks with the nodes that have their inputs.
+//
+// See Zaharia et al., "Delay Scheduling", EuroSys 2010. A free node first gets a task whose inputs it has. If the
+// window has none, the node stays idle until the lane's deadline. It then gets a task whose inputs are in its
+// rack, or else the first task. The rack doesn't wait again, because each launch comes with a suggested node.
+extension MasterCore {
+  /// The longest time for which other jobs or shorter chains pass the first task of a lane.
+  private static let passingMax = TimeSpan.seconds(30)
+  /// A copy of inputs that this many waiting tasks read pays off at once, so the lane waits only briefly.
+  private static let manyReaders = 32
+  private static let briefWait = TimeSpan.milliseconds(200)
+
+  /// The state of one turn of a lane.
+  private struct LaneMatching {
+    let run: ReadyQueue.LaneRun
+    let most: Int
+    var window: InputWindow
+    /// The nodes of the search, as a set and in ascending order. Some may be full by now.
+    var isFree = NodeBitset()
+    var freeNodes: [Int] = []
+    var placed: [(task: TaskNumber, placement: PredictedPlacement)] = []
+    var hasProgress = false
+  }
+
+  /// Assigns up to `most` tasks from the window of a lane.
+  /// - Returns: whether any task has left the queue. Otherwise the lane waits for its inputs.
+  mutating func placeNearInputs(
+    _ most: Int,
+    of run: ReadyQueue.LaneRun,
+    in search: inout NodeSearch,
+    waitingUpTo wait: TimeSpan,
+    _ round: inout AllocationRound,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) -> Bool {
+    var matching = LaneMatching(
+      run: run,
+      most: most,
+      window: data.windows.removeValue(forKey: run.place) ?? InputWindow(shape: run.shape)
+    )
+    for node in search.nodes { matching.isFree[node] = true }
+    matching.freeNodes = matching.isFree.members()
+    // A reserved node was freed for these tasks, so they don't wait for another.
+    let delay = matchTasks(
+      &matching,
+      in: &search,
+      waitingUpTo: allocator.plan.nodes(of: search.request.key).isEmpty ? wait : .zero,
+      &round
+    )
+    data.windows[run.place] = matching.window
+    let placed = matching.placed.sorted {
+      cluster.nodes.rows[$0.placement.node].rack < cluster.nodes.rows[$1.placement.node].rack
+    }
+    assign(
+      placed.map(\.task),
+      of: search.request,
+      to: placed.map(\.placement),
+      in: &round,
+      at: now,
+      into: &effects
+    )
+    guard !matching.hasProgress else { return true }
+    if let delay { data.noteDelay(of: run.shape, because: delay.reason, until: delay.until) }
+    round.postponed.insert(search.request.key)
+    // Tasks of the same rank may use the idle nodes, as in the paper. Less urgent ones must not take them.
+    if run.nextRank.map({ $0 > run.front.rank || delay?.reason == .locatingData }) ?? false {
+      var count = min(most, queue.ready.count(at: run.place))
+      while count > 0, let (node, room) = bestNode(in: &search, &round) {
+        count -= charge(min(count, room), to: node, for: .round, in: &search).count
+      }
+    }
+    return false
+  }
+
+  /// - Returns: why and until when the lane leaves nodes idle. `nil`: it doesn't.
+  private mutating func matchTasks(
+    _ matching: inout LaneMatching,
+    in search: inout NodeSearch,
+    waitingUpTo wait: TimeSpan,
+    _ round: inout AllocationRound
+  ) -> (reason: Explanation.ReasonCode, until: Instant)? {
+    let (run, readiness) = (matching.run, queue.readiness(as: matching.run.shape, in: cluster))
+    var hasPassed = false
+    while matching.placed.count < matching.most, let best = bestNode(in: &search, &round),
+      let front = queue.ready.run(at: run.place)?.front, run.before.map({ front.place < $0 }) ?? true,
+      let id = matching.window.groupOf[front.first], let askedAt = matching.window.groups[id]?.askedAt
+    {
+      guard data.isLocated(id, in: matching.window, at: round.now) else {
+        return (.locatingData, askedAt + DataLocality.timeout)
+      }
+      let near = (matching.window.groups[id]?.nearNodes ?? []).filter(cluster.nodes.isDependable)
+      // Spreading leaves each node room for the tasks whose inputs only it has.
+      let rule = matching.window.groups.count > 1 ? .spread : search.rule
+      if let node = bestNode(among: near, by: rule, matching, in: &search, &round) {
+        place(front, on: node, isNear: true, &matching, readiness, in: &search)
+      } else if near.isEmpty || matching.window.groups[id]?.names.first?.isImage == true {
+        // No task waits for a node with its image, because a pull serves all later tasks, too.
+        place(front, on: best.node, isNear: false, &matching, readiness, in: &search)
+      } else if !hasPassed {
+        hasPassed = true
+        fillNodes(passing: front, &matching, readiness, in: &search, &round)
+      } else {
+        let since = matching.window.idleSince ?? round.now
+        matching.window.idleSince = since
+        let deadline =
+          since
+          + (matching.window.groups[id]?.count ?? 0 < Self.manyReaders ? wait : min(wait, Self.briefWait))
+        guard deadline <= round.now else { return (.localityWait, deadline) }
+        let (task, node) = nearestPair(front, id, best: best.node, &matching, in: &search, &round)
+        place(task, on: node, isNear: false, &matching, readiness, in: &search)
+      }
+    }
+    return nil
+  }
+
+  /// Gives each free node in turn a later task whose inputs it has.
+  private mutating func fillNodes(
+    passing front: ReadyTaskRange,
+    _ matching: inout LaneMatching,
+    _ readiness: ReadyCheck,
+    in search: inout NodeSearch,
+    _ round: inout AllocationRound
+  ) {
+    var nodes = matching.freeNodes
+    while !nodes.isEmpty {
+      nodes = nodes.filter { node in
+        guard matching.placed.count < matching.most, room(on: node, in: &search, &round) > 0,
+          let task = task(near: node, passing: front, in: &matching.window, at: round.now)
+        else { return false }
+        place(task, on: node, isNear: true, &matching, readiness, in: &search)
+        return true
+      }
+    }
+  }
+
+  /// The first task with its inputs on a node, if it may pass the first task of the lane.
+  ///
+  /// Tasks of one job with equal chains have no order that matters, so they pass each other freely.
+  private func task(
+    near node: Int,
+    passing front: ReadyTaskRange,
+    in window: inout InputWindow,
+    at now: Instant
+  ) -> ReadyTaskRange? {
+    guard let (task, id) = window.firstTask(near: node), task.rank <= front.rank,
+      data.isLocated(id, in: window, at: now)
+    else { return nil }
+    guard task.place.order > front.place.order else { return task }
+    let since = window.passed.flatMap { $0.order == front.place.order ? $0.since : nil } ?? now
+    window.passed = (front.place.order, since)
+    return now < since + Self.passingMax ? task : nil
+  }
+
+  /// A task and a free node in a rack with its inputs, or else the first task and the best node.
+  private mutating func nearestPair(
+    _ front: ReadyTaskRange,
+    _ id: UInt64,
+    best: Int,
+    _ matching: inout LaneMatching,
+    in search: inout NodeSearch,
+    _ round: inout AllocationRound
+  ) -> (ReadyTaskRange, Int) {
+    var bytes: [RackNumber: Int64] = [:]
+    for holder in matching.window.groups[id]?.holders ?? [] {
+      let rack = cluster.nodes.rows[holder.node].rack
+      bytes[rack] = holder.bytes.saturatingAdd(bytes[rack] ?? 0)
+    }
+    for (rack, _) in bytes.sorted(by: { ($1.value, $0.key) < ($0.value, $1.key) }) {
+      if let node = bestNode(
+        among: cluster.nodes.nodes(of: rack),
+        by: search.rule,
+        matching,
+        in: &search,
+        &round
+      ) {
+        return (front, node)
+      }
+    }
+    let inRack = cluster.nodes.nodes(of: cluster.nodes.rows[best].rack).compactMap {
+      task(near: $0, passing: front, in: &matching.window, at: round.now)
+    }
+    return (inRack.min() ?? front, best)
+  }
+
+  private mutating func bestNode(
+    among nodes: [Int],
+    by rule: PlacementRule,
+    _ matching: borrowing LaneMatching,
+    in search: inout NodeSearch,
+    _ round: inout AllocationRound
+  ) -> Int? {
+    var best: ScoredNode?
+    for node in nodes where matching.isFree[node] {
+      guard room(on: node, in: &search, &round) > 0 else { continue }
+      let scored = cluster.nodes.score(node, for: search.needs, by: rule)
+      best = min(best ?? scored, scored)
+    }
+    return best?.index
+  }
+
+  /// Takes a task out of the window and the queue. If it is still ready, it is charged to a node.
+  private mutating func place(
+    _ task: ReadyTaskRange,
+    on node: Int,
+    isNear: Bool,
+    _ matching: inout LaneMatching,
+    _ readiness: ReadyCheck,
+    in search: inout NodeSearch
+  ) {
+    guard let id = matching.window.groupOf[task.first] else { return }
+    matching.window.remove(task.first)
+    matching.hasProgress = true
+    guard queue.ready.accept(task, of: matching.run, isReady: readiness.isReady) else { return }
+    var placement = charge(1, to: node, in: &search)
+    placement.cause = isNear ? .nearData : placement.cause ?? (search.rule == .pack ? .bestFit : .leastLoaded)
+    matching.placed.append((task.first, placement))
+    matching.window.wasLastStartNear = isNear
+    // The node fetches the inputs, so other tasks can read them there.
+    if !isNear { matching.window.addHolder(node, bytes: matching.window.groups[id]?.mostBytes ?? 0, of: id) }
+  }
+}

@@ -1,0 +1,158 @@
+import ReeveModel
+
+// Look-ups and changes that need the offered nodes together with the sessions, the shapes or the state.
+extension Cluster {
+  /// The resources of all nodes in service.
+  var total: ResourceSet { nodes.total }
+
+  func rule(for shape: ShapeNumber) -> PlacementRule {
+    shapes[shape].placement.rule ?? state.policy.placement ?? .pack
+  }
+
+  /// Stores a rack's offer, which includes the launches up to a batch.
+  mutating func store(_ offer: RackOffer, of rack: RackNumber, countedIn batch: UInt64, at now: Instant) {
+    if !racks[rack].hasOffered { nodes.forget(rack) }
+    racks[rack].store(offer, countedIn: batch, at: now)
+    nodes.store(offer.nodes, of: rack, named: state.registry[rack].name)
+    nodes.removeCharges(of: rack) { if case .batch(let own) = $0 { own <= batch } else { false } }
+  }
+
+  /// Brings the room of all nodes up to date with the sessions, offers and charges.
+  mutating func refreshNodes(reserved: NodeBitset, at now: Instant) {
+    for index in nodes.racks.indices {
+      let rack = RackNumber(UInt32(index) + 1)
+      nodes.setTakesTasks(racks[rack].takesTasks(at: now), of: rack)
+      guard !nodes.racks[index].staleNodes.isEmpty else { continue }
+      nodes.applyCharges(of: rack, shapes, reserved: reserved, rule: state.policy.placement ?? .pack)
+    }
+  }
+
+  mutating func suitableNodes(for shape: ShapeNumber) -> NodeBitset {
+    nodes.suitableNodes(for: shape, in: shapes)
+  }
+
+  /// Whether one more task of a shape fits on an empty node of a rack.
+  mutating func mayTake(
+    _ shape: ShapeNumber,
+    on rack: RackNumber,
+    besides reserved: NodeBitset = NodeBitset()
+  ) -> Bool {
+    let suitable = suitableNodes(for: shape)
+    return nodes.nodes(of: rack).contains { suitable[$0] && !reserved[$0] }
+      && antiAffinityLimit(shape, on: rack) > 0
+  }
+
+  /// The number of further tasks that a rack may get under the shape's anti-affinity between racks.
+  func antiAffinityLimit(_ shape: ShapeNumber, on rack: RackNumber) -> Int {
+    guard let name = shapes[shape].placement.rackAntiAffinity else { return .max }
+    return state.registry[rack].antiAffinity[name] == nil ? 1 : 0
+  }
+
+  /// Whether a request may use the rack of a node.
+  func isAllowed(_ node: Int, for request: AllocationRequest) -> Bool {
+    let rack = nodes.rows[node].rack
+    return (request.racks.isEmpty || request.racks.contains(rack))
+      && antiAffinityLimit(request.shape, on: rack) > 0
+  }
+
+  /// The nodes of a rack on which a shape fits now, with the number of tasks for each.
+  func room(for shape: Shape, on rack: RackNumber) -> [(node: Int, count: Int)] {
+    guard shape.placement.rackAntiAffinity.flatMap({ state.registry[rack].antiAffinity[$0] }) == nil else {
+      return []
+    }
+    let needs = TaskNeeds(shape.resources, shape.placement)
+    return nodes.nodes(of: rack).compactMap { node in
+      let count = nodes.limit(nodes.rooms[node].count(of: needs), on: node)
+      return count > 0 && shape.constraints.areMet(by: nodes.rows[node].attributes) ? (node, count) : nil
+    }
+  }
+
+  /// Grows with each change of a node's resources or attempts.
+  func revision(of node: Int) -> UInt64 {
+    nodes.rows[node].revision + occupancy.revision(of: nodes.rooms[node].number)
+  }
+
+  mutating func occupants(of node: Int, at now: Instant) -> [NodeOccupant] {
+    occupancy.occupants(of: nodes.rooms[node].number, state, at: now)
+  }
+
+  /// Adds attempts to their nodes, after their starts were committed.
+  mutating func noteStarts(_ starts: [TaskStart], at now: Instant) {
+    for start in starts {
+      occupancy.add(
+        TaskAttempt(attempt: start.attempt, task: start.task),
+        on: start.node,
+        since: now,
+        isPredicted: false,
+        state
+      )
+    }
+    // A preemption that wasn't possible may be possible now.
+    nodes.version += 1
+  }
+
+  /// Learns from ends, before they are committed. Backlogs depend on short attempts, reservations on long ones.
+  mutating func noteRunTimes(of ends: [TaskEnd], on rack: RackNumber, at now: Instant) {
+    let (ends, shortRunTime) = (ends.span, racks[rack].shortRunTime)
+    var short = (count: 0, last: TaskNumber(0))
+    for index in ends.indices {
+      let time = TimeSpan.microseconds(
+        ends[index].ended.microseconds.saturatingSubtract(ends[index].started.microseconds)
+      )
+      if ends[index].started == .none || time < shortRunTime {
+        short = (short.count + 1, ends[index].task)
+      } else if ends[index].reason == .none || ends[index].reason == .exitCode {
+        occupancy.noteRunTime(time, on: ends[index].node, at: now)
+      }
+    }
+    guard let template = state.active[short.last]?.template.index else { return }
+    racks[rack].counted(
+      ends: short.count,
+      freeing: TaskNeeds(state.templates[template].resources, state.templates[template].placement),
+      at: now
+    )
+  }
+
+  /// Suggests a node to its rack for consecutive attempts.
+  mutating func suggest(_ placement: PredictedPlacement, from first: AttemptID) {
+    for offset in 0..<placement.count {
+      let suggestion = NodeSuggestion(
+        attempt: first.advanced(by: offset),
+        node: nodes.rooms[placement.node].number,
+        cause: placement.cause ?? .bestFit
+      )
+      racks.suggest(suggestion, to: nodes.rows[placement.node].rack)
+    }
+  }
+
+  mutating func suggest(_ placements: [PredictedPlacement], from first: AttemptID) {
+    var attempt = first
+    for placement in placements {
+      suggest(placement, from: attempt)
+      attempt = attempt.advanced(by: placement.count)
+    }
+  }
+
+  /// Moves the charges of an accepted offer to the next message to its rack.
+  /// - Returns: the predicted nodes of the slices that got tasks.
+  mutating func chargeLaunches(for offer: OfferTable.OutstandingOffer, usedSlices: Int)
+    -> [PredictedPlacement]
+  {
+    guard let number = offer.charges else { return [] }
+    var (left, placements) = (usedSlices, [PredictedPlacement]())
+    for var charge in nodes.removeCharges(of: offer.rack, where: { $0 == .slices(number) }) where left > 0 {
+      (charge.owner, charge.count) = (.batch(racks[offer.rack].nextBatch), min(left, charge.count))
+      nodes.charge(charge, shapes.needs(of: charge.shape), to: offer.rack)
+      if let node = charge.node {
+        placements.append(PredictedPlacement(node: node, count: charge.count, cause: .beside))
+      }
+      left -= charge.count
+    }
+    return placements
+  }
+
+  /// Sends a shape to a rack, unless the session has defined it.
+  mutating func define(_ shape: ShapeNumber, on rack: RackNumber) {
+    racks.define(shape, in: shapes, on: rack)
+  }
+}

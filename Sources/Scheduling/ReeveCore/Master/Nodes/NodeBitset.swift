@@ -1,0 +1,30 @@
+/// A set of indices in `OfferedNodes`, with one bit per node.
+struct NodeBitset: Sendable {
+  private var words: [UInt64] = []
+
+  static let wordSize = 64
+
+  var isEmpty: Bool { words.allSatisfy { $0 == 0 } }
+
+  subscript(node: Int) -> Bool {
+    get { node >> 6 < words.count && words[node >> 6] & 1 << UInt64(node & 63) != 0 }
+    set {
+      while words.count <= node >> 6 { words.append(0) }
+      let bit: UInt64 = 1 << UInt64(node & 63)
+      words[node >> 6] = newValue ? words[node >> 6] | bit : words[node >> 6] & ~bit
+    }
+  }
+
+  /// The nodes that aren't in `other`, ascending.
+  func members(besides other: NodeBitset = NodeBitset()) -> [Int] {
+    var nodes: [Int] = []
+    for index in words.indices {
+      var word = words[index] & ~(index < other.words.count ? other.words[index] : 0)
+      while word != 0 {
+        nodes.append(index << 6 + word.trailingZeroBitCount)
+        word &= word - 1
+      }
+    }
+    return nodes
+  }
+}

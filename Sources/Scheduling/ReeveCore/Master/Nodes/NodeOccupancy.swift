@@ -1,0 +1,138 @@
+import ReeveModel
+
+/// An index of the attempts on each node. Reservations and preemptions are planned from it.
+///
+/// Starts are journaled with their nodes, so offers needn't repeat priorities and time limits. Ended attempts
+/// are only removed when a node is read or its list has doubled, because most nodes are never read.
+struct NodeOccupancy: Sendable {
+  /// By node number.
+  private var nodes: [OccupiedNode] = []
+  /// Number of ends that have raised the patience of their node.
+  private(set) var longRunCount: UInt64 = 0
+
+  /// An attempt without a time limit never counts as endless before this age.
+  static let leastPatience = TimeSpan.seconds(60)
+
+  private struct OccupiedNode: Sendable {
+    var entries: [OccupancyEntry] = []
+    var pruneAt = 32
+    /// Whether a registration may have added an attempt again.
+    var mayRepeat = false
+    var revision: UInt64 = 0
+    /// Twice the longest recent run time on the node. It counts for as long as that after the end.
+    var patience: (span: TimeSpan, until: Instant)?
+  }
+
+  private struct OccupancyEntry: Sendable {
+    var name: TaskAttempt
+    var since: Instant
+    /// Whether the node is only predicted. The entry then ends when the attempt starts.
+    var isPredicted: Bool
+  }
+
+  /// Adds a launch on its predicted node, or an attempt that has started.
+  mutating func add(
+    _ name: TaskAttempt,
+    on node: NodeNumber,
+    since: Instant,
+    isPredicted: Bool,
+    _ state: borrowing ClusterState
+  ) {
+    guard state.registry.has(node) else { return }
+    while nodes.count <= node.index { nodes.append(OccupiedNode()) }
+    if nodes[node.index].entries.count >= nodes[node.index].pruneAt { prune(node, state) }
+    nodes[node.index].entries.append(OccupancyEntry(name: name, since: since, isPredicted: isPredicted))
+    nodes[node.index].revision += 1
+  }
+
+  /// Adds an attempt whose start was journaled earlier. Its age is estimated from the wall clock.
+  mutating func add(registered start: TaskStart, _ state: borrowing ClusterState, at now: Now) {
+    let age = max(0, now.wall.microseconds.saturatingSubtract(start.started.microseconds))
+    let since = now.boot - min(.microseconds(age), Limits.timeLimit)
+    add(
+      TaskAttempt(attempt: start.attempt, task: start.task),
+      on: start.node,
+      since: since,
+      isPredicted: false,
+      state
+    )
+    if start.node.index < nodes.count { nodes[start.node.index].mayRepeat = true }
+  }
+
+  /// Learns from an attempt that has ended by itself how long tasks on its node can take.
+  mutating func noteRunTime(_ time: TimeSpan, on node: NodeNumber, at now: Instant) {
+    let span = TimeSpan.microseconds(2 * min(time, Limits.timeLimit).microseconds)
+    guard span > Self.leastPatience, node.index < nodes.count, span >= patience(on: node, at: now) else {
+      return
+    }
+    nodes[node.index].patience = (span, now + span)
+    longRunCount += 1
+  }
+
+  private func patience(on node: NodeNumber, at now: Instant) -> TimeSpan {
+    nodes[node.index].patience.flatMap { now < $0.until ? $0.span : nil } ?? Self.leastPatience
+  }
+
+  func has(_ attempt: AttemptID, on node: NodeNumber) -> Bool {
+    node.index < nodes.count && nodes[node.index].entries.contains { $0.name.attempt == attempt }
+  }
+
+  /// Grows when an attempt is added to the node.
+  func revision(of node: NodeNumber) -> UInt64 { node.index < nodes.count ? nodes[node.index].revision : 0 }
+
+  private mutating func prune(_ node: NodeNumber, _ state: borrowing ClusterState) {
+    let (mayRepeat, active) = (nodes[node.index].mayRepeat, state.active)
+    var seen: Set<AttemptID> = []
+    nodes[node.index].entries.removeAll { entry in
+      guard let known = active[entry.name.task], known.attempt == entry.name.attempt else { return true }
+      return (entry.isPredicted ? known.hasStarted : known.node != node)
+        || mayRepeat && !seen.insert(known.attempt).inserted
+    }
+    nodes[node.index].mayRepeat = false
+    nodes[node.index].pruneAt = 2 * nodes[node.index].entries.count + 32
+  }
+
+  /// The current attempts on a node.
+  mutating func occupants(of node: NodeNumber, _ state: borrowing ClusterState, at now: Instant)
+    -> [NodeOccupant]
+  {
+    guard node.index < nodes.count else { return [] }
+    prune(node, state)
+    let patience = patience(on: node, at: now)
+    var found: [NodeOccupant] = []
+    found.reserveCapacity(nodes[node.index].entries.count)
+    for entry in nodes[node.index].entries {
+      guard let template = state.active[entry.name.task]?.template else { continue }
+      let usual = state.runTimes[state.kind(of: template)].map { min($0, Limits.timeLimit) } ?? .zero
+      let latestEnd = state.templates[template.index].timeLimit.map { entry.since + $0 }
+      // An attempt about which nothing is known is expected to run as long again as it has.
+      let guess = entry.since + usual > now ? entry.since + usual : latestEnd ?? now + (now - entry.since)
+      found.append(
+        NodeOccupant(
+          name: entry.name,
+          needs: TaskNeeds(
+            state.templates[template.index].resources,
+            state.templates[template.index].placement
+          ),
+          since: entry.since,
+          expectedEnd: min(guess, latestEnd ?? guess),
+          latestEnd: latestEnd,
+          endlessFrom: latestEnd == nil ? entry.since + max(patience, usual + usual) : nil
+        )
+      )
+    }
+    return found
+  }
+}
+
+/// An attempt on a node, with the times at which it may free its resources.
+struct NodeOccupant: Sendable {
+  var name: TaskAttempt
+  var needs: TaskNeeds
+  var since: Instant
+  var expectedEnd: Instant
+  /// The end of the time limit. `nil`: it has none.
+  var latestEnd: Instant?
+  /// The time from which no reservation waits for the attempt. `nil`: it has a time limit.
+  var endlessFrom: Instant?
+}

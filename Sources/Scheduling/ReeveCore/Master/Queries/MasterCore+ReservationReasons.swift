@@ -1,0 +1,119 @@
+import ReeveModel
+
+// Explanations of queued tasks that leave resources idle, or that can't use idle ones.
+extension MasterCore {
+  /// The rack and shape of the first pending reservation or reserved node of some requests.
+  func reservation(where isWanted: (StarvationTable.Name) -> Bool) -> (rack: RackNumber, shape: ShapeNumber)?
+  {
+    if let row = allocator.reservations.pending.first(where: { isWanted($0.name) }) {
+      return (row.rack, row.shape)
+    }
+    for node in allocator.plan.nodes.members() {
+      if let name = allocator.plan[node]?.request.name, isWanted(name) {
+        return (cluster.nodes.rows[node].rack, name.shape)
+      }
+    }
+    return nil
+  }
+
+  /// Explains that attempts are being preempted for the task, or that a node is reserved for it.
+  func ownReservation(_ view: TaskView, ahead: Int) -> Explanation? {
+    let (shape, next) = (cluster.shapes.known(view.shape), ahead == 0 ? "The task is next. " : "")
+    for row in allocator.reservations.pending where row.shape == shape {
+      guard let lane = row.lane,
+        position(of: view, in: lane, among: allocator.reservations.pendingCount(for: lane)) != nil
+      else { continue }
+      let victims = row.preemption == nil ? "of roles above their share" : "with a lower priority"
+      let rack = cluster.state.registry[row.rack].name.quoted
+      return Explanation(
+        task: view,
+        code: .preempting,
+        sentence: "\(next)Tasks \(victims) are being preempted for it in rack \(rack)."
+      )
+    }
+    for (key, nodes) in allocator.plan.nodesByRequest where key.name.shape == shape {
+      guard let index = key.lane.flatMap({ position(of: view, in: $0, among: nodes.count) }) else { continue }
+      return Explanation(
+        task: view,
+        code: .gathering,
+        sentence:
+          "\(next)Node \(name(of: nodes[index])) is reserved for this task, until \(view.shape.amounts.words) are free there."
+      )
+    }
+    return nil
+  }
+
+  /// The index of a task among the first ones of a lane.
+  private func position(of view: TaskView, in lane: ReadyQueue.LanePlace, among count: Int) -> Int? {
+    guard queue.ready.count(at: lane) > 0 else { return nil }
+    return queue.ready.tasks(at: lane).firstTasks(count).firstIndex { $0.first == view.number }
+  }
+
+  /// Explains that the task would fit without a reservation for another task.
+  func reserved(_ view: TaskView, _ racks: [Explanation.RackFunnel]) -> Explanation? {
+    if let shape = allocator.limitedShape, shape != cluster.shapes.known(view.shape) {
+      let (role, owner) = (
+        cluster.state.frameworks.role(of: .batch), queue.ready.runs.filter { $0.shape == shape }.min()
+      )
+      return Explanation(
+        task: view,
+        code: .reserved,
+        sentence: "The rest of the limit of role \(role.name.quoted) is reserved for \(name(of: owner)), "
+          + "which is ahead in the queue."
+      )
+    }
+    guard !racks.contains(where: { $0.fitsNow > 0 }) else { return nil }
+    let fitting = cluster.state.registry.rackList.flatMap { cluster.room(for: view.shape, on: $0) }
+    guard let node = fitting.first?.node, let request = allocator.plan[node]?.request else { return nil }
+    let owner =
+      request.lane.map { name(of: queue.ready.run(at: $0)) }
+      ?? "framework \(cluster.state.frameworks[request.name.framework].info.id.text.quoted)"
+    let isStartKnown = allocator.plan[node]?.window?.limits.start != nil
+    return Explanation(
+      task: view,
+      code: .reserved,
+      sentence: "Node \(name(of: node)) is reserved for \(owner), which comes first and needs "
+        + "\(cluster.shapes.amounts(of: request.name.shape).words)."
+        + (isStartKnown ? " With a short enough time limit, this task could start first." : "")
+    )
+  }
+
+  private func name(of node: Int) -> String { cluster.nodes.rows[node].attributes.node.quoted }
+
+  private func name(of run: ReadyQueue.LaneRun?) -> String {
+    guard let front = run?.front else { return "another task" }
+    let job = cluster.state.jobs[front.job]
+    return "\(job.spec.id)/\(job.name(at: job.place(front.first)))"
+  }
+
+  /// Explains that tasks of this shape wait for the location of their inputs, or for a node that has them.
+  func waitsForInputs(_ view: TaskView) -> Explanation? {
+    guard let code = cluster.shapes.known(view.shape).flatMap({ data.delays[$0] }) else { return nil }
+    let sentence =
+      code == .locatingData
+      ? "The master is asking the racks for the location of the inputs."
+      : "The nodes with the inputs are busy. The task waits for them for at most "
+        + "\(Quantity.text(cluster.localityWait ?? .zero)), and can then start on another node."
+    return Explanation(task: view, code: code, sentence: sentence)
+  }
+
+  /// Explains that the task would fit without an open offer to a framework.
+  func offered(_ view: TaskView) -> Explanation? {
+    let needs = TaskNeeds(view.resources, view.placement)
+    let blocking = allocator.offers.all { offer in
+      cluster.nodes.racks[offer.rack.index - 1].charges.contains { charge in
+        guard charge.owner == offer.charges.map({ .slices($0) }), let node = charge.node else { return false }
+        var room = cluster.nodes.rooms[node]
+        room.reset(to: cluster.nodes.rows[node].offer, isInService: true)
+        return room.fits(needs) && view.shape.constraints.areMet(by: cluster.nodes.rows[node].attributes)
+      }
+    }
+    guard let offer = blocking.first.flatMap({ allocator.offers[$0] }) else { return nil }
+    return Explanation(
+      task: view,
+      code: .offered,
+      sentence: "The task is next, but the free resources are offered to framework "
+        + "\(cluster.state.frameworks[offer.framework].info.id.text.quoted), which hasn't answered yet."
+    )
+  }
+}
