@@ -19,7 +19,9 @@ extension Workload {
     if chance.chance(0.4) { request.rule = chance.pick(PlacementRule.allCases) }
     if chance.chance(0.6) {
       request.units = node.units.map {
-        CustomResourceAmount($0.name, Int64(chance.within(1...Int($0.count))))
+        $0.name == CustomResourceAmount.gpuName && chance.chance(0.5)
+          ? CustomResourceAmount(gpuMillis: chance.pick([100, 250, 500, 700]))
+          : CustomResourceAmount($0.name, Int64(chance.within(1...Int($0.count))))
       }
     }
     request.isExclusive = chance.chance(0.1)

@@ -54,7 +54,9 @@ extension Workload {
     let resources = Resources(cpuMillis: min(most, chance.pick([500, 2_000, 4_000, 8_000])), memory: 1 << 30)
     var template = TaskTemplate(command: ["work"], resources: resources)
     template.constraints = [AttributeConstraint("elastic", in: ["yes"])]
-    if chance.chance(0.2) { template.placement.units = [CustomResourceAmount("gpu", 1)] }
+    if chance.chance(0.2) {
+      template.placement.units = [CustomResourceAmount(gpuMillis: chance.pick([400, 1_000]))]
+    }
     if chance.chance(0.3) { template.onNodeLoss = chance.pick([.wait, .fail]) }
     if chance.chance(0.3) { template.checkpoint = CheckpointRule(directory: "state", interval: .seconds(1)) }
     spec.templates = [template]

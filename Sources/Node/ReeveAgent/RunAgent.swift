@@ -25,6 +25,21 @@ package func discoverGPUs() -> CustomResourceAmount? {
   return CustomResourceAmount("gpu", ids: gpus.ids)
 }
 
+/// Gives IDs to a number of GPUs: the first that the agent may use, or else the numbers from 0 on.
+package func numberGPUs(count: Int) throws(Refusal) -> CustomResourceAmount {
+  let platform = GPUs.discover()?.platform ?? .cuda
+  let ids = GPUs.selectedIDs(of: platform) ?? (0..<count).map(String.init)
+  guard ids.count >= count else {
+    throw Refusal(
+      .invalid,
+      field: "--resource",
+      "gpu=\(count) is more than the \(ids.count) in \(platform.selection)",
+      hint: "offer fewer GPUs, or unset the variable"
+    )
+  }
+  return CustomResourceAmount(CustomResourceAmount.gpuName, ids: Array(ids.prefix(count)))
+}
+
 /// The maximum resources that an agent may offer.
 ///
 /// Disk space counts as a whole, even if some is used. CPUs count 32 times, because several tasks may share

@@ -131,10 +131,8 @@ struct TaskEnvironment {
     let own = spawn.units.map { unit in
       "\(unit.variable)=\(unit.ids.isEmpty ? "\(unit.count)" : unit.ids.joined(separator: ","))"
     }
-    let got = spawn.units["gpu"]
-    // Without IDs, the tasks of a node choose among its GPUs themselves.
-    guard let gpus, got == nil || got?.ids.isEmpty == false else { return own }
-    return own + gpus.variables(showing: got?.ids ?? [])
+    guard let gpus else { return own }
+    return own + gpus.variables(showing: spawn.units[CustomResourceAmount.gpuName]?.ids ?? [])
   }
 }
 

@@ -10,7 +10,7 @@ package struct GPUs: Equatable, Sendable {
     case rocm
 
     /// The variable that selects GPUs. The agent may have been started with only some of them.
-    fileprivate var selection: String { self == .cuda ? "CUDA_VISIBLE_DEVICES" : "ROCR_VISIBLE_DEVICES" }
+    package var selection: String { self == .cuda ? "CUDA_VISIBLE_DEVICES" : "ROCR_VISIBLE_DEVICES" }
   }
 
   package var platform: Platform
@@ -25,6 +25,11 @@ package struct GPUs: Equatable, Sendable {
   /// Finds the GPUs of this machine. `nil`: there are none.
   package static func discover() -> GPUs? {
     discover(root: "") { name in getenv(name).map { String(cString: $0) } }
+  }
+
+  /// The GPUs to which this process is restricted. `nil`: it may use all.
+  package static func selectedIDs(of platform: Platform) -> [String]? {
+    getenv(platform.selection).map { parse(String(cString: $0)) }
   }
 
   /// Finds the GPUs of a machine.

@@ -9,6 +9,7 @@ package struct PolicySheet: Sendable {
   package var fields: [Field] {
     [
       Field("policy", .text(setting.order.word)), Field("backfill", .flag(setting.backfills)),
+      Field("reservations", setting.reservationsMax.map { .integer($0) } ?? .null),
       Field("preempt", .flag(setting.preempts)),
       Field("placement", .text(rule.word)),
       Field("terms", .list(setting.criteria.terms.map { .object(Self.fields(of: $0)) })),
@@ -41,6 +42,7 @@ package struct PolicySheet: Sendable {
       \.self
     )
     var lines = [setting.order.word + (more.isEmpty ? "" : " with \(more.joined(separator: " and "))")]
+    if let most = setting.reservationsMax { lines.append("  reservations  \(most)") }
     if rule != .pack { lines.append("  placement  \(rule.word)") }
     if setting.order == .priority, setting.criteria.terms != PriorityCriteria.plain.terms {
       lines += setting.criteria.terms.map {

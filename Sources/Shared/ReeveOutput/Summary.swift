@@ -82,7 +82,7 @@ package struct Summary: Sendable {
     var parts = [Amounts.cpuCount(resources.cpuMillis), "\(Amounts.size(resources.memory)) memory"]
     if let most = task.memoryMax { parts[1] += " (up to \(Amounts.size(most)))" }
     if resources.disk > 0 { parts.append("\(Amounts.size(resources.disk)) disk") }
-    parts += task.placement.units.map { "\($0.name)=\($0.count)" }
+    parts += task.placement.units.map(\.words)
     if task.placement.isExclusive { parts.append("a whole node") }
     add("resources", parts.joined(separator: ", "))
     add("time limit", task.timeLimit.map(Amounts.span) ?? "")

@@ -29,7 +29,7 @@ package enum Value: Hashable, Sendable {
     .object(variables.map { Field($0.name, .text($0.value)) })
   }
   package static func counts(_ units: [CustomResourceAmount]) -> Value {
-    .object(units.map { Field($0.name, .integer($0.count)) })
+    .object(units.map { Field($0.name, $0.isFraction ? .thousandths($0.millis) : .integer($0.count)) })
   }
 }
 

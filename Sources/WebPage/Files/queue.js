@@ -78,6 +78,7 @@ function fill(form, policy, renew) {
       order: order.value,
       placement: placement.value,
       backfill: backfill.checked,
+      reservations: backfill.checked ? policy.reservations : null,
       preempt: preempt.checked,
     };
     const question = `${orders[wanted.order]}: change the policy?`;

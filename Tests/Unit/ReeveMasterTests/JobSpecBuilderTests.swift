@@ -10,7 +10,7 @@ import Testing
   /// All settings of a task, each with another value than its default.
   private static let settings = """
     "cpus": 2.5, "memoryBytes": 1073741824, "maxMemoryBytes": 2147483648, "diskBytes": 4096,
-    "customResources": {"gpu": 2, "fpga": 1}, "timeLimit": "600s", "warning": {"signal": "USR1", "leadTime": "60s"},
+    "customResources": {"fpga": 1}, "gpus": 0.5, "timeLimit": "600s", "warning": {"signal": "USR1", "leadTime": "60s"},
     "gracePeriod": "1.5s", "deadline": "7200s", "beginTime": "2030-01-02T03:04:05Z", "priority": -7,
     "retry": {"limit": 3, "delay": "10s", "exitCodes": [75], "reasons": ["FAILURE_REASON_OUT_OF_MEMORY"]},
     "onNodeLoss": "NODE_LOSS_ACTION_WAIT", "env": {"B": "2", "A": "1"}, "inheritedEnv": {"HOME": "/home/ada"},
@@ -41,7 +41,7 @@ import Testing
      "tasks": [
       {"id": "tile", "command": ["render", "%{value}"], "array": "1-5:2%2", "values": ["x", "y", "z"],
        "after": [{"task": "1", "when": "ended", "each": true}, {"job": "earlier", "task": "t", "when": "failed"}],
-       "cpus": 2.5, "memory": {"request": "1GiB", "max": "2GiB"}, "disk": 4096, "resources": {"gpu": 2, "fpga": 1},
+       "cpus": 2.5, "memory": {"request": "1GiB", "max": "2GiB"}, "disk": 4096, "resources": {"fpga": 1}, "gpus": 0.5,
        "time": "10m", "warning": "USR1@60s", "grace": "1500ms", "deadline": "2h", "begin": "2030-01-02T03:04:05Z",
        "priority": -7, "retries": {"limit": 3, "delay": "10s", "exitCodes": [75], "reasons": ["out-of-memory"]},
        "onNodeLoss": "wait", "env": {"A": "1", "B": "2"}, "directory": "/work", "stdin": "hi",

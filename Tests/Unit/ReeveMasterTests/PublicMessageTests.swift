@@ -54,7 +54,7 @@ import Testing
            "reason": "FAILURE_REASON_EXIT_CODE", "startTime": "1970-01-01T00:00:05Z",
            "endTime": "1970-01-01T00:00:06Z"}],
          "progress": 0.5, "progressMessage": "secret", "cancellingUser": "ada", "timeLimit": "1.5s",
-         "beginTime": "1970-01-01T00:00:04Z", "maxMemoryBytes": 12, "customResources": {"gpu": 2},
+         "beginTime": "1970-01-01T00:00:04Z", "maxMemoryBytes": 12, "customResources": {"gpu": 2}, "gpus": 2,
          "constraints": [{"attribute": "zone", "values": ["a"], "negated": true}], "inputs": ["secret-in"],
          "outputs": ["secret-out"], "stdoutPath": "secret-1", "stderrPath": "secret-2"}}
       """

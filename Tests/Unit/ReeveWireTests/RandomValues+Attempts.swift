@@ -32,7 +32,7 @@ extension RandomValues {
       node: node(),
       resources: template.resources,
       memoryMax: some { $0.amount() },
-      units: list { $0.units() },
+      units: list { $0.taskUnits() },
       isExclusive: bool(),
       antiAffinity: word(),
       timeLimit: template.timeLimit,

@@ -17,7 +17,13 @@ extension RandomValues {
       attributes: attributes(),
       units: nodeUnits(),
       running: list {
-        .init(start: $0.start(), resources: $0.nodeResources(), claim: $0.placement())
+        var held = NodeRegistration.HeldAttempt(
+          start: $0.start(),
+          resources: $0.nodeResources(),
+          claim: $0.placement()
+        )
+        if held.claim.claims { held.sharedGPU = $0.some { $0.count(($0.isFull ? 1 : 0)...3) } }
+        return held
       },
       ends: list { $0.end() },
       obeyed: generation(),
@@ -36,6 +42,7 @@ extension RandomValues {
     report.attributes = some { _ in [TaskTemplate.Variable(name: "driver", value: "jail")] }
     report.awaitingDriver = some { $0.list { $0.attempt() } }
     report.use = some { $0.nodeUse() }
+    report.sharedGPUs = list { SharedGPUGrant(attempt: $0.attempt(), device: $0.count(1...9)) }
     report.resized = list { ResizedAttempt(attempt: $0.attempt(), resources: $0.resources()) }
     return report
   }

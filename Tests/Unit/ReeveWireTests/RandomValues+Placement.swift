@@ -6,11 +6,17 @@ extension RandomValues {
   mutating func placement() -> PlacementRequest {
     PlacementRequest(
       rule: some { $0.rule() },
-      units: list { $0.units() },
+      units: list { $0.taskUnits() },
       isExclusive: bool(),
       antiAffinity: word(),
       antiAffinityDomain: one(of: FailureDomain.allCases)
     )
+  }
+  mutating func taskUnits() -> CustomResourceAmount {
+    guard bool() else { return units() }
+    var fraction = CustomResourceAmount(gpuMillis: Int64(count(1...999)))
+    if isFull || bool() { fraction.ids = [name()] }
+    return fraction
   }
   mutating func units() -> CustomResourceAmount {
     isFull || bool()

@@ -173,9 +173,11 @@ extension RandomValues {
       criteria.shares = byName { PriorityCriteria.UserShare(user: $0, share: $1) }
     }
     let order: QueueOrder = isFull ? .priority : one(of: QueueOrder.allCases)
+    let backfills = isFull || bool()
     return PolicySetting(
       order,
-      backfills: isFull || bool(),
+      backfills: backfills,
+      reservationsMax: backfills ? some { $0.count(1...99) } : nil,
       preempts: isFull || bool(),
       criteria: criteria,
       placement: some { $0.rule() }

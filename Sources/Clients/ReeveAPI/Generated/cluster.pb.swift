@@ -621,9 +621,21 @@ public nonisolated struct Reeve_Api_V1_Policy: Sendable {
   /// All other users have the share 1. Only QUEUE_ORDER_FAIR and PRIORITY_FACTOR_FAIR_SHARE use them.
   public var userShares: Dictionary<String,Double> = [:]
 
+  /// The most nodes that `backfill` reserves at a time, from 1 (EASY backfilling) to 1,000,000. Absent: no limit.
+  public var maxReservations: Int32 {
+    get {_maxReservations ?? 0}
+    set {_maxReservations = newValue}
+  }
+  /// Returns true if `maxReservations` has been explicitly set.
+  public var hasMaxReservations: Bool {self._maxReservations != nil}
+  /// Clears the value of `maxReservations`. Subsequent reads from it will return its default value.
+  public mutating func clearMaxReservations() {self._maxReservations = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
+
+  fileprivate var _maxReservations: Int32? = nil
 }
 
 /// One term of a task's rank. Its value is `weight` * factor / `unit`.
@@ -1621,7 +1633,7 @@ nonisolated extension Reeve_Api_V1_ReasonCount: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Reeve_Api_V1_Policy: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Policy"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}order\0\u{1}backfill\0\u{1}preempt\0\u{1}placement\0\u{1}terms\0\u{3}user_shares\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}order\0\u{1}backfill\0\u{1}preempt\0\u{1}placement\0\u{1}terms\0\u{3}user_shares\0\u{3}max_reservations\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1635,12 +1647,17 @@ nonisolated extension Reeve_Api_V1_Policy: SwiftProtobuf.Message, SwiftProtobuf.
       case 4: try { try decoder.decodeSingularEnumField(value: &self.placement) }()
       case 5: try { try decoder.decodeRepeatedMessageField(value: &self.terms) }()
       case 6: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufDouble>.self, value: &self.userShares) }()
+      case 7: try { try decoder.decodeSingularInt32Field(value: &self._maxReservations) }()
       default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if self.order != .unspecified {
       try visitor.visitSingularEnumField(value: self.order, fieldNumber: 1)
     }
@@ -1659,6 +1676,9 @@ nonisolated extension Reeve_Api_V1_Policy: SwiftProtobuf.Message, SwiftProtobuf.
     if !self.userShares.isEmpty {
       try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufDouble>.self, value: self.userShares, fieldNumber: 6)
     }
+    try { if let v = self._maxReservations {
+      try visitor.visitSingularInt32Field(value: v, fieldNumber: 7)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1669,6 +1689,7 @@ nonisolated extension Reeve_Api_V1_Policy: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.placement != rhs.placement {return false}
     if lhs.terms != rhs.terms {return false}
     if lhs.userShares != rhs.userShares {return false}
+    if lhs._maxReservations != rhs._maxReservations {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

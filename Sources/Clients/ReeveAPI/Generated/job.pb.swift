@@ -374,7 +374,8 @@ public nonisolated struct Reeve_Api_V1_TaskSpec: @unchecked Sendable {
   /// Clears the value of `diskBytes`. Subsequent reads from it will return its default value.
   public mutating func clearDiskBytes() {_uniqueStorage()._diskBytes = nil}
 
-  /// Custom resources to reserve, such as {"gpu": 2}. At most 16 kinds, each 1 to 1,000,000. Replaces the defaults.
+  /// Custom resources to reserve, such as {"gpu": 2}. At most 16 kinds, each 1 to 1,000,000. Replaces the defaults,
+  /// including their `gpus`.
   public var customResources: Dictionary<String,Int64> {
     get {_storage._customResources}
     set {_uniqueStorage()._customResources = newValue}
@@ -630,6 +631,17 @@ public nonisolated struct Reeve_Api_V1_TaskSpec: @unchecked Sendable {
     get {_storage._pull}
     set {_uniqueStorage()._pull = newValue}
   }
+
+  /// GPUs to reserve: a whole number up to 1,000,000, or a fraction of one GPU in steps of 0.001. Default: 0.
+  /// Fractions aren't isolated. This sets the custom resource "gpu", so don't name it in `custom_resources`, too.
+  public var gpus: Double {
+    get {_storage._gpus ?? 0}
+    set {_uniqueStorage()._gpus = newValue}
+  }
+  /// Returns true if `gpus` has been explicitly set.
+  public var hasGpus: Bool {_storage._gpus != nil}
+  /// Clears the value of `gpus`. Subsequent reads from it will return its default value.
+  public mutating func clearGpus() {_uniqueStorage()._gpus = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1007,7 +1019,7 @@ nonisolated extension Reeve_Api_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}command\0\u{3}shell_command\0\u{1}array\0\u{1}dependencies\0\u{1}cpus\0\u{3}memory_bytes\0\u{3}max_memory_bytes\0\u{3}disk_bytes\0\u{3}custom_resources\0\u{3}time_limit\0\u{1}warning\0\u{3}grace_period\0\u{1}deadline\0\u{3}begin_time\0\u{1}priority\0\u{1}retry\0\u{3}on_node_loss\0\u{1}env\0\u{3}inherited_env\0\u{1}directory\0\u{1}stdin\0\u{3}stdout_path\0\u{3}stderr_path\0\u{3}append_output\0\u{1}inputs\0\u{1}outputs\0\u{1}checkpoint\0\u{1}labels\0\u{1}constraints\0\u{1}placement\0\u{1}exclusive\0\u{1}apart\0\u{3}apart_by\0\u{1}image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}command\0\u{3}shell_command\0\u{1}array\0\u{1}dependencies\0\u{1}cpus\0\u{3}memory_bytes\0\u{3}max_memory_bytes\0\u{3}disk_bytes\0\u{3}custom_resources\0\u{3}time_limit\0\u{1}warning\0\u{3}grace_period\0\u{1}deadline\0\u{3}begin_time\0\u{1}priority\0\u{1}retry\0\u{3}on_node_loss\0\u{1}env\0\u{3}inherited_env\0\u{1}directory\0\u{1}stdin\0\u{3}stdout_path\0\u{3}stderr_path\0\u{3}append_output\0\u{1}inputs\0\u{1}outputs\0\u{1}checkpoint\0\u{1}labels\0\u{1}constraints\0\u{1}placement\0\u{1}exclusive\0\u{1}apart\0\u{3}apart_by\0\u{1}image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0\u{1}gpus\0")
 
   fileprivate class _StorageClass {
     var _taskID: String = String()
@@ -1049,6 +1061,7 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
     var _mounts: [Reeve_Api_V1_Mount] = []
     var _network: Reeve_Api_V1_NetworkMode = .unspecified
     var _pull: Reeve_Api_V1_PullPolicy = .unspecified
+    var _gpus: Double? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1098,6 +1111,7 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
       _mounts = source._mounts
       _network = source._network
       _pull = source._pull
+      _gpus = source._gpus
     }
   }
 
@@ -1155,6 +1169,7 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
         case 37: try { try decoder.decodeRepeatedMessageField(value: &_storage._mounts) }()
         case 38: try { try decoder.decodeSingularEnumField(value: &_storage._network) }()
         case 39: try { try decoder.decodeSingularEnumField(value: &_storage._pull) }()
+        case 40: try { try decoder.decodeSingularDoubleField(value: &_storage._gpus) }()
         default: break
         }
       }
@@ -1284,6 +1299,9 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
       if _storage._pull != .unspecified {
         try visitor.visitSingularEnumField(value: _storage._pull, fieldNumber: 39)
       }
+      try { if let v = _storage._gpus {
+        try visitor.visitSingularDoubleField(value: v, fieldNumber: 40)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1332,6 +1350,7 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
         if _storage._mounts != rhs_storage._mounts {return false}
         if _storage._network != rhs_storage._network {return false}
         if _storage._pull != rhs_storage._pull {return false}
+        if _storage._gpus != rhs_storage._gpus {return false}
         return true
       }
       if !storagesAreEqual {return false}

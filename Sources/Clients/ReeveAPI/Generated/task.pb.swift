@@ -737,6 +737,12 @@ public nonisolated struct Reeve_Api_V1_TaskDetails: @unchecked Sendable {
     set {_uniqueStorage()._pull = newValue}
   }
 
+  /// The requested GPUs, such as 2 or 0.25. Only whole GPUs are also in `custom_resources`.
+  public var gpus: Double {
+    get {_storage._gpus}
+    set {_uniqueStorage()._gpus = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1212,7 +1218,7 @@ nonisolated extension Reeve_Api_V1_TaskUsage: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskDetails"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}redacted\0\u{1}command\0\u{1}env\0\u{3}array_value\0\u{1}results\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{1}dependencies\0\u{1}attempts\0\u{1}progress\0\u{3}progress_message\0\u{3}cancelling_user\0\u{3}time_limit\0\u{3}begin_time\0\u{3}max_memory_bytes\0\u{3}custom_resources\0\u{1}constraints\0\u{1}inputs\0\u{1}outputs\0\u{3}stdout_path\0\u{3}stderr_path\0\u{2}&image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}redacted\0\u{1}command\0\u{1}env\0\u{3}array_value\0\u{1}results\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{1}dependencies\0\u{1}attempts\0\u{1}progress\0\u{3}progress_message\0\u{3}cancelling_user\0\u{3}time_limit\0\u{3}begin_time\0\u{3}max_memory_bytes\0\u{3}custom_resources\0\u{1}constraints\0\u{1}inputs\0\u{1}outputs\0\u{3}stdout_path\0\u{3}stderr_path\0\u{2}&image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0\u{1}gpus\0")
 
   fileprivate class _StorageClass {
     var _redacted: Bool = false
@@ -1242,6 +1248,7 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
     var _mounts: [Reeve_Api_V1_Mount] = []
     var _network: Reeve_Api_V1_NetworkMode = .unspecified
     var _pull: Reeve_Api_V1_PullPolicy = .unspecified
+    var _gpus: Double = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1279,6 +1286,7 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
       _mounts = source._mounts
       _network = source._network
       _pull = source._pull
+      _gpus = source._gpus
     }
   }
 
@@ -1324,6 +1332,7 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
         case 62: try { try decoder.decodeRepeatedMessageField(value: &_storage._mounts) }()
         case 63: try { try decoder.decodeSingularEnumField(value: &_storage._network) }()
         case 64: try { try decoder.decodeSingularEnumField(value: &_storage._pull) }()
+        case 65: try { try decoder.decodeSingularDoubleField(value: &_storage._gpus) }()
         default: break
         }
       }
@@ -1417,6 +1426,9 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
       if _storage._pull != .unspecified {
         try visitor.visitSingularEnumField(value: _storage._pull, fieldNumber: 64)
       }
+      if _storage._gpus.bitPattern != 0 {
+        try visitor.visitSingularDoubleField(value: _storage._gpus, fieldNumber: 65)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1453,6 +1465,7 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
         if _storage._mounts != rhs_storage._mounts {return false}
         if _storage._network != rhs_storage._network {return false}
         if _storage._pull != rhs_storage._pull {return false}
+        if _storage._gpus != rhs_storage._gpus {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -46,8 +46,8 @@ enum ForeignWords {
     "--partition": "--constraint gpu=a100", "-p": "--constraint gpu=a100",
     "--nodelist": "--constraint node=NAME", "--node": "--constraint node=NAME",
     "--chdir": "--directory DIR", "--cwd": "--directory DIR", "--workdir": "--directory DIR",
-    "-D": "--directory DIR", "--gres": "--resource gpu=1", "--gpus": "--resource gpu=1",
-    "--gpu": "--resource gpu=1", "-G": "--resource gpu=1", "--export": "--env NAME, or --env-all",
+    "-D": "--directory DIR", "--gres": "--gpus 1",
+    "--gpu": "--gpus 1", "-G": "--gpus 1", "--export": "--env NAME, or --env-all",
     "--time-limit": "--time 10m", "--timeout": "--time 10m", "--walltime": "--time 10m",
     "--volume": "--mount /data:/mnt", "-v": "--mount /data:/mnt", "--bind": "--mount /data:/mnt",
     "--container-mounts": "--mount /data:/mnt", "--container": "--image python:3.13",
@@ -64,7 +64,7 @@ enum ForeignWords {
       }
       return "--memory \(size.1)\(size.2 ?? "M")iB"
     case "--cpus-per-task", "--cores", "--threads": return UInt16(value).map { "--cpus \($0)" }
-    case "--gpus", "--gpu", "-G": return UInt16(value).map { "--resource gpu=\($0)" }
+    case "--gpu", "-G": return UInt16(value).map { "--gpus \($0)" }
     case "--time-limit", "--timeout", "--walltime":
       return (try? Quantity.duration(value, field: "")).map { "--time \(Quantity.text($0))" }
     default: return nil

@@ -53,6 +53,11 @@ struct Policy: Verb {
   )
   var backfill = false
 
+  @Option(
+    help: ArgumentHelp("Most nodes that --backfill reserves (default: no limit)", valueName: "n")
+  )
+  var reservations: Int?
+
   @Flag(
     help: ArgumentHelp(
       "Stop and requeue less urgent tasks to make room",
@@ -95,9 +100,9 @@ struct Policy: Verb {
       )
     }
     guard let policy else {
-      guard criteria == nil, !backfill, !preempt else {
+      guard criteria == nil, reservations == nil, !backfill, !preempt else {
         throw UsageError(
-          "--criteria, --backfill and --preempt need a policy",
+          "--criteria, --reservations, --backfill and --preempt need a policy",
           hint: "name it, as in `reeve policy set priority --backfill`"
         )
       }
@@ -117,6 +122,8 @@ struct Policy: Verb {
       preempts: preempt
     )
     setting.placement = placement
+    setting.reservationsMax = reservations
+    try setting.validateReservations(field: "--reservations")
     return .policy(setting)
   }
 }

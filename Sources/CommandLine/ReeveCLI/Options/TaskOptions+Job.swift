@@ -77,7 +77,7 @@ extension TaskOptions {
       },
       placement: PlacementRequest(
         rule: placement,
-        units: try UnitOptions.units(units),
+        units: try requestedUnits(),
         isExclusive: exclusive,
         antiAffinity: apart ?? "",
         antiAffinityDomain: apartBy ?? .node
@@ -131,6 +131,17 @@ extension TaskOptions {
   static var localUser: String {
     guard let entry = getpwuid(getuid()) else { return "\(getuid())" }
     return String(cString: entry.pointee.pw_name)
+  }
+
+  /// The custom resources of `--resource` and `--gpus`.
+  private func requestedUnits() throws -> [CustomResourceAmount] {
+    var requested = try UnitOptions.units(units, isRequest: true)
+    guard let gpus else { return requested }
+    if let other = requested[CustomResourceAmount.gpuName] {
+      throw UsageError.conflict("--gpus", "--resource \(other.text)")
+    }
+    requested.setGPUs(try CustomResourceAmount.gpus(gpus, field: "--gpus"))
+    return requested
   }
 }
 

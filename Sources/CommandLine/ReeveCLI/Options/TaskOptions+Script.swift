@@ -124,7 +124,8 @@ extension TaskOptions {
     exclusive = allocation.needsWholeNode
     constraints = allocation.constraints.map(\.text)
     // A task can name a resource only once.
-    let named = Set(own.units.map { String($0.prefix { $0 != "=" }) })
+    var named = Set(own.units.map { String($0.prefix { $0 != "=" }) })
+    if own.gpus != nil { named.insert(CustomResourceAmount.gpuName) }
     units = allocation.units.filter { !named.contains($0.key) }.map { "\($0.key)=\($0.value)" }.sorted()
   }
 

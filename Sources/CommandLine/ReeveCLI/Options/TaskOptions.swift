@@ -63,9 +63,12 @@ struct TaskOptions: ParsableArguments {
   )
   var constraints: [String] = []
 
+  @Option(help: ArgumentHelp("GPUs, such as 2, or a fraction of one, such as 0.25", valueName: "n"))
+  var gpus: String?
+
   @Option(
     name: .customLong("resource"),
-    help: ArgumentHelp("GPUs and other custom resources, such as gpu=2 (repeatable)", valueName: "name=count")
+    help: ArgumentHelp("Custom resource, such as licence=2 (repeatable)", valueName: "name=count")
   )
   var units: [String] = []
 
@@ -287,7 +290,7 @@ struct TaskOptions: ParsableArguments {
     [
       .init("--cpus", \.cpus), .init("--memory", \.memory), .init("--memory-max", \.memoryMax),
       .init("--disk", \.disk), .init("--constraint", \.constraints),
-      .init("--placement", \.placement), .init("--resource", \.units),
+      .init("--placement", \.placement), .init("--gpus", \.gpus), .init("--resource", \.units),
       .init("--exclusive", \.exclusive), .init("--apart", \.apart), .init("--apart-by", \.apartBy),
       .init("--priority", \.priority), .init("--time", \.time), .init("--deadline", \.deadline),
       .init("--begin", \.begin),

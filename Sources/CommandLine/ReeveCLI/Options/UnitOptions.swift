@@ -53,18 +53,22 @@ struct UnitOptions: ParsableArguments {
   /// The custom resources of a node on this machine, sorted by name. It has the GPUs that are found, unless
   /// the options say otherwise.
   func unitsOfMachine() throws -> [CustomResourceAmount] {
-    let units = try units()
+    var units = try units()
+    if let gpus = units[CustomResourceAmount.gpuName], gpus.ids.isEmpty {
+      units.setGPUs(try numberGPUs(count: Int(gpus.count)))
+      try units.validate(field: "--resource")
+    }
     guard aboutGPUs.isEmpty, let found = discoverGPUs() else { return units }
     return (units + [found]).inOrder
   }
 
   /// Parses values of `--resource`, and sorts them by name.
-  static func units(_ texts: [String]) throws -> [CustomResourceAmount] {
+  static func units(_ texts: [String], isRequest: Bool = false) throws -> [CustomResourceAmount] {
     let units = try texts.map { text throws(Refusal) in
       try CustomResourceAmount(parsing: text, field: "--resource")
     }
     .inOrder
-    try units.validate(field: "--resource")
+    try units.validate(field: "--resource", isRequest: isRequest)
     return units
   }
 }

@@ -3,7 +3,7 @@ import ReeveModel
 
 /// Checks that custom resources and exclusive nodes have one owner at a time.
 ///
-/// Tasks with the same anti-affinity name must not share a node.
+/// Fractions of a GPU add up to at most the whole. Tasks with the same anti-affinity name must not share a node.
 struct Claims: Checker {
   static let invariant = "custom resources and exclusive nodes have one owner, and what keeps apart is apart"
 
@@ -40,15 +40,18 @@ struct Claims: Checker {
     }
     for unit in spawn.template.placement.units {
       let got = all.compactMap { $0.units[unit.name] }
-      let (count, has) = (got.reduce(0) { $0 + $1.count }, nodes[agent]?[unit.name]?.count ?? 0)
+      var loads: [String: Int64] = [:]
+      for one in got { for id in one.ids { loads[id, default: 0] += one.millisPerUnit } }
+      let count = got.reduce(Int64(loads.count)) { $1.ids.isEmpty ? $0 + $1.count : $0 }
+      let has = nodes[agent]?[unit.name]?.count ?? 0
       if count > has {
         found.append("with \(spawn.attempt) node \(agent) has given \(count) of \(has) \(unit.name)")
       }
-      let ids = got.flatMap(\.ids)
-      if Set(ids).count < ids.count {
+      let ids = loads.filter { $0.value > 1_000 }.keys
+      if !ids.isEmpty {
         found.append("on node \(agent) \(unit.name) is two attempts': \(ids.sorted())")
       }
-      if spawn.units[unit.name]?.count != unit.count { found.append("\(spawn.attempt) got \(spawn.units)") }
+      if spawn.units[unit.name]?.withoutIDs != unit { found.append("\(spawn.attempt) got \(spawn.units)") }
     }
     return found
   }

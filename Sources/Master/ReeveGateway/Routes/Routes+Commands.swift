@@ -87,6 +87,11 @@ extension Routes {
       summary: "Reserve resources for the first task that doesn't fit."
     ),
     Endpoint.Parameter(
+      name: "reservations",
+      schema: .integer(PolicySetting.reservationLimits),
+      summary: "Most nodes that backfill reserves at a time (default: no limit)."
+    ),
+    Endpoint.Parameter(
       name: "preempt",
       schema: .flag,
       summary: "Preempt tasks with a lower priority."
@@ -118,6 +123,7 @@ extension Routes {
     var setting = PolicySetting(
       order,
       backfills: try asked.flag("backfill"),
+      reservationsMax: try asked.number("reservations", in: PolicySetting.reservationLimits),
       preempts: try asked.flag("preempt")
     )
     if let word = asked.text("placement") {

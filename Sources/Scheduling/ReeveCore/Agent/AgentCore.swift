@@ -285,6 +285,9 @@ extension AgentCore {
       ),
       asking: shared.template.placement
     )
+    if !spawn.units.isEmpty, let device = attempts.units.sharedGPU(of: spawn.attempt) {
+      outbox.note(SharedGPUGrant(attempt: spawn.attempt, device: device))
+    }
     prepare(spawn, at: now)
   }
 

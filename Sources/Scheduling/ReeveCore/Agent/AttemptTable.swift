@@ -186,15 +186,17 @@ package struct AttemptTable: Sendable {
   /// All attempts for a registration, sorted.
   package func registration(node: NodeNumber) -> [NodeRegistration.HeldAttempt] {
     rows.sorted { $0.key < $1.key }.map { attempt, row in
-      NodeRegistration.HeldAttempt(
+      var held = NodeRegistration.HeldAttempt(
         start: TaskStart(attempt: attempt, task: row.task, node: node, started: row.started),
         resources: row.resources,
         claim: PlacementRequest(
-          units: units[attempt].map { CustomResourceAmount($0.name, $0.count) },
+          units: units[attempt].map(\.withoutIDs),
           isExclusive: row.isExclusive,
           antiAffinity: row.antiAffinity
         )
       )
+      held.sharedGPU = units.sharedGPU(of: attempt)
+      return held
     }
   }
 

@@ -4,55 +4,127 @@ package import ReeveModel
 package struct CustomResourcePool: Sendable {
   /// Sorted by name.
   package let total: [CustomResourceAmount]
+  private var stocks: [String: UnitStock] = [:]
   private var grants: [AttemptID: [CustomResourceAmount]] = [:]
 
-  package init(_ total: [CustomResourceAmount]) { self.total = total }
+  package init(_ total: [CustomResourceAmount]) {
+    self.total = total
+    for unit in total { stocks[unit.name] = UnitStock(unit) }
+  }
 
   package subscript(attempt: AttemptID) -> [CustomResourceAmount] { grants[attempt] ?? [] }
 
   /// Whether all of these amounts are free.
   package func hasFree(_ wanted: [CustomResourceAmount]) -> Bool {
-    wanted.allSatisfy { unit in free(unit.name).map { unit.count <= $0.count } ?? false }
+    wanted.allSatisfy { stocks[$0.name]?.hasFree($0) ?? false }
   }
 
-  /// Assigns custom resources to an attempt. If a resource has IDs, the attempt gets the first free ones.
+  /// Assigns free custom resources to an attempt.
+  ///
+  /// A fraction goes to the fullest shared GPU that has room. Otherwise the attempt gets the first unused IDs.
   /// - Returns: the assigned resources.
   package mutating func grant(_ wanted: [CustomResourceAmount], to attempt: AttemptID)
     -> [CustomResourceAmount]
   {
     guard !wanted.isEmpty else { return [] }
-    let granted = wanted.map { unit in
-      guard let free = free(unit.name), !free.ids.isEmpty else {
-        return CustomResourceAmount(unit.name, unit.count)
-      }
-      return CustomResourceAmount(unit.name, ids: Array(free.ids.prefix(Int(unit.count))))
-    }
-    grants[attempt] = granted
+    var granted = wanted
+    for i in granted.indices { granted[i].ids = stocks[wanted[i].name]?.chooseIDs(for: wanted[i]) ?? [] }
+    recover(granted, of: attempt)
     return granted
   }
 
-  /// Adds the resources that an attempt got before this agent started.
+  /// Adds the resources that an attempt has got, also before this agent started.
   package mutating func recover(_ granted: [CustomResourceAmount], of attempt: AttemptID) {
-    if !granted.isEmpty { grants[attempt] = granted }
+    guard !granted.isEmpty else { return }
+    release(attempt)
+    grants[attempt] = granted
+    for unit in granted { stocks[unit.name]?.addUse(unit, times: 1) }
   }
 
-  package mutating func release(_ attempt: AttemptID) { if !grants.isEmpty { grants[attempt] = nil } }
-
-  private func free(_ name: String) -> CustomResourceAmount? {
-    guard let has = total[name] else { return nil }
-    let used = grants.values.compactMap { $0[name] }
-    let count = max(0, has.count - used.reduce(0) { $0 + $1.count })
-    guard !has.ids.isEmpty else { return CustomResourceAmount(name, count) }
-    let taken = Set(used.flatMap(\.ids))
-    // The agent may have restarted with fewer resources than its attempts still use.
-    return CustomResourceAmount(name, ids: Array(has.ids.filter { !taken.contains($0) }.prefix(Int(count))))
+  package mutating func release(_ attempt: AttemptID) {
+    guard !grants.isEmpty, let granted = grants.removeValue(forKey: attempt) else { return }
+    for unit in granted { stocks[unit.name]?.addUse(unit, times: -1) }
   }
 
-  /// Describes each ID that two attempts use. Empty: there is none.
+  /// The index of the GPU of which an attempt has a fraction. `nil`: it has no fraction.
+  ///
+  /// A GPU that the node no longer offers since a restart has an index after the offered ones.
+  package func sharedGPU(of attempt: AttemptID) -> Int? {
+    guard let unit = grants[attempt]?.first(where: \.isFraction), let id = unit.ids.first else { return nil }
+    return stocks[unit.name]?.indices[id]
+  }
+
+  /// Describes each ID of which attempts use more than the whole. Empty: there is none.
   package func violations() -> [String] {
-    total.compactMap { has in
-      let ids = grants.values.compactMap { $0[has.name] }.flatMap(\.ids)
-      return Set(ids).count == ids.count ? nil : "some of \(has.name) is two attempts': \(ids.sorted())"
+    total.flatMap { has in
+      var loads: [String: Int64] = [:]
+      for unit in grants.values.compactMap({ $0[has.name] }) {
+        for id in unit.ids { loads[id, default: 0] += unit.millisPerUnit }
+      }
+      return loads.filter { $0.value > 1_000 }.keys.sorted().map { "\(has.name) \($0) is overcommitted" }
     }
+  }
+}
+
+/// The use of one custom resource.
+private struct UnitStock: Sendable {
+  /// The IDs that the node offers. Empty: the units have none.
+  private let ids: [String]
+  /// The index of each ID in `loads`.
+  private(set) var indices: [String: Int]
+  /// Thousandths in use of each unit with an ID.
+  private var loads: [Int64]
+  /// The offered units that are partly used.
+  private var shared: Set<Int> = []
+  /// All units before this index are used.
+  private var firstUnused = 0
+  /// Negative if the agent has restarted with fewer units than its attempts still use.
+  private var unusedCount: Int64
+
+  init(_ total: CustomResourceAmount) {
+    let needsNumbers = total.ids.isEmpty && total.name == CustomResourceAmount.gpuName
+    ids = needsNumbers ? (0..<total.count).map { "\($0)" } : total.ids
+    indices = Dictionary(zip(ids, ids.indices)) { first, _ in first }
+    loads = Array(repeating: 0, count: ids.count)
+    unusedCount = total.count
+  }
+
+  func hasFree(_ wanted: CustomResourceAmount) -> Bool {
+    wanted.count <= unusedCount || fullestShared(for: wanted) != nil
+  }
+
+  func chooseIDs(for wanted: CustomResourceAmount) -> [String] {
+    if let index = fullestShared(for: wanted) { return [ids[index]] }
+    var chosen: [String] = []
+    for index in firstUnused..<ids.count where loads[index] == 0 {
+      chosen.append(ids[index])
+      if chosen.count >= wanted.count { break }
+    }
+    return chosen
+  }
+
+  private func fullestShared(for wanted: CustomResourceAmount) -> Int? {
+    shared.lazy.filter { loads[$0] + wanted.millisPerUnit <= 1_000 }.min { (loads[$1], $0) < (loads[$0], $1) }
+  }
+
+  /// Counts a grant. With a `sign` of -1, it is released.
+  mutating func addUse(_ unit: CustomResourceAmount, times sign: Int64) {
+    if unit.ids.isEmpty { unusedCount -= unit.count * sign }
+    for id in unit.ids {
+      let index = indices[id] ?? loads.count
+      if index == loads.count {
+        indices[id] = index
+        loads.append(0)
+      }
+      if loads[index] == 0 { unusedCount -= 1 }
+      loads[index] += unit.millisPerUnit * sign
+      if loads[index] == 0 { (unusedCount, firstUnused) = (unusedCount + 1, min(firstUnused, index)) }
+      if index < ids.count, (1..<1_000).contains(loads[index]) {
+        shared.insert(index)
+      } else {
+        shared.remove(index)
+      }
+    }
+    while firstUnused < ids.count, loads[firstUnused] > 0 { firstUnused += 1 }
   }
 }

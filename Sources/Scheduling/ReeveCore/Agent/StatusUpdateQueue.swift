@@ -32,7 +32,8 @@ package struct StatusUpdateQueue: Sendable {
   /// report. All other news is due at once.
   package func reportDue(startsWait: TimeSpan, startsInterval: TimeSpan, endsWait: TimeSpan) -> Instant? {
     guard report.refused.isEmpty, report.health == nil, report.use == nil, report.resized.isEmpty,
-      report.attributes == nil, report.starts.count + report.ends.count < Self.gatherMax
+      report.attributes == nil, report.sharedGPUs.isEmpty,
+      report.starts.count + report.ends.count < Self.gatherMax
     else {
       return Instant(microseconds: .min)
     }
@@ -44,6 +45,7 @@ package struct StatusUpdateQueue: Sendable {
 
   package mutating func resize(_ attempt: ResizedAttempt) { report.resized.append(attempt) }
 
+  package mutating func note(_ grant: SharedGPUGrant) { report.sharedGPUs.append(grant) }
   package mutating func note(_ health: NodeHealth) { report.health = health }
   package mutating func note(_ use: NodeUse) { report.use = use }
   package mutating func note(attributes: [TaskTemplate.Variable]) { report.attributes = attributes }

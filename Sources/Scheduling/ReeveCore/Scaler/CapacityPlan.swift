@@ -17,13 +17,13 @@ struct CapacityPlan {
     var attempts: [RemainingWork] = []
     /// The room that no running or planned task has.
     var free: Resources
-    var unitsFree: [CustomResourceAmount]
+    var unitsFree: PlannedUnits
     var isEmpty = true
     /// The part of its time until the horizon that running attempts take, and that planned tasks take.
     var running = 0.0
     var planned = 0.0
     /// The room that attempts leave which last beyond the horizon. `nil`: there are none.
-    var lastingRoom: (resources: Resources, units: [CustomResourceAmount])?
+    var lastingRoom: (resources: Resources, units: PlannedUnits)?
   }
 
   private struct UnmetDemand {
@@ -51,7 +51,7 @@ struct CapacityPlan {
       units: status.units,
       attributes: status.attributes(in: node.rack),
       free: status.total,
-      unitsFree: status.units
+      unitsFree: PlannedUnits(status.units)
     )
     supply.attempts = node.attempts
     supply.isEmpty = node.attempts.isEmpty
@@ -68,7 +68,7 @@ struct CapacityPlan {
       units: pool.units,
       attributes: NodeAttributes(node: "", rack: "", own: pool.nodeAttributes),
       free: pool.resources,
-      unitsFree: pool.units
+      unitsFree: PlannedUnits(pool.units)
     )
     supplies += Array(repeating: supply, count: count)
   }
@@ -106,7 +106,7 @@ struct CapacityPlan {
       let part = min(1, attempt.time.seconds / horizon.seconds)
       supply.running += Self.share(of: attempt.shape, in: supply) * part
       guard part == 1 else { continue }
-      var (resources, units) = supply.lastingRoom ?? (supply.total, supply.units)
+      var (resources, units) = supply.lastingRoom ?? (supply.total, PlannedUnits(supply.units))
       Self.take(1, of: attempt.shape, from: &resources, &units)
       supply.lastingRoom = (resources, units)
     }
@@ -117,7 +117,7 @@ struct CapacityPlan {
   private mutating func assign(_ n: Int, to s: Int, within horizon: TimeSpan) {
     let shape = needs[n].demand.shape
     var supply = supplies[s]
-    let (resources, units) = supply.lastingRoom ?? (supply.total, supply.units)
+    let (resources, units) = supply.lastingRoom ?? (supply.total, PlannedUnits(supply.units))
     guard Self.count(of: shape, in: resources, units, isEmpty: supply.lastingRoom == nil) > 0,
       shape.constraints.areMet(by: supply.attributes)
     else { return }
@@ -145,18 +145,20 @@ struct CapacityPlan {
   private static func share(of shape: Shape, in supply: MachineSupply) -> Double {
     guard !isSolitary(shape) else { return 1 }
     return shape.placement.units.reduce(shape.resources.dominantShare(of: supply.total)) { share, unit in
-      max(share, Double(unit.count) / Double(max(1, supply.units[unit.name]?.count ?? 1)))
+      // Three tasks of 0.3 GPUs fill a device.
+      let devices = Double(unit.count) / Double(1_000 / unit.millisPerUnit)
+      return max(share, devices / Double(max(1, supply.units[unit.name]?.count ?? 1)))
     }
   }
 
   private static func count(
     of shape: Shape,
     in room: Resources,
-    _ units: [CustomResourceAmount],
+    _ units: PlannedUnits,
     isEmpty: Bool
   ) -> Int {
     let count = shape.placement.units.reduce(shape.resources.count(in: room)) { count, unit in
-      min(count, Int(max(0, units[unit.name]?.count ?? 0) / max(1, unit.count)))
+      min(count, units.count(of: unit))
     }
     return isSolitary(shape) ? min(count, isEmpty ? 1 : 0) : count
   }
@@ -165,12 +167,9 @@ struct CapacityPlan {
     _ count: Int,
     of shape: Shape,
     from room: inout Resources,
-    _ units: inout [CustomResourceAmount]
+    _ units: inout PlannedUnits
   ) {
     room = shape.placement.isExclusive ? .zero : room - shape.resources * count
-    guard !shape.placement.units.isEmpty else { return }
-    for i in units.indices {
-      units[i].count -= (shape.placement.units[units[i].name]?.count ?? 0) * Int64(count)
-    }
+    for unit in shape.placement.units { units.subtract(unit, times: count) }
   }
 }

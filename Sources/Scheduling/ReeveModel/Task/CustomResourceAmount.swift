@@ -13,6 +13,16 @@ package struct CustomResourceAmount: Hashable, Sendable {
   /// The whole amount in thousandths of a unit.
   package var millis: Int64 { count.saturatingMultiply(millisPerUnit) }
 
+  /// Whether this is a part of one GPU.
+  package var isFraction: Bool { millisPerUnit < 1_000 }
+
+  /// The same amount of any units.
+  package var withoutIDs: CustomResourceAmount {
+    var amount = self
+    amount.ids = []
+    return amount
+  }
+
   /// Creates a request for a fraction of one GPU, or for whole GPUs. `gpuMillis` is in thousandths.
   package init(gpuMillis: Int64) {
     self.init(Self.gpuName, max(1, gpuMillis / 1_000))
@@ -32,10 +42,10 @@ package struct CustomResourceAmount: Hashable, Sendable {
   }
 
   /// The amount in the format that `init(parsing:field:)` reads.
-  package var text: String { ids.isEmpty ? "\(name)=\(count)" : "\(name)=[\(ids.joined(separator: ","))]" }
+  package var text: String { ids.isEmpty ? words : "\(name)=[\(ids.joined(separator: ","))]" }
 
   /// The amount as part of a sentence.
-  package var words: String { "\(name)=\(count)" }
+  package var words: String { "\(name)=\(isFraction ? Quantity.text(unitMillis: millis) : "\(count)")" }
 
   /// The environment variable that tells a task its units.
   package var variable: String {
@@ -43,7 +53,24 @@ package struct CustomResourceAmount: Hashable, Sendable {
     return "REEVE_" + String(letters)
   }
 
-  /// Parses `gpu=2`, `gpu=[0,1,2,3]` or `port=[20000-20099]`.
+  /// Parses a number of GPUs, such as `2` or `0.25`. `nil`: the number is 0.
+  package static func gpus(_ text: String, field: String) throws(Refusal) -> CustomResourceAmount? {
+    let millis = try Quantity.unitMillis(text, of: gpuName, field: field)
+    guard millis > 0 else { return nil }
+    guard millis < 1_000 || millis % 1_000 == 0 else {
+      throw Refusal(
+        .invalid,
+        field: field,
+        "invalid number of GPUs \(text.quoted)",
+        hint: "use a whole number, or a fraction of one GPU, such as 0.25"
+      )
+    }
+    let amount = CustomResourceAmount(gpuMillis: millis)
+    try amount.validate(field: field)
+    return amount
+  }
+
+  /// Parses `gpu=2`, `gpu=0.25`, `gpu=[0,1,2,3]` or `port=[20000-20099]`.
   package init(parsing text: String, field: String) throws(Refusal) {
     let parts = text.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
     guard parts.count == 2 else {
@@ -60,6 +87,8 @@ package struct CustomResourceAmount: Hashable, Sendable {
       self.init(name, ids: ids.flatMap(Self.ids))
     } else if let count = Int64(amount) {
       self.init(name, count)
+    } else if name == Self.gpuName, let gpus = try Self.gpus(String(amount), field: field) {
+      self = gpus
     } else {
       throw Refusal(
         .invalid,
@@ -79,6 +108,11 @@ package struct CustomResourceAmount: Hashable, Sendable {
     }
     // Stop one ID above the limit, which is enough for `validate` to reject the range.
     return (Int(first)...min(Int(last), Int(first) + Limits.unitIDs)).map(String.init)
+  }
+
+  /// Whether the units are whole, or the amount is a part of one GPU.
+  package var hasValidFraction: Bool {
+    millisPerUnit == 1_000 || name == Self.gpuName && count == 1 && (1..<1_000).contains(millisPerUnit)
   }
 
   fileprivate func validate(field: String) throws(Refusal) {
@@ -104,6 +138,14 @@ package struct CustomResourceAmount: Hashable, Sendable {
         field: field,
         "amount \(count) of the resource \(name.quoted) is out of range",
         hint: "use 1 to \(Limits.units)"
+      )
+    }
+    guard hasValidFraction else {
+      throw Refusal(
+        .invalid,
+        field: field,
+        "invalid fraction of the resource \(name.quoted): \(count) times \(millisPerUnit) thousandths",
+        hint: "use a whole number, or a fraction of one GPU"
       )
     }
     guard !ids.isEmpty else { return }
@@ -171,8 +213,22 @@ extension [CustomResourceAmount] {
     reduce(0) { sum, unit in unit.ids.reduce(sum + unit.name.utf8.count + 24) { $0 + $1.utf8.count + 4 } }
   }
 
-  /// Rejects amounts that no node can have and no task can request.
-  package func validate(field: String) throws(Refusal) {
+  /// Replaces the GPUs. `nil`: removes them.
+  package mutating func setGPUs(_ gpus: CustomResourceAmount?) {
+    removeAll { $0.name == CustomResourceAmount.gpuName }
+    if let gpus { self = (self + [gpus]).inOrder }
+  }
+
+  /// Rejects amounts that no node can have. With `isRequest`, rejects those that no task can request.
+  package func validate(field: String, isRequest: Bool = false) throws(Refusal) {
+    if !isRequest, let unit = first(where: \.isFraction) {
+      throw Refusal(
+        .invalid,
+        field: field,
+        "a node can't offer a fraction: \(unit.words)",
+        hint: "use a whole number; only tasks request fractions"
+      )
+    }
     if count > Limits.unitKinds {
       throw Refusal(
         .tooLarge,

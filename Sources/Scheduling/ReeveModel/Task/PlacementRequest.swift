@@ -67,7 +67,7 @@ package struct PlacementRequest: Hashable, Sendable {
         hint: "name the group of tasks to keep apart with \"apart\", such as web"
       )
     }
-    try units.validate(field: "\(path).resources")
+    try units.validate(field: "\(path).resources", isRequest: true)
     for (a, b) in zip(units, units.dropFirst()) where a.name > b.name {
       throw Refusal(
         .invalid,

@@ -38,15 +38,41 @@ package struct PolicySetting: Hashable, Sendable {
   package init(
     _ order: QueueOrder = .fcfs,
     backfills: Bool = false,
+    reservationsMax: Int? = nil,
     preempts: Bool = false,
     criteria: PriorityCriteria = .plain,
     placement: PlacementRule? = nil
   ) {
     self.order = order
     self.backfills = backfills
+    self.reservationsMax = reservationsMax
     self.preempts = preempts
     self.criteria = criteria
     self.placement = placement
+  }
+
+  /// Valid values of `reservationsMax`. No cluster has more nodes.
+  package static let reservationLimits = 1...1_000_000
+
+  /// Rejects a limit for reservations that is out of range or has no effect.
+  package func validateReservations(field: String) throws(Refusal) {
+    guard let reservationsMax else { return }
+    guard Self.reservationLimits.contains(reservationsMax) else {
+      throw Refusal(
+        .invalid,
+        field: field,
+        "the number of reservations \(reservationsMax) is out of range",
+        hint: "use 1 to \(Self.reservationLimits.upperBound)"
+      )
+    }
+    guard backfills else {
+      throw Refusal(
+        .invalid,
+        field: field,
+        "a limit of \(reservationsMax) for reservations has no effect without backfilling",
+        hint: "turn on backfill, or leave the limit out"
+      )
+    }
   }
 
   /// The policy of a new cluster: priorities count, and small tasks never delay a large one.

@@ -107,7 +107,10 @@ extension OperatorCommand {
         )
       }
       if case .role(let change) = self { try change.validate() }
-      if case .policy(let setting) = self { try setting.validate() }
+      if case .policy(let setting) = self {
+        try setting.validate()
+        try setting.validateReservations(field: "reservations")
+      }
       if case .drain(let nodes, let span) = self {
         try Self.validate(nodes)
         guard (span ?? .zero) >= .zero, (span ?? .zero) <= Limits.timeLimit else {

@@ -9,6 +9,8 @@ struct TaskFields {
   var after: Int?
   var array: Int?
   var values: Int?
+  /// The value of `gpus` in the object that is being read. It is applied to `template` after `resources`.
+  var gpus: Int?
   /// Whether the task starts in its sandbox. `nil`: it hasn't chosen.
   var isSandboxed: Bool?
   /// The container settings of the object that is being read. They are applied to `template` at its end.
@@ -29,11 +31,20 @@ extension JobFileReader {
     }
     var fields = base
     var (directory, sandbox): (Int?, Int?) = (nil, nil)
+    var hasResources = false
     for (keyNode, value) in document.children(of: node) {
       let key = try key(at: keyNode, of: owner)
       if key == .directory { directory = value }
       if key == .sandbox { sandbox = value }
+      if key == .resources { hasResources = true }
       try read(value, key, owner, into: &fields)
+    }
+    if let value = fields.gpus.take() {
+      let field = JobFileField(owner: owner, key: .gpus)
+      if hasResources, fields.template.placement.units[CustomResourceAmount.gpuName] != nil {
+        throw wrong(value, field, "either \"gpus\" or \"gpu\" under \"resources\", not both")
+      }
+      fields.template.placement.units.setGPUs(try gpus(of: value, field.path))
     }
     if let sandbox, directory != nil, document.string(sandbox) == "true" {
       throw wrong(

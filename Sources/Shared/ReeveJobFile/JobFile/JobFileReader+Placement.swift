@@ -24,6 +24,16 @@ extension JobFileReader {
     return domain
   }
 
+  /// Reads a number of GPUs. `nil`: it is 0.
+  func gpus(of value: Int, _ path: String) throws(Refusal) -> CustomResourceAmount? {
+    guard document.kind(value) == .number else {
+      throw wrong(value, path, "a whole number, or a fraction of one GPU, such as 0.25")
+    }
+    do throws(Refusal) { return try CustomResourceAmount.gpus(document.string(value), field: path) } catch {
+      throw document.refusal(error.code, at: value, field: error.field, error.message, hint: error.hint)
+    }
+  }
+
   /// Reads custom resources, and sorts them by name.
   func units(of value: Int, _ field: JobFileField) throws(Refusal) -> [CustomResourceAmount] {
     guard document.kind(value) == .object else {
@@ -32,12 +42,16 @@ extension JobFileReader {
     var units: [CustomResourceAmount] = []
     for (key, child) in document.children(of: value) {
       let path = "\(field.path).\(document.string(key))"
+      if document.string(key) == CustomResourceAmount.gpuName, let gpus = try gpus(of: child, path) {
+        units.append(gpus)
+        continue
+      }
       guard document.kind(child) == .number,
         let count = ExactDecimal(document.string(child))?.integer
       else { throw wrong(child, path, "a whole number, such as 2") }
       units.append(CustomResourceAmount(document.string(key), count))
     }
-    do throws(Refusal) { try units.validate(field: field.path) } catch {
+    do throws(Refusal) { try units.validate(field: field.path, isRequest: true) } catch {
       throw document.refusal(error.code, at: value, field: error.field, error.message, hint: error.hint)
     }
     return units.inOrder

@@ -9,7 +9,7 @@ extension TaskKey {
     case "timelimit", "timeout", "walltime": self = .time
     case "cwd", "chdir", "dir", "workdir": self = .directory
     case "environment": self = .env
-    case "gpu", "gpus", "gres": self = .resources
+    case "gpu", "gres": self = .gpus
     case "name", "taskid": self = .id
     case "retry": self = .retries
     default: return nil

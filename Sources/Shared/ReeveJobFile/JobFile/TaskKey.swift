@@ -6,7 +6,7 @@ import ReeveModel
 package enum TaskKey: String, CaseIterable {
   case id, command, array, values, cpus, memory, disk, time, deadline, warning, priority, retries, env, after,
     directory
-  case begin
+  case begin, gpus
   case sandbox, stdin, grace, onNodeLoss, inputs, outputs, labels, constraints, placement, resources,
     exclusive,
     apart,
@@ -69,6 +69,7 @@ extension JobFileReader {
       let others = fields.template.constraints.filter { !named.contains($0.attribute) }
       fields.template.constraints = (others + own).normalised
     case .placement: fields.template.placement.rule = try placementRule(of: value, field)
+    case .gpus: fields.gpus = value
     case .resources: fields.template.placement.units = try units(of: value, field)
     case .exclusive:
       fields.template.placement.isExclusive = try flag(value, field.path)
@@ -229,9 +230,15 @@ extension TaskKey {
         """,
         "enum": .list(PlacementRule.allCases.map { .text($0.word) }),
       ]
+    case .gpus:
+      [
+        "description": "Number of GPUs, such as 2, or a fraction of one, such as 0.25 (default: 0).",
+        "type": "number", "minimum": 0,
+      ]
     case .resources:
       [
-        "description": "Custom resources and their amounts, such as {gpu: 2}.",
+        "description": "Custom resources and their amounts, such as {licence: 2}.",
+        "properties": ["gpu": ["description": "The same as gpus.", "type": "number", "minimum": 0]],
         "type": "object", "additionalProperties": ["type": "integer", "minimum": 1],
       ]
     case .exclusive:

@@ -32,7 +32,7 @@ extension AttemptMetadata {
       node: NodeNumber(wire.node),
       resources: try Resources("resources", wire: wire.resources, in: Limits.amounts),
       memoryMax: wire.hasMemoryMax ? wire.memoryMax : nil,
-      units: try parts("units", wire.units, CustomResourceAmount.init(wire:)),
+      units: try parts("units", wire.units, CustomResourceAmount.init(ofTask:)),
       isExclusive: wire.exclusive,
       antiAffinity: wire.antiAffinity,
       timeLimit: try TimeSpan.limit("time_limit_micros", wire: wire.timeLimitMicros),

@@ -1,4 +1,5 @@
 package import ReeveModel
+import SwiftProtobuf
 
 extension Reeve_V1_NodeReport {
   package init(_ report: NodeReport) {
@@ -10,6 +11,9 @@ extension Reeve_V1_NodeReport {
     if let found = report.health { (health.problem, health.interruption) = found.wire }
     if let found = report.use { use = Reeve_V1_NodeUse(found) }
     resized = report.resized.map { Reeve_V1_ResizedAttempt($0) }
+    sharedGpus = report.sharedGPUs.map { grant in
+      .with { ($0.attempt, $0.device) = (grant.attempt.rawValue, UInt32(clamping: grant.device)) }
+    }
     if let all = report.attributes { attributes.attributes = all.map { Reeve_V1_Variable($0) } }
     if let all = report.awaitingDriver { awaitingDriver.attempts = all.map(\.rawValue) }
   }
@@ -56,6 +60,9 @@ extension NodeReport {
     if wire.hasData { data = try NodeData("data", wire: wire.data) }
     if wire.hasUse { use = NodeUse(wire: wire.use) }
     resized = try parts("resized", wire.resized, ResizedAttempt.init(wire:))
+    sharedGPUs = wire.sharedGpus.map {
+      SharedGPUGrant(attempt: AttemptID($0.attempt), device: Int($0.device))
+    }
     if wire.hasAttributes { attributes = try NodeRegistration.attributes(wire.attributes.attributes) }
     if wire.hasAwaitingDriver { awaitingDriver = wire.awaitingDriver.attempts.map { AttemptID($0) } }
   }

@@ -16,7 +16,10 @@ extension Reeve_V1_NodeStatement {
     held = statement.running.map { Reeve_V1_Resources($0.resources) }
     units = statement.units.map { Reeve_V1_Units($0) }
     claims = statement.running.enumerated().filter { $0.element.claim != .none }.map { index, held in
-      .with { ($0.place, $0.claim) = (UInt32(index), Reeve_V1_PlacementRequest(held.claim)) }
+      .with {
+        ($0.place, $0.claim) = (UInt32(index), Reeve_V1_PlacementRequest(held.claim))
+        if let device = held.sharedGPU { $0.sharedGpu = UInt32(clamping: device) }
+      }
     }
     if !statement.ends.isEmpty { ends = Reeve_V1_EndColumns(statement.ends) }
     obeyed = Reeve_V1_Generation(statement.obeyed)
@@ -65,6 +68,9 @@ extension NodeRegistration {
         throw WireError("claims", "index \(claim.place) is out of range for \(attempts.count) attempts")
       }
       attempts[Int(claim.place)].claim = try PlacementRequest("claims", wire: claim.claim)
+      if claim.hasSharedGpu, attempts[Int(claim.place)].claim.claims {
+        attempts[Int(claim.place)].sharedGPU = Int(claim.sharedGpu)
+      }
     }
     return attempts
   }

@@ -18,7 +18,7 @@ extension PlacementRequest {
     }
     self.init(
       rule: try PlacementRule.numbered("rule", wire.rule),
-      units: try parts("units", wire.units, CustomResourceAmount.init(wire:)),
+      units: try parts("units", wire.units, CustomResourceAmount.init(ofTask:)),
       isExclusive: wire.exclusive,
       antiAffinity: wire.apart,
       antiAffinityDomain: domain

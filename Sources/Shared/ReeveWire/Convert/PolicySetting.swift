@@ -6,6 +6,7 @@ extension Reeve_V1_PolicySet {
     self.init()
     order = UInt32(setting.order.rawValue)
     backfill = setting.backfills
+    if let most = setting.reservationsMax { reservationsMax = Int64(most) }
     preempt = setting.preempts
     if setting.criteria != .plain { criteria = Reeve_V1_PriorityCriteria(setting.criteria) }
     placement = setting.placement.number
@@ -20,6 +21,7 @@ extension PolicySetting {
     self.init(
       order,
       backfills: wire.backfill,
+      reservationsMax: wire.hasReservationsMax ? Int(wire.reservationsMax) : nil,
       preempts: wire.preempt,
       criteria: wire.hasCriteria
         ? try part("criteria") { () throws(WireError) in try PriorityCriteria(wire: wire.criteria) } : .plain,
@@ -33,6 +35,7 @@ extension Reeve_V1_PolicyOrder {
     self.init()
     name = setting.order.word
     backfill = setting.backfills
+    if let most = setting.reservationsMax { reservationsMax = Int64(most) }
     preempt = setting.preempts
     if setting.criteria != .plain { criteria = Reeve_V1_PriorityCriteria(setting.criteria) }
     placement = setting.placement?.word ?? ""
@@ -45,6 +48,7 @@ extension PolicySetting {
     self.init(
       try QueueOrder(wire: wire.name),
       backfills: wire.backfill,
+      reservationsMax: wire.hasReservationsMax ? Int(wire.reservationsMax) : nil,
       preempts: wire.preempt,
       criteria: wire.hasCriteria ? try PriorityCriteria(wire: wire.criteria) : .plain,
       placement: wire.placement.isEmpty ? nil : try PlacementRule.named("placement", wire.placement)

@@ -220,6 +220,9 @@ package nonisolated struct Reeve_V1_Units: Sendable {
   /// one for each unit, if the units have IDs
   package var ids: [String] = []
 
+  /// 1 to 999 thousandths of one GPU, only for a task; 0: whole units
+  package var fractionMillis: UInt32 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1279,7 +1282,7 @@ nonisolated extension Reeve_V1_AttributeConstraint: SwiftProtobuf.Message, Swift
 
 nonisolated extension Reeve_V1_Units: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Units"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}count\0\u{1}ids\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}count\0\u{1}ids\0\u{3}fraction_millis\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1290,6 +1293,7 @@ nonisolated extension Reeve_V1_Units: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
       case 2: try { try decoder.decodeSingularInt64Field(value: &self.count) }()
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.ids) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.fractionMillis) }()
       default: break
       }
     }
@@ -1305,6 +1309,9 @@ nonisolated extension Reeve_V1_Units: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if !self.ids.isEmpty {
       try visitor.visitRepeatedStringField(value: self.ids, fieldNumber: 3)
     }
+    if self.fractionMillis != 0 {
+      try visitor.visitSingularUInt32Field(value: self.fractionMillis, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1312,6 +1319,7 @@ nonisolated extension Reeve_V1_Units: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.name != rhs.name {return false}
     if lhs.count != rhs.count {return false}
     if lhs.ids != rhs.ids {return false}
+    if lhs.fractionMillis != rhs.fractionMillis {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -702,11 +702,22 @@ package nonisolated struct Reeve_V1_PolicySet: Sendable {
   /// how nodes are chosen: 1 pack, 2 spread; 0: pack
   package var placement: UInt32 = 0
 
+  /// nodes that backfilling reserves at a time; absent: no limit
+  package var reservationsMax: Int64 {
+    get {_reservationsMax ?? 0}
+    set {_reservationsMax = newValue}
+  }
+  /// Returns true if `reservationsMax` has been explicitly set.
+  package var hasReservationsMax: Bool {self._reservationsMax != nil}
+  /// Clears the value of `reservationsMax`. Subsequent reads from it will return its default value.
+  package mutating func clearReservationsMax() {self._reservationsMax = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _criteria: Reeve_V1_PriorityCriteria? = nil
+  fileprivate var _reservationsMax: Int64? = nil
 }
 
 /// The job accepts no more tasks.
@@ -2211,7 +2222,7 @@ nonisolated extension Reeve_V1_PrioritySet: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_PolicySet: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PolicySet"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}order\0\u{1}backfill\0\u{1}criteria\0\u{1}preempt\0\u{1}placement\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}order\0\u{1}backfill\0\u{1}criteria\0\u{1}preempt\0\u{1}placement\0\u{3}reservations_max\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2224,6 +2235,7 @@ nonisolated extension Reeve_V1_PolicySet: SwiftProtobuf.Message, SwiftProtobuf._
       case 3: try { try decoder.decodeSingularMessageField(value: &self._criteria) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.preempt) }()
       case 5: try { try decoder.decodeSingularUInt32Field(value: &self.placement) }()
+      case 6: try { try decoder.decodeSingularInt64Field(value: &self._reservationsMax) }()
       default: break
       }
     }
@@ -2249,6 +2261,9 @@ nonisolated extension Reeve_V1_PolicySet: SwiftProtobuf.Message, SwiftProtobuf._
     if self.placement != 0 {
       try visitor.visitSingularUInt32Field(value: self.placement, fieldNumber: 5)
     }
+    try { if let v = self._reservationsMax {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 6)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2258,6 +2273,7 @@ nonisolated extension Reeve_V1_PolicySet: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs._criteria != rhs._criteria {return false}
     if lhs.preempt != rhs.preempt {return false}
     if lhs.placement != rhs.placement {return false}
+    if lhs._reservationsMax != rhs._reservationsMax {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

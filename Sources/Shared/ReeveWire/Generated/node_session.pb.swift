@@ -265,11 +265,22 @@ package nonisolated struct Reeve_V1_HeldClaim: Sendable {
   /// Clears the value of `claim`. Subsequent reads from it will return its default value.
   package mutating func clearClaim() {self._claim = nil}
 
+  /// index of the GPU of which the attempt has a fraction
+  package var sharedGpu: UInt32 {
+    get {_sharedGpu ?? 0}
+    set {_sharedGpu = newValue}
+  }
+  /// Returns true if `sharedGpu` has been explicitly set.
+  package var hasSharedGpu: Bool {self._sharedGpu != nil}
+  /// Clears the value of `sharedGpu`. Subsequent reads from it will return its default value.
+  package mutating func clearSharedGpu() {self._sharedGpu = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _claim: Reeve_V1_PlacementRequest? = nil
+  fileprivate var _sharedGpu: UInt32? = nil
 }
 
 package nonisolated struct Reeve_V1_NodeReport: @unchecked Sendable {
@@ -359,11 +370,32 @@ package nonisolated struct Reeve_V1_NodeReport: @unchecked Sendable {
   /// Clears the value of `awaitingDriver`. Subsequent reads from it will return its default value.
   package mutating func clearAwaitingDriver() {_uniqueStorage()._awaitingDriver = nil}
 
+  package var sharedGpus: [Reeve_V1_SharedGpuGrant] {
+    get {_storage._sharedGpus}
+    set {_uniqueStorage()._sharedGpus = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// An attempt has got a fraction of a GPU.
+package nonisolated struct Reeve_V1_SharedGpuGrant: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var attempt: UInt64 = 0
+
+  /// index among the node's GPUs
+  package var device: UInt32 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 /// All attributes of a node, after it has lost or regained a driver.
@@ -1435,7 +1467,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Reeve_V1_HeldClaim: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".HeldClaim"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}place\0\u{1}claim\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}place\0\u{1}claim\0\u{3}shared_gpu\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1445,6 +1477,7 @@ nonisolated extension Reeve_V1_HeldClaim: SwiftProtobuf.Message, SwiftProtobuf._
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt32Field(value: &self.place) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._claim) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self._sharedGpu) }()
       default: break
       }
     }
@@ -1461,12 +1494,16 @@ nonisolated extension Reeve_V1_HeldClaim: SwiftProtobuf.Message, SwiftProtobuf._
     try { if let v = self._claim {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
     } }()
+    try { if let v = self._sharedGpu {
+      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 3)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_HeldClaim, rhs: Reeve_V1_HeldClaim) -> Bool {
     if lhs.place != rhs.place {return false}
     if lhs._claim != rhs._claim {return false}
+    if lhs._sharedGpu != rhs._sharedGpu {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1474,7 +1511,7 @@ nonisolated extension Reeve_V1_HeldClaim: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeReport"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}starts\0\u{1}ends\0\u{1}refused\0\u{2}\u{11}data\0\u{2}\u{14}health\0\u{1}use\0\u{1}resized\0\u{1}attributes\0\u{3}awaiting_driver\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}starts\0\u{1}ends\0\u{1}refused\0\u{2}\u{11}data\0\u{2}\u{14}health\0\u{1}use\0\u{1}resized\0\u{1}attributes\0\u{3}awaiting_driver\0\u{3}shared_gpus\0")
 
   fileprivate class _StorageClass {
     var _starts: Reeve_V1_StartColumns? = nil
@@ -1486,6 +1523,7 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
     var _resized: [Reeve_V1_ResizedAttempt] = []
     var _attributes: Reeve_V1_ChangedAttributes? = nil
     var _awaitingDriver: Reeve_V1_AwaitingAttempts? = nil
+    var _sharedGpus: [Reeve_V1_SharedGpuGrant] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1505,6 +1543,7 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
       _resized = source._resized
       _attributes = source._attributes
       _awaitingDriver = source._awaitingDriver
+      _sharedGpus = source._sharedGpus
     }
   }
 
@@ -1532,6 +1571,7 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
         case 42: try { try decoder.decodeRepeatedMessageField(value: &_storage._resized) }()
         case 43: try { try decoder.decodeSingularMessageField(value: &_storage._attributes) }()
         case 44: try { try decoder.decodeSingularMessageField(value: &_storage._awaitingDriver) }()
+        case 45: try { try decoder.decodeRepeatedMessageField(value: &_storage._sharedGpus) }()
         default: break
         }
       }
@@ -1571,6 +1611,9 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
       try { if let v = _storage._awaitingDriver {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 44)
       } }()
+      if !_storage._sharedGpus.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._sharedGpus, fieldNumber: 45)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1589,10 +1632,46 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._resized != rhs_storage._resized {return false}
         if _storage._attributes != rhs_storage._attributes {return false}
         if _storage._awaitingDriver != rhs_storage._awaitingDriver {return false}
+        if _storage._sharedGpus != rhs_storage._sharedGpus {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_SharedGpuGrant: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SharedGpuGrant"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempt\0\u{1}device\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularFixed64Field(value: &self.attempt) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.device) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.attempt != 0 {
+      try visitor.visitSingularFixed64Field(value: self.attempt, fieldNumber: 1)
+    }
+    if self.device != 0 {
+      try visitor.visitSingularUInt32Field(value: self.device, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_SharedGpuGrant, rhs: Reeve_V1_SharedGpuGrant) -> Bool {
+    if lhs.attempt != rhs.attempt {return false}
+    if lhs.device != rhs.device {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -573,11 +573,22 @@ package nonisolated struct Reeve_V1_PolicyOrder: Sendable {
   /// how nodes are chosen: pack or spread; empty: as before
   package var placement: String = String()
 
+  /// nodes that backfilling reserves at a time; absent: no limit
+  package var reservationsMax: Int64 {
+    get {_reservationsMax ?? 0}
+    set {_reservationsMax = newValue}
+  }
+  /// Returns true if `reservationsMax` has been explicitly set.
+  package var hasReservationsMax: Bool {self._reservationsMax != nil}
+  /// Clears the value of `reservationsMax`. Subsequent reads from it will return its default value.
+  package mutating func clearReservationsMax() {self._reservationsMax = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _criteria: Reeve_V1_PriorityCriteria? = nil
+  fileprivate var _reservationsMax: Int64? = nil
 }
 
 /// The rest of the policy stays.
@@ -3935,7 +3946,7 @@ nonisolated extension Reeve_V1_RetryOrder: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_V1_PolicyOrder: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PolicyOrder"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}backfill\0\u{1}criteria\0\u{1}preempt\0\u{1}placement\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}backfill\0\u{1}criteria\0\u{1}preempt\0\u{1}placement\0\u{3}reservations_max\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3948,6 +3959,7 @@ nonisolated extension Reeve_V1_PolicyOrder: SwiftProtobuf.Message, SwiftProtobuf
       case 3: try { try decoder.decodeSingularMessageField(value: &self._criteria) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.preempt) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.placement) }()
+      case 6: try { try decoder.decodeSingularInt64Field(value: &self._reservationsMax) }()
       default: break
       }
     }
@@ -3973,6 +3985,9 @@ nonisolated extension Reeve_V1_PolicyOrder: SwiftProtobuf.Message, SwiftProtobuf
     if !self.placement.isEmpty {
       try visitor.visitSingularStringField(value: self.placement, fieldNumber: 5)
     }
+    try { if let v = self._reservationsMax {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 6)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3982,6 +3997,7 @@ nonisolated extension Reeve_V1_PolicyOrder: SwiftProtobuf.Message, SwiftProtobuf
     if lhs._criteria != rhs._criteria {return false}
     if lhs.preempt != rhs.preempt {return false}
     if lhs.placement != rhs.placement {return false}
+    if lhs._reservationsMax != rhs._reservationsMax {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

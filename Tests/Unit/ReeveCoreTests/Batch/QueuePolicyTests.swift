@@ -94,6 +94,13 @@ import Testing
     )
     #expect(points([.init(name: "urgency", value: "very")], job: []) == [10, 0])
   }
+
+  @Test func `a limit for reservations is positive and needs backfilling`() throws {
+    try PolicySetting(backfills: true, reservationsMax: 1).validateReservations(field: "")
+    for setting in [PolicySetting(backfills: true, reservationsMax: 0), PolicySetting(reservationsMax: 1)] {
+      #expect(throws: Refusal.self) { try setting.validateReservations(field: "") }
+    }
+  }
 }
 
 @Suite("Fair share between users") struct FairSharesTests {

@@ -62,6 +62,7 @@ import Testing
     .job(task("constraints: [gpu]"), 3, "tasks[0].constraints", "line 3", #"invalid constraint "gpu""#),
     .job(task("resources: [gpu]"), 3, "tasks[0].resources", "unexpected list", "{gpu: 2}"),
     .job(task("resources: {gpu: two}"), 3, "tasks[0].resources.gpu", "a whole number"),
+    .job(task("gpus: 1.5"), 3, "tasks[0].gpus", "a fraction of one GPU"),
     .job(task("resources: {gpu: 0}"), 3, "tasks[0].resources.gpu", "out of range"),
     .job(task("exclusive: 1"), 3, "tasks[0].exclusive"),
     .job(task("apart: a b"), 3, "tasks[0].apart", "invalid group name \"a b\"", "such as web"),

@@ -67,4 +67,18 @@ import Testing
       )
     }
   }
+
+  @Test func `only a task can have a fraction, and only of one GPU`() throws {
+    for millis in 1...999 as ClosedRange<Int64> {
+      let fraction = CustomResourceAmount(gpuMillis: millis)
+      #expect(try CustomResourceAmount(parsing: fraction.text, field: "") == fraction)
+    }
+    for text in ["gpu=1.5", "gpu=0.0001", "gpu=0.0", "gpu=-0.5", "gpu=nan", "gpu=1e99", "licence=0.5"] {
+      #expect(throws: Refusal.self) { try CustomResourceAmount(parsing: text, field: "") }
+    }
+    let half = [CustomResourceAmount(gpuMillis: 500)]
+    #expect(half.words == "gpu=0.5")
+    try PlacementRequest(units: half).validate(at: "task")
+    #expect(throws: Refusal.self) { try half.validate(field: "node") }
+  }
 }

@@ -6,6 +6,7 @@ extension Reeve_Api_V1_Policy {
   init(_ setting: PolicySetting) {
     self.init()
     (order, backfill, preempt) = (Reeve_Api_V1_QueueOrder(setting.order), setting.backfills, setting.preempts)
+    if let most = setting.reservationsMax { maxReservations = Int32(clamping: most) }
     placement = Reeve_Api_V1_PlacementRule(setting.placement ?? .pack)
     terms = setting.criteria.terms.map { Reeve_Api_V1_PriorityTerm($0) }
     for share in setting.criteria.shares { userShares[share.user] = share.share }
@@ -46,15 +47,16 @@ extension OperatorCommand {
         hint: "clear them, or use QUEUE_ORDER_PRIORITY or QUEUE_ORDER_FAIR"
       )
     }
-    self = .policy(
-      PolicySetting(
-        order,
-        backfills: policy.backfill,
-        preempts: policy.preempt,
-        criteria: criteria,
-        placement: rule
-      )
+    let setting = PolicySetting(
+      order,
+      backfills: policy.backfill,
+      reservationsMax: policy.hasMaxReservations ? Int(policy.maxReservations) : nil,
+      preempts: policy.preempt,
+      criteria: criteria,
+      placement: rule
     )
+    try setting.validateReservations(field: "max_reservations")
+    self = .policy(setting)
   }
 }
 

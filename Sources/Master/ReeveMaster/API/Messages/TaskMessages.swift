@@ -108,7 +108,8 @@ extension Reeve_Api_V1_TaskDetails {
     if let limit = view.timeLimit { timeLimit = Google_Protobuf_Duration(limit) }
     if let time = view.beginTime { beginTime = Google_Protobuf_Timestamp(time) }
     maxMemoryBytes = view.memoryMax ?? 0
-    for unit in view.placement.units { customResources[unit.name] = unit.count }
+    gpus = Double(view.placement.units[CustomResourceAmount.gpuName]?.millis ?? 0) / 1_000
+    for unit in view.placement.units where !unit.isFraction { customResources[unit.name] = unit.count }
     constraints = view.constraints.map { Reeve_Api_V1_Constraint($0) }
     (inputs, outputs) = (view.inputs.filter { !DataName.isUpload($0) }, view.outputs)
     (stdoutPath, stderrPath) = (view.outputFiles.stdout ?? "", view.outputFiles.stderr ?? "")

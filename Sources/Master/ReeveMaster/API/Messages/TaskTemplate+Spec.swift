@@ -44,6 +44,11 @@ extension TaskTemplate {
     if !spec.customResources.isEmpty {
       placement.units = spec.customResources.map { CustomResourceAmount($0.key, $0.value) }.inOrder
     }
+    guard spec.hasGpus else { return }
+    guard spec.customResources[CustomResourceAmount.gpuName] == nil else {
+      throw Refusal(.invalid, field: "gpus", "custom_resources also has \"gpu\"", hint: "remove one of them")
+    }
+    placement.units.setGPUs(try CustomResourceAmount.gpus("\(spec.gpus)", field: "gpus"))
   }
 
   private mutating func applyTimes(_ spec: Reeve_Api_V1_TaskSpec) throws(Refusal) {

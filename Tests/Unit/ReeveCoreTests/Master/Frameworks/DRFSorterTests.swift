@@ -98,4 +98,18 @@ import Testing
     let got = world.run()
     for (a, b) in zip(got, due) { #expect(abs(a - b) <= 0.02, "\(a) where \(b) is due") }
   }
+
+  @Test func `a GPU can be the dominant resource`() {
+    let total = ResourceSet(.cores(100), [CustomResourceAmount("gpu", 4)])
+    let training = ResourceSet(.cores(1), [CustomResourceAmount("gpu", 2)])
+    var shares = DRFSorter(of: total)
+    shares.add(FrameworkNumber(1), of: Role(name: "a"))
+    shares.add(FrameworkNumber(2), of: Role(name: "b"))
+    shares.update(0, use: training, wants: true)
+    shares.update(1, use: ResourceSet(.cores(40)), wants: true)
+    shares.open()
+    #expect(shares.next == FrameworkNumber(2))
+    let claims = [1, 3].map { FairDivision.WeightedDemand(weight: $0, wanted: training * 2) }
+    #expect(FairDivision.shares(of: total, among: claims) == [0.25, 0.75])
+  }
 }

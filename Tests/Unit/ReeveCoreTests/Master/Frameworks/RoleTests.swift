@@ -162,4 +162,20 @@ import Testing
     master.offer(.zero, largest: .cores(4))
     #expect(master.launches.count == before)
   }
+
+  @Test func `a quota of GPUs applies only to tasks with GPUs`() throws {
+    func role(_ text: String) throws -> Role {
+      let quota = try RoleChange.Quota(parsing: text, field: "limit")
+      return RoleChange(name: "r", guarantee: quota, limit: quota).applied(to: Role(name: "r"))
+    }
+    let (plain, half) = (
+      ResourceSet(.cores(1)), ResourceSet(.cores(1), [CustomResourceAmount(gpuMillis: 500)])
+    )
+    let (zero, two) = (try role("gpu=0"), try role("gpu=2"))
+    #expect(!zero.allows(.zero, and: half) && zero.allows(half, and: plain))
+    #expect(two.countWithinLimit(of: half, use: half) == 3)
+    #expect(two.countWithinGuarantee(of: half, use: half) == 3)
+    #expect(two.countWithinGuarantee(of: plain, use: half) == 0)
+    #expect(two.isBelowGuarantee(half * 3) && !two.isBelowGuarantee(half * 4))
+  }
 }

@@ -359,14 +359,16 @@ class TimeWarning(_message.Message):
     def __init__(self, signal: _Optional[int] = ..., before_micros: _Optional[int] = ...) -> None: ...
 
 class Units(_message.Message):
-    __slots__ = ["count", "ids", "name"]
+    __slots__ = ["count", "fraction_millis", "ids", "name"]
     COUNT_FIELD_NUMBER: _ClassVar[int]
+    FRACTION_MILLIS_FIELD_NUMBER: _ClassVar[int]
     IDS_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     count: int
+    fraction_millis: int
     ids: _containers.RepeatedScalarFieldContainer[str]
     name: str
-    def __init__(self, name: _Optional[str] = ..., count: _Optional[int] = ..., ids: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., count: _Optional[int] = ..., ids: _Optional[_Iterable[str]] = ..., fraction_millis: _Optional[int] = ...) -> None: ...
 
 class UserShare(_message.Message):
     __slots__ = ["share", "user"]

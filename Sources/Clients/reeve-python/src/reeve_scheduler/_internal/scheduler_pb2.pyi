@@ -566,18 +566,20 @@ class PlacementOrder(_message.Message):
     def __init__(self, rule: _Optional[str] = ...) -> None: ...
 
 class PolicyOrder(_message.Message):
-    __slots__ = ["backfill", "criteria", "name", "placement", "preempt"]
+    __slots__ = ["backfill", "criteria", "name", "placement", "preempt", "reservations_max"]
     BACKFILL_FIELD_NUMBER: _ClassVar[int]
     CRITERIA_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     PLACEMENT_FIELD_NUMBER: _ClassVar[int]
     PREEMPT_FIELD_NUMBER: _ClassVar[int]
+    RESERVATIONS_MAX_FIELD_NUMBER: _ClassVar[int]
     backfill: bool
     criteria: _job_pb2.PriorityCriteria
     name: str
     placement: str
     preempt: bool
-    def __init__(self, name: _Optional[str] = ..., backfill: bool = ..., criteria: _Optional[_Union[_job_pb2.PriorityCriteria, _Mapping]] = ..., preempt: bool = ..., placement: _Optional[str] = ...) -> None: ...
+    reservations_max: int
+    def __init__(self, name: _Optional[str] = ..., backfill: bool = ..., criteria: _Optional[_Union[_job_pb2.PriorityCriteria, _Mapping]] = ..., preempt: bool = ..., placement: _Optional[str] = ..., reservations_max: _Optional[int] = ...) -> None: ...
 
 class PolicyQuery(_message.Message):
     __slots__ = []

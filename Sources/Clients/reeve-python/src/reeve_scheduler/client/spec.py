@@ -75,7 +75,8 @@ class Settings(TypedDict, total=False):
         memory: The memory to reserve and its limit, such as "2GiB" (default: 64 MiB reserved, no limit).
         max_memory: The memory to which the task may grow. Set it together with `memory`.
         disk: The disk space to reserve and its limit (default: none).
-        resources: Custom resources, such as `{"gpu": 2}`.
+        gpus: The number of GPUs, or a fraction of one, such as 0.25 (default: 0).
+        resources: Custom resources, such as `{"licence": 2}`.
         time_limit: The time limit of one attempt, such as "10m" (default: unlimited).
         warning: A signal before the time limit.
         grace_period: The time between SIGTERM and SIGKILL (default: 5s).
@@ -108,6 +109,7 @@ class Settings(TypedDict, total=False):
     memory: int | str | None
     max_memory: int | str | None
     disk: int | str | None
+    gpus: float | None
     resources: Mapping[str, int] | None
     time_limit: Time | None
     warning: Signal | None
@@ -355,6 +357,7 @@ _FIELDS: dict[str, tuple[str, Callable[[Any, str], Any]]] = {
     "memory": ("memory_bytes", quantity.size),
     "max_memory": ("max_memory_bytes", quantity.size),
     "disk": ("disk_bytes", quantity.size),
+    "gpus": ("gpus", _same),
     "resources": ("custom_resources", _same),
     "time_limit": ("time_limit", _duration),
     "warning": ("warning", _signal),
@@ -393,7 +396,7 @@ _OTHER_NAMES = {
     "walltime": "time_limit",
     "mem": "memory",
     "cores": "cpus",
-    "gpus": "resources",
+    "gpu": "gpus",
     "begin": "begin_time",
     "grace": "grace_period",
     "cwd": "directory",

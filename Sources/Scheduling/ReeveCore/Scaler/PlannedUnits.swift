@@ -1,0 +1,37 @@
+import ReeveModel
+
+/// The custom resources that a plan leaves free on a machine.
+struct PlannedUnits: Hashable, Sendable {
+  private var unused: [CustomResourceAmount]
+  /// The free thousandths of each shared GPU, in ascending order.
+  private var remainders: [Int64] = []
+
+  init(_ units: [CustomResourceAmount]) { unused = units }
+
+  /// How many times a request fits. A fraction never spans two GPUs.
+  func count(of unit: CustomResourceAmount) -> Int {
+    let whole = max(0, unused[unit.name]?.count ?? 0)
+    guard unit.isFraction else { return Int(whole / max(1, unit.count)) }
+    return Int(remainders.reduce(whole * (1_000 / unit.millis)) { $0 + $1 / unit.millis })
+  }
+
+  /// Subtracts a request a number of times. Like an agent, it fills the fullest shared GPUs first.
+  mutating func subtract(_ unit: CustomResourceAmount, times count: Int) {
+    guard let index = unused.firstIndex(where: { $0.name == unit.name }) else { return }
+    guard unit.isFraction else {
+      unused[index].count -= unit.count * Int64(count)
+      return
+    }
+    var (left, device) = (Int64(count), 0)
+    while left > 0 {
+      if device == remainders.count {
+        remainders.append(1_000)
+        unused[index].count -= 1
+      }
+      let placed = min(left, remainders[device] / unit.millis)
+      remainders[device] -= placed * unit.millis
+      (left, device) = (left - placed, device + 1)
+    }
+    remainders.sort()
+  }
+}
