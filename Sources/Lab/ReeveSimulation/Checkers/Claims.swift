@@ -3,7 +3,8 @@ import ReeveModel
 
 /// Checks that custom resources and exclusive nodes have one owner at a time.
 ///
-/// Fractions of a GPU add up to at most the whole. Tasks with the same anti-affinity name must not share a node.
+/// Fractions of a GPU add up to at most the whole.
+/// Tasks with the same anti-affinity name must not share a node.
 struct Claims: Checker {
   static let invariant = "custom resources and exclusive nodes have one owner, and what keeps apart is apart"
 

@@ -21,7 +21,7 @@ package struct CustomResourcePool: Sendable {
 
   /// Assigns free custom resources to an attempt.
   ///
-  /// A fraction goes to the fullest shared GPU that has room. Otherwise the attempt gets the first unused IDs.
+  /// A fraction goes to the fullest shared GPU that has room. Other requests get the first unused IDs.
   /// - Returns: the assigned resources.
   package mutating func grant(_ wanted: [CustomResourceAmount], to attempt: AttemptID)
     -> [CustomResourceAmount]
