@@ -22,8 +22,7 @@ extension ClusterTests {
       var outputs: [String: String]
       var local = 0
       var fetched = 0
-      var placements = 0
-      var placementsLocal = 0
+      var locality: LocalityOfJob
     }
 
     @Test(arguments: files)
@@ -46,9 +45,10 @@ extension ClusterTests {
       #expect(near.outputs == alone.outputs)
       let random = try await replay(path, nodes: 8, cpus: 4, "random")
       #expect(random.outputs == alone.outputs && random.fetched > 0)
-      // On an idle machine, a quarter of the bytes is transferred, and 95 % of the placements are local.
+      // On an idle machine, a quarter of the bytes is transferred.
       #expect(near.fetched * 2 <= random.fetched, "\(near.fetched) bytes of \(random.fetched) at random")
-      #expect(near.placementsLocal * 4 >= near.placements * 3)
+      #expect(near.locality.nodeLocalStarts > random.locality.nodeLocalStarts)
+      #expect(near.locality.starts == alone.locality.nodeLocalStarts)
     }
 
     private func replay(_ path: String, nodes: Int, cpus: Int, _ locality: String) async throws -> Outcome {
@@ -72,18 +72,17 @@ extension ClusterTests {
         )
         let seconds = Date().timeIntervalSince(start)
         #expect(ended.status == 0, "\(ended)")
-        var all = Outcome(seconds: seconds, outputs: try outputs(in: cluster.data))
+        let counts: LocalityOfJob = try await cluster.reeve("show", "flow", "--json").decoded()
+        var all = Outcome(seconds: seconds, outputs: try outputs(in: cluster.data), locality: counts)
         // Nodes report their statistics once a second.
         try await Task.sleep(for: .seconds(2))
         for node in try await cluster.dataOfNodes().values {
           all.local += node.local
           all.fetched += node.fetched
-          all.placements += node.placements
-          all.placementsLocal += node.placementsLocal
         }
         print(
           "\(path.split(separator: "/").last ?? "") \(nodes) nodes, \(locality): \(all.seconds) s, \(all.local) bytes local, "
-            + "\(all.fetched) fetched, \(all.placementsLocal) of \(all.placements) placements local"
+            + "\(all.fetched) fetched, \(counts.nodeLocalStarts) of \(counts.starts) starts node-local"
         )
         outcome = all
       }

@@ -36,6 +36,34 @@ extension ClusterTests.ParallelTests {
       }
     }
 
+    @Test func `a job and the metrics count node-local, rack-local and remote starts`() async throws {
+      // Only node-1 is in the second rack.
+      try await TemporaryCluster.run(nodes: 3, racks: 2) { cluster in
+        let file = try cluster.write(
+          """
+          id: flow
+          tasks:
+            - {id: make, command: "head -c 3000 /dev/zero > x", outputs: [x], constraints: [node=node-0]}
+            - {id: same, command: "wc x", after: [make], inputs: [x], constraints: [node=node-0]}
+            - {id: near, command: "wc x", after: [make], inputs: [x], constraints: [node=node-2]}
+            - {id: far, command: "wc x", after: [make], inputs: [x], constraints: [node=node-1]}
+            - {id: cached, command: "exit 1", after: [far], inputs: [x], constraints: [node=node-1]}
+          """,
+          to: "flow.yaml"
+        )
+        _ = try await cluster.reeve("submit", "-f", file, "--wait", "-q")
+        let counts: LocalityOfJob = try await cluster.reeve("show", "flow", "--json").decoded()
+        #expect(
+          counts == LocalityOfJob(nodeLocalStarts: 2, rackLocalStarts: 1, remoteStarts: 1, remoteBytes: 3_000)
+        )
+        let metrics = try await Web(cluster).ask("/metrics").body.split(separator: "\n")
+        let values = metrics.filter { $0.hasPrefix("reeve_input_") }.map {
+          Double($0.split(separator: " ")[1])
+        }
+        #expect(values == [2, 1, 1, 3_000])
+      }
+    }
+
     @Test func `missing inputs, missing outputs and outputs outside the sandbox are refused by name`()
       async throws
     {
@@ -159,14 +187,22 @@ extension ClusterTests.ParallelTests {
   }
 }
 
+/// The sources of a job's inputs, from `reeve show`.
+struct LocalityOfJob: Decodable, Equatable {
+  var nodeLocalStarts: Int
+  var rackLocalStarts: Int
+  var remoteStarts: Int
+  var remoteBytes: Int
+
+  var starts: Int { nodeLocalStarts + rackLocalStarts + remoteStarts }
+}
+
 /// Statistics about a node's data, from `reeve nodes`.
 struct DataOfNode: Sendable {
   var bytes = 0
   var local = 0
   var fetched = 0
   var served = 0
-  var placements = 0
-  var placementsLocal = 0
 }
 
 extension TemporaryCluster {
@@ -182,9 +218,7 @@ extension TemporaryCluster {
         bytes: count("dataBytes"),
         local: count("dataLocal"),
         fetched: count("dataFetched"),
-        served: count("dataServed"),
-        placements: count("dataPlacements"),
-        placementsLocal: count("dataPlacementsLocal")
+        served: count("dataServed")
       )
     }
     return found

@@ -22,7 +22,8 @@ extension ClusterTests.ParallelTests {
       "id", "name", "user", "labels", "state", "submitted", "ended", "tasks", "pending", "running",
       "completed",
       "failed", "cancelled", "blocked", "queued", "assigned", "open", "reason", "exitCode", "signal",
-      "skipped", "keptUntil", "dependencyFailed",
+      "skipped", "keptUntil", "dependencyFailed", "nodeLocalStarts", "rackLocalStarts", "remoteStarts",
+      "remoteBytes",
     ]
     private let room: Set = ["cpus", "memory", "disk", "cpusFree", "memoryFree", "diskFree"]
 
@@ -85,8 +86,7 @@ extension ClusterTests.ParallelTests {
           "name", "rack", "state", "drained", "drainEnds", "running", "attributes", "address", "problem",
           "resources", "resourcesFree", "cpusUsed", "memoryUsed", "diskAvailable", "load", "cpuPressure",
           "memoryPressure", "ioPressure", "bytesReceived", "bytesSent",
-          "dataFiles", "dataBytes", "dataCached", "dataLocal", "dataFetched", "dataServed", "dataPlacements",
-          "dataPlacementsLocal",
+          "dataFiles", "dataBytes", "dataCached", "dataLocal", "dataFetched", "dataServed",
         ])
         let nodes = try await cluster.reeve("nodes", "--json")
         #expect(try nodes.fieldNames() == [node, node, node])

@@ -39,6 +39,12 @@ struct ClusterMetrics: Sendable {
     text.add(.started, Double(tally.started))
     text.add(.ended, by: "reason", reasons(tally.ended))
     text.add(.retried, by: "reason", reasons(tally.retried).filter { $0.0 != "completed" })
+    let counts = tally.locality
+    let starts = [
+      ("node-local", counts.nodeLocal), ("rack-local", counts.rackLocal), ("remote", counts.remote),
+    ]
+    text.add(.inputStarts, by: "locality", starts.map { ($0.0, Double($0.1)) })
+    text.add(.remoteBytes, Double(counts.remoteBytes))
   }
 
   /// Includes reasons without failures, so that rates begin at zero.

@@ -96,6 +96,7 @@ extension ProcessExecutor {
       // A container that has outlived its driver may have written more, or may still have the sandbox.
       if end.reason != .none || !verdict.isClean { changes = .all }
     }
+    end.locality = tag.locality
     sandboxes.giveBack(attempt, changes, name: tag.name, hasFailed: end.reason != .none)
     return end
   }

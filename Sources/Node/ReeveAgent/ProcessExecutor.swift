@@ -233,6 +233,7 @@ final class ProcessExecutor: Executor {
     tag.user = account?.name ?? ""
     tag.directory = directoryOnNode
     tag.image = spawn.image
+    tag.locality = spawn.locality
     if let use = spawn.image, DriverSettings.usesEngine(use.driver) {
       tag.engineUser = account?.user ?? geteuid()
     }

@@ -156,6 +156,7 @@ package struct SnapshotJob: Hashable, Sendable {
   /// Whether ended tasks of the job were retried.
   package var wasReopened: Bool
   package var lastEnd: LastEnd
+  package var locality: LocalityCounts
 
   package init(
     job: SubmittedJob,
@@ -167,7 +168,8 @@ package struct SnapshotJob: Hashable, Sendable {
     unstartedEnds: [RunLengthMap<UnstartedEnd>.ValueRun] = [],
     memorySteps: [RunLengthMap<UInt8>.ValueRun] = [],
     wasReopened: Bool = false,
-    lastEnd: LastEnd = LastEnd()
+    lastEnd: LastEnd = LastEnd(),
+    locality: LocalityCounts = LocalityCounts()
   ) {
     self.job = job
     self.ended = ended
@@ -179,6 +181,7 @@ package struct SnapshotJob: Hashable, Sendable {
     self.memorySteps = memorySteps
     self.wasReopened = wasReopened
     self.lastEnd = lastEnd
+    self.locality = locality
   }
 }
 

@@ -56,6 +56,6 @@ package enum Sheet {
   private static let sizes: Set<String> = [
     "memory", "memoryMax", "disk", "memoryPeak", "readBytes", "writeBytes", "memoryFree", "diskFree",
     "dataBytes",
-    "dataCached", "dataLocal", "dataFetched", "dataServed",
+    "dataCached", "dataLocal", "dataFetched", "dataServed", "remoteBytes",
   ]
 }

@@ -16,6 +16,7 @@ package struct Summary: Sendable {
     add("state", job.shown + (job.isOpen ? " (open for more tasks)" : ""))
     addCancellers(job.cancelledBy)
     add("tasks", job.counts.total == 0 ? "none" : Progress.states(of: [job]).joined(separator: ", "))
+    addLocality(job.locality)
     add("user", job.user)
     fields.append(Field("labels", .variables(job.labels)))
     addTime("submitted", job.submitted)
@@ -42,6 +43,7 @@ package struct Summary: Sendable {
     addContainer(task.details?.container)
     add("node", task.node.isEmpty || task.rack.isEmpty ? task.node : "\(task.node) (\(task.rack))")
     addRequest(of: task)
+    if job.counts.total == 1 { addLocality(job.locality) }
     add("used", Self.use(of: task))
     add("ran with", task.details?.attempts.last?.image.map(Self.words) ?? "")
     addAttempts(of: task)
@@ -135,6 +137,16 @@ package struct Summary: Sendable {
     let resumed = checkpoint.resumedFrom.map { "resumed from \(Timestamp.text($0))" }
     let lines = [saved ?? "", resumed ?? "", checkpoint.problem].filter { !$0.isEmpty }
     add("checkpoint", lines.joined(separator: "\n"))
+  }
+
+  private mutating func addLocality(_ counts: LocalityCounts) {
+    guard !counts.isEmpty else { return }
+    let starts = [
+      (counts.nodeLocal, "node-local"), (counts.rackLocal, "rack-local"), (counts.remote, "remote"),
+    ]
+    add("starts", starts.map { "\(Amounts.count(Int($0.0))) \($0.1)" }.joined(separator: ", "))
+    guard counts.remoteBytes > 0 else { return }
+    add("fetched", "\(Amounts.size(counts.remoteBytes)) from other racks or storage")
   }
 
   private mutating func addCancellers(_ users: [String]) {

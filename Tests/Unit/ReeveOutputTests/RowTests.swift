@@ -99,7 +99,8 @@ import Testing
   @Test func `a job has the documented fields in their order`() {
     let names =
       "id name user labels state submitted ended tasks pending running completed failed cancelled "
-      + "blocked queued assigned open reason exitCode signal skipped keptUntil dependencyFailed"
+      + "blocked queued assigned open reason exitCode signal skipped keptUntil dependencyFailed "
+      + "nodeLocalStarts rackLocalStarts remoteStarts remoteBytes"
     #expect(JobRow(JobProgress(id: JobID("j"))).fields.map(\.name).joined(separator: " ") == names)
   }
 

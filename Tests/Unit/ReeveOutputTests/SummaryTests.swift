@@ -18,6 +18,14 @@ import Testing
     )
   }
 
+  @Test func `only a job with inputs shows their sources`() {
+    var job = job
+    #expect(!Summary(job).text.contains("node-local"))
+    job.locality = LocalityCounts(nodeLocal: 1, rackLocal: 2, remote: 3, remoteBytes: 4_096)
+    #expect(Summary(job).text.contains(" 1 node-local, 2 rack-local, 3 remote\n"))
+    #expect(Summary(job).text.contains(" 4KiB from other racks or storage\n"))
+  }
+
   @Test func `a failed task shows its state first, each attempt, and its last lines without escapes`() {
     var task = TaskView(number: TaskNumber(1), name: "gzip.8", job: JobID("pack"), state: .failed)
     (task.reason, task.status, task.attempts, task.node, task.rack) = (.exitCode, 2, 2, "n1", "east")

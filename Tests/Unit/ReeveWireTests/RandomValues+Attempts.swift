@@ -47,6 +47,7 @@ extension RandomValues {
     metadata.user = word()
     metadata.image = pastAttempt().image
     metadata.engineUser = some { $0.u32() }
+    metadata.locality = some { $0.locality() }
     return metadata
   }
 

@@ -12,7 +12,13 @@ extension RandomValues {
     return DataItem(name: dataName(), size: amount(), checksum: checksum, origin: attempt())
   }
 
-  mutating func location() -> DataLocation { DataLocation(dataItem(), at: list { $0.word() }) }
+  mutating func location() -> DataLocation {
+    DataLocation(dataItem(), at: list { $0.word() }, isRemote: bool())
+  }
+
+  mutating func locality() -> LocalityCounts {
+    LocalityCounts(nodeLocal: amount(), rackLocal: amount(), remote: amount(), remoteBytes: amount())
+  }
 
   mutating func upload() -> UploadedArchive {
     UploadedArchive(checksum: dataItem().checksum, size: Int64(bits(20)))
@@ -69,8 +75,6 @@ extension RandomValues {
     figures.localBytes = amount()
     figures.fetchedBytes = amount()
     figures.servedBytes = amount()
-    figures.placements = amount()
-    figures.localPlacements = amount()
     return figures
   }
 

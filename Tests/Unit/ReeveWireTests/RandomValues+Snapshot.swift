@@ -52,7 +52,8 @@ extension RandomValues {
       },
       memorySteps: list { RunLengthMap.ValueRun(first: $0.u32(), count: $0.u32(), UInt8($0.bits(8))) },
       wasReopened: bits(1) == 1,
-      lastEnd: LastEnd(reason: reason(), status: i32())
+      lastEnd: LastEnd(reason: reason(), status: i32()),
+      locality: bool() ? locality() : LocalityCounts()
     )
   }
 

@@ -80,6 +80,7 @@ extension RandomValues {
     overview.policy = one(of: QueueOrder.allCases)
     overview.tally.assigned = Int(bits(40))
     overview.tally.started = Int(bits(40))
+    overview.tally.locality = locality()
     for reason in FailureReason.allCases {
       overview.tally.ended[reason] = Int(bits(40))
       overview.tally.retried[reason] = Int(bits(40))
@@ -196,6 +197,7 @@ extension RandomValues {
     progress.isStopped = bool()
     progress.cancelledBy = list { $0.word() }
     progress.dependencyFailures = Int(bits(40))
+    if bool() { progress.locality = locality() }
     return progress
   }
 

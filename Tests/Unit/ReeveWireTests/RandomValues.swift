@@ -238,6 +238,7 @@ extension RandomValues {
     end.memoryStep = UInt8(bits(8))
     end.placement = placement()
     end.detail?.past = list { $0.pastAttempt() }
+    end.locality = some { $0.locality() }
     return end
   }
 

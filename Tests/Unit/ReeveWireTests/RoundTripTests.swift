@@ -7,8 +7,10 @@ import Testing
 @Suite("Wire: round trips")
 struct RoundTripTests {
   /// Fields that clients get in another form: a failed dependency as a message, the image with each attempt,
-  /// and fetches as the phase of each task.
-  private static let unsentInViews = [".failedDependency", ".details.end.image", ".status.awaitingDriver"]
+  /// fetches as the phase of each task, and the locality as counts of the job.
+  private static let unsentInViews = [
+    ".failedDependency", ".details.end.image", ".status.awaitingDriver", ".details.end.locality",
+  ]
 
   @Test(arguments: Form.all)
   func `every field of a full value survives`(_ form: Form) throws {

@@ -871,11 +871,44 @@ public nonisolated struct Reeve_Api_V1_Job: @unchecked Sendable {
     set {_uniqueStorage()._cancellingUsers = newValue}
   }
 
+  /// The sources of the inputs. Not set before an attempt with inputs has ended.
+  public var locality: Reeve_Api_V1_JobLocality {
+    get {_storage._locality ?? Reeve_Api_V1_JobLocality()}
+    set {_uniqueStorage()._locality = newValue}
+  }
+  /// Returns true if `locality` has been explicitly set.
+  public var hasLocality: Bool {_storage._locality != nil}
+  /// Clears the value of `locality`. Subsequent reads from it will return its default value.
+  public mutating func clearLocality() {_uniqueStorage()._locality = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// The attempts of a job that started with inputs, by the source of most of their input bytes. Each counts when it ends.
+public nonisolated struct Reeve_Api_V1_JobLocality: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The number of attempts whose inputs were already on their node.
+  public var nodeLocalStarts: Int64 = 0
+
+  /// The number of attempts whose inputs came from other nodes of their rack.
+  public var rackLocalStarts: Int64 = 0
+
+  /// The number of attempts whose inputs came from other racks, S3 or the object storage.
+  public var remoteStarts: Int64 = 0
+
+  /// Bytes that were fetched from other racks, S3 or the object storage. Each transfer counts once.
+  public var remoteBytes: Int64 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
 }
 
 /// The number of tasks in each TaskState.
@@ -1565,7 +1598,7 @@ nonisolated extension Reeve_Api_V1_CheckpointPolicy: SwiftProtobuf.Message, Swif
 
 nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Job"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}state\0\u{3}task_counts\0\u{1}open\0\u{3}create_time\0\u{3}end_time\0\u{3}files_expire_time\0\u{3}cancelling_users\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}state\0\u{3}task_counts\0\u{1}open\0\u{3}create_time\0\u{3}end_time\0\u{3}files_expire_time\0\u{3}cancelling_users\0\u{1}locality\0")
 
   fileprivate class _StorageClass {
     var _jobID: String = String()
@@ -1579,6 +1612,7 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _endTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _filesExpireTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _cancellingUsers: [String] = []
+    var _locality: Reeve_Api_V1_JobLocality? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1600,6 +1634,7 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
       _endTime = source._endTime
       _filesExpireTime = source._filesExpireTime
       _cancellingUsers = source._cancellingUsers
+      _locality = source._locality
     }
   }
 
@@ -1629,6 +1664,7 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 9: try { try decoder.decodeSingularMessageField(value: &_storage._endTime) }()
         case 10: try { try decoder.decodeSingularMessageField(value: &_storage._filesExpireTime) }()
         case 11: try { try decoder.decodeRepeatedStringField(value: &_storage._cancellingUsers) }()
+        case 12: try { try decoder.decodeSingularMessageField(value: &_storage._locality) }()
         default: break
         }
       }
@@ -1674,6 +1710,9 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
       if !_storage._cancellingUsers.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._cancellingUsers, fieldNumber: 11)
       }
+      try { if let v = _storage._locality {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1694,10 +1733,56 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._endTime != rhs_storage._endTime {return false}
         if _storage._filesExpireTime != rhs_storage._filesExpireTime {return false}
         if _storage._cancellingUsers != rhs_storage._cancellingUsers {return false}
+        if _storage._locality != rhs_storage._locality {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_JobLocality: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".JobLocality"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_local_starts\0\u{3}rack_local_starts\0\u{3}remote_starts\0\u{3}remote_bytes\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularInt64Field(value: &self.nodeLocalStarts) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.rackLocalStarts) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.remoteStarts) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.remoteBytes) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.nodeLocalStarts != 0 {
+      try visitor.visitSingularInt64Field(value: self.nodeLocalStarts, fieldNumber: 1)
+    }
+    if self.rackLocalStarts != 0 {
+      try visitor.visitSingularInt64Field(value: self.rackLocalStarts, fieldNumber: 2)
+    }
+    if self.remoteStarts != 0 {
+      try visitor.visitSingularInt64Field(value: self.remoteStarts, fieldNumber: 3)
+    }
+    if self.remoteBytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.remoteBytes, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_JobLocality, rhs: Reeve_Api_V1_JobLocality) -> Bool {
+    if lhs.nodeLocalStarts != rhs.nodeLocalStarts {return false}
+    if lhs.rackLocalStarts != rhs.rackLocalStarts {return false}
+    if lhs.remoteStarts != rhs.remoteStarts {return false}
+    if lhs.remoteBytes != rhs.remoteBytes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -346,12 +346,6 @@ public nonisolated struct Reeve_Api_V1_NodeDataStats: Sendable {
   /// Bytes that other nodes fetched from this one.
   public var servedBytes: Int64 = 0
 
-  /// The number of tasks with inputs that were placed on this node.
-  public var placementCount: Int64 = 0
-
-  /// The number of those tasks for which this node had the most inputs.
-  public var localPlacementCount: Int64 = 0
-
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1018,7 +1012,7 @@ nonisolated extension Reeve_Api_V1_NodeUsage: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Reeve_Api_V1_NodeDataStats: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".NodeDataStats"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}file_count\0\u{3}stored_bytes\0\u{3}cached_bytes\0\u{3}local_bytes\0\u{3}fetched_bytes\0\u{3}served_bytes\0\u{3}placement_count\0\u{3}local_placement_count\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}file_count\0\u{3}stored_bytes\0\u{3}cached_bytes\0\u{3}local_bytes\0\u{3}fetched_bytes\0\u{3}served_bytes\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1032,8 +1026,6 @@ nonisolated extension Reeve_Api_V1_NodeDataStats: SwiftProtobuf.Message, SwiftPr
       case 4: try { try decoder.decodeSingularInt64Field(value: &self.localBytes) }()
       case 5: try { try decoder.decodeSingularInt64Field(value: &self.fetchedBytes) }()
       case 6: try { try decoder.decodeSingularInt64Field(value: &self.servedBytes) }()
-      case 7: try { try decoder.decodeSingularInt64Field(value: &self.placementCount) }()
-      case 8: try { try decoder.decodeSingularInt64Field(value: &self.localPlacementCount) }()
       default: break
       }
     }
@@ -1058,12 +1050,6 @@ nonisolated extension Reeve_Api_V1_NodeDataStats: SwiftProtobuf.Message, SwiftPr
     if self.servedBytes != 0 {
       try visitor.visitSingularInt64Field(value: self.servedBytes, fieldNumber: 6)
     }
-    if self.placementCount != 0 {
-      try visitor.visitSingularInt64Field(value: self.placementCount, fieldNumber: 7)
-    }
-    if self.localPlacementCount != 0 {
-      try visitor.visitSingularInt64Field(value: self.localPlacementCount, fieldNumber: 8)
-    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1074,8 +1060,6 @@ nonisolated extension Reeve_Api_V1_NodeDataStats: SwiftProtobuf.Message, SwiftPr
     if lhs.localBytes != rhs.localBytes {return false}
     if lhs.fetchedBytes != rhs.fetchedBytes {return false}
     if lhs.servedBytes != rhs.servedBytes {return false}
-    if lhs.placementCount != rhs.placementCount {return false}
-    if lhs.localPlacementCount != rhs.localPlacementCount {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -50,7 +50,8 @@ package final class FileHistory: Sendable {
       for entry in entries {
         switch entry {
         // Results without details are written without a check, because they take no additional space.
-        case .ended(let ends):
+        case .ended(let all):
+          let ends = Self.withoutLocality(all)
           write(isReplay ? ends.filter { $0.detail == nil || !hasKept($0) } : ends, &state)
         case .nodePlaced(let node, let rack): state.place(node, rack)
         case .rackGranted(let grant): state.name(grant.rack, grant.name)
@@ -64,7 +65,7 @@ package final class FileHistory: Sendable {
   package func complete(_ ends: [TaskEnd]) {
     guard !ends.isEmpty else { return }
     state.withLock { state in
-      write(ends.filter { state.pending[$0.task] == nil && !hasKept($0) }, &state)
+      write(Self.withoutLocality(ends).filter { state.pending[$0.task] == nil && !hasKept($0) }, &state)
     }
   }
 
@@ -146,6 +147,13 @@ package final class FileHistory: Sendable {
   }
 
   // MARK: Records
+
+  /// Only jobs keep the locality. Without it, most results need no details on disk.
+  private static func withoutLocality(_ ends: [TaskEnd]) -> [TaskEnd] {
+    var ends = ends
+    for i in ends.indices where ends[i].locality != nil { ends[i].locality = nil }
+    return ends
+  }
 
   private func write(_ ends: [TaskEnd], _ state: inout FileHistoryState) {
     var start = 0

@@ -81,7 +81,6 @@ extension RackCore {
       return assertionFailure("attempt without payload waits")
     }
     let row = attempts[index]
-    noteNearness(of: payload.inputs, on: node)
     locality.catalogue.expect(payload.inputs, on: node)
     nodes.hold(row.resources, on: node)
     if row.constraints != .none {

@@ -89,13 +89,16 @@ package struct DataLocation: Hashable, Sendable {
   package var item: DataItem
   /// Agents that serve the file, as `host:port`, in the order in which to ask them.
   package var addresses: [String]
+  /// Whether the addresses are outside the rack of the node that has asked.
+  package var isRemote: Bool
 
   /// Stands for the object storage among the addresses.
   package static let storage = "the object storage"
 
-  package init(_ item: DataItem, at addresses: [String]) {
+  package init(_ item: DataItem, at addresses: [String], isRemote: Bool = false) {
     self.item = item
     self.addresses = addresses
+    self.isRemote = isRemote
   }
 }
 

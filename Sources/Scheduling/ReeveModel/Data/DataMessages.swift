@@ -67,11 +67,6 @@ package struct DataFigures: Hashable, Sendable {
   package var fetchedBytes: Int64 = 0
   /// Bytes that other nodes fetched from this one.
   package var servedBytes: Int64 = 0
-  /// Launches with inputs on any node, and those placed where most inputs are.
-  ///
-  /// The rack scheduler counts both.
-  package var placements: Int64 = 0
-  package var localPlacements: Int64 = 0
 
   package init() {}
 }

@@ -20,7 +20,7 @@ package struct TaskEnd: Hashable, Sendable {
   package var memoryStep: UInt8 = 0
   /// Why the rack chose this node. Set by the master from the rack's report.
   package var placement = PlacementReason.unknown
-  /// Details of attempts with failures or outputs. `nil` for plain success, which saves an allocation.
+  /// Details of attempts with failures, inputs or outputs. `nil` for others, which saves an allocation.
   package var detail: Detail? {
     get { if case .kept(let detail) = details { detail } else { nil } }
     set { details = newValue.map { BoxedDetails.kept($0) } ?? .none }
@@ -34,6 +34,17 @@ package struct TaskEnd: Hashable, Sendable {
   indirect enum BoxedDetails: Hashable, Sendable {
     case none
     case kept(Detail)
+  }
+
+  /// The source of the inputs. It is part of the details, so that other attempts don't pay for it.
+  package var locality: LocalityCounts? {
+    get { detail?.locality }
+    set {
+      guard newValue != locality else { return }
+      var changed = detail ?? Detail()
+      changed.locality = newValue
+      detail = changed == Detail() ? nil : changed
+    }
   }
 
   /// Replaces the result by the reason of an earlier kill command. Outputs are dropped.
@@ -78,6 +89,8 @@ package struct TaskEnd: Hashable, Sendable {
     package var outputs: TaskOutputs
     /// `nil`: the attempt had no driver.
     package var image: ImageUse?
+    /// `nil`: the attempt had no inputs, or never started.
+    package var locality: LocalityCounts?
 
     package init(
       message: String = "",

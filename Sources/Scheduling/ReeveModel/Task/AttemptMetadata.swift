@@ -19,6 +19,8 @@ package struct AttemptMetadata: Equatable, Sendable {
   package var warning: TimeWarning?
   /// Whether the task reads or writes data. The attempt's manifest lists the files.
   package var hasData: Bool
+  /// `nil`: the attempt has no inputs.
+  package var locality: LocalityCounts?
   package var checkpoint: CheckpointRule?
   /// The files for the output, without placeholders. Relative paths start at the sandbox.
   package var outputFiles: OutputFiles

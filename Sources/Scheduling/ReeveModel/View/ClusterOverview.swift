@@ -32,6 +32,8 @@ package struct Tally: Hashable, Sendable {
   package var ended = ReasonCounts()
   /// Attempts that led to a retry, by reason.
   package var retried = ReasonCounts()
+  /// Ended attempts with inputs.
+  package var locality = LocalityCounts()
 
   package init() {}
 }

@@ -28,6 +28,10 @@ package struct JobRow: Row {
       Field("skipped", .integer(job.skipped)),
       Field("keptUntil", .time(job.keptUntil)),
       Field("dependencyFailed", .integer(job.dependencyFailures)),
+      Field("nodeLocalStarts", .integer(job.locality.nodeLocal)),
+      Field("rackLocalStarts", .integer(job.locality.rackLocal)),
+      Field("remoteStarts", .integer(job.locality.remote)),
+      Field("remoteBytes", .integer(job.locality.remoteBytes)),
     ]
   }
 

@@ -58,7 +58,6 @@ package struct NodeRow: Row {
     return [
       ("dataFiles", data.files), ("dataBytes", data.bytes), ("dataCached", data.cachedBytes),
       ("dataLocal", data.localBytes), ("dataFetched", data.fetchedBytes), ("dataServed", data.servedBytes),
-      ("dataPlacements", data.placements), ("dataPlacementsLocal", data.localPlacements),
     ].map { Field($0.0, .integer(Int($0.1))) }
   }
 

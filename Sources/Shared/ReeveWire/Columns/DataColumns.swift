@@ -68,6 +68,7 @@ extension Reeve_V1_LocationColumns {
     var lists = PackedLists()
     for location in locations { lists.append(location.addresses) }
     addresses = Reeve_V1_PackedLists(lists)
+    remote = locations.map(\.isRemote)
   }
 }
 
@@ -77,7 +78,8 @@ extension Array where Element == DataLocation {
       let items = try [DataItem]("items", wire: wire.items)
       let addresses = try PackedLists("addresses", wire: wire.addresses)
       try check("addresses", length: addresses.count, is: items.count)
-      return items.indices.map { DataLocation(items[$0], at: addresses[$0]) }
+      try check("remote", length: wire.remote.count, is: items.count)
+      return items.indices.map { DataLocation(items[$0], at: addresses[$0], isRemote: wire.remote[$0]) }
     }
   }
 }

@@ -121,6 +121,7 @@ extension Reeve_V1_EndDetail {
     stdoutTail = Data(detail.stdoutTail)
     stderrTail = Data(detail.stderrTail)
     if let use = detail.image { image = Reeve_V1_ImageUse(use) }
+    if let counts = detail.locality { locality = Reeve_V1_LocalityCounts(counts) }
     past = detail.past.map { Reeve_V1_PastAttempt($0) }
     outputs = detail.outputs.values.map { Reeve_V1_Variable($0) }
   }
@@ -130,6 +131,7 @@ extension TaskEnd.Detail {
   init(wire: Reeve_V1_EndDetail) throws(WireError) {
     try self.init(message: wire.message, stdoutTail: wire.stdoutTail, stderrTail: wire.stderrTail)
     if wire.hasImage { image = ImageUse(wire: wire.image) }
+    if wire.hasLocality { locality = try LocalityCounts("locality", wire: wire.locality) }
     past = try parts("past", wire.past, PastAttempt.init(wire:))
     outputs = try TaskOutputs("outputs", wire: wire.outputs)
   }

@@ -14,6 +14,7 @@ extension Reeve_V1_SnapshotJobs {
       calledOff += job.unstartedEnds.map { Reeve_V1_SnapshotCalledOff($0, of: index) }
       memorySteps += job.memorySteps.map { Reeve_V1_SnapshotMemoryStep($0, of: index) }
       if job.wasReopened { reopened.append(UInt32(index)) }
+      if !job.locality.isEmpty { localities.append(Reeve_V1_SnapshotLocality(job.locality, of: index)) }
       if job.closed != .none { closed.append(Reeve_V1_SnapshotClosed(job, of: index)) }
     }
   }
@@ -57,6 +58,10 @@ extension Array where Element == SnapshotJob {
       self[Int(change.job)].memorySteps.append(
         RunLengthMap.ValueRun(first: change.first, count: change.count, UInt8(change.step))
       )
+    }
+    for row in wire.localities {
+      try check("localities", indices: [row.job], of: count)
+      self[Int(row.job)].locality = try LocalityCounts("localities.counts", wire: row.counts)
     }
     try check("reopened", indices: wire.reopened, of: count)
     for job in wire.reopened { self[Int(job)].wasReopened = true }
@@ -120,6 +125,14 @@ extension RunLengthMap<UnstartedEnd>.ValueRun {
     let reason = try FailureReason("called_off.reason", number: wire.reason)
     let wall = try WallTime("called_off.wall_micros", wire: wire.wallMicros)
     self.init(first: wire.first, count: wire.count, UnstartedEnd(reason, at: wall))
+  }
+}
+
+extension Reeve_V1_SnapshotLocality {
+  fileprivate init(_ locality: LocalityCounts, of index: Int) {
+    self.init()
+    job = UInt32(index)
+    counts = Reeve_V1_LocalityCounts(locality)
   }
 }
 

@@ -21,6 +21,7 @@ extension Reeve_V1_AttemptMetadata {
     if metadata.outputFiles != .none { outputFiles = Reeve_V1_OutputFiles(metadata.outputFiles) }
     user = metadata.user
     if let use = metadata.image { image = Reeve_V1_ImageUse(use) }
+    if let counts = metadata.locality { locality = Reeve_V1_LocalityCounts(counts) }
     if let id = metadata.engineUser { engineUser = id }
   }
 }
@@ -46,6 +47,7 @@ extension AttemptMetadata {
     hasMemoryLimit = wire.limitsMemory
     user = wire.user
     if wire.hasImage { image = ImageUse(wire: wire.image) }
+    if wire.hasLocality { locality = try LocalityCounts("locality", wire: wire.locality) }
     if wire.hasEngineUser { engineUser = wire.engineUser }
   }
 

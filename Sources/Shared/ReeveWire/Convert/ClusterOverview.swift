@@ -19,6 +19,7 @@ extension Reeve_V1_ClusterOverview {
     started = UInt64(clamping: overview.tally.started)
     ended = overview.tally.ended.wire
     retried = overview.tally.retried.wire
+    locality = Reeve_V1_LocalityCounts(overview.tally.locality)
   }
 }
 
@@ -41,6 +42,7 @@ extension ClusterOverview {
     tally.started = try check("started", count: wire.started)
     tally.ended = try ReasonCounts("ended", wire: wire.ended)
     tally.retried = try ReasonCounts("retried", wire: wire.retried)
+    tally.locality = try LocalityCounts("locality", wire: wire.locality)
   }
 }
 

@@ -76,8 +76,6 @@ extension Reeve_V1_DataFigures {
     localBytes = figures.localBytes
     fetchedBytes = figures.fetchedBytes
     servedBytes = figures.servedBytes
-    placements = figures.placements
-    localPlacements = figures.localPlacements
   }
 }
 
@@ -90,9 +88,7 @@ extension DataFigures {
     localBytes = wire.localBytes
     fetchedBytes = wire.fetchedBytes
     servedBytes = wire.servedBytes
-    placements = wire.placements
-    localPlacements = wire.localPlacements
-    let all = [files, bytes, cachedBytes, localBytes, fetchedBytes, servedBytes, placements, localPlacements]
+    let all = [files, bytes, cachedBytes, localBytes, fetchedBytes, servedBytes]
     guard all.allSatisfy({ $0 >= 0 }) else { throw WireError(field, "negative count in \(all)") }
   }
 }

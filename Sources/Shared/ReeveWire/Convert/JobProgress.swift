@@ -17,6 +17,7 @@ extension Reeve_V1_JobProgress {
     open = job.isOpen
     stopped = job.isStopped
     cancelledBy = job.cancelledBy
+    if !job.locality.isEmpty { locality = Reeve_V1_LocalityCounts(job.locality) }
   }
 
   private mutating func set(_ counts: TaskCounts) {
@@ -49,6 +50,7 @@ extension JobProgress {
     isOpen = wire.open
     isStopped = wire.stopped
     cancelledBy = wire.cancelledBy
+    locality = try LocalityCounts("locality", wire: wire.locality)
     dependencyFailures = try check("dependency_failures", count: wire.dependencyFailures)
   }
 }

@@ -155,6 +155,16 @@ package nonisolated struct Reeve_V1_AttemptMetadata: @unchecked Sendable {
   /// Clears the value of `engineUser`. Subsequent reads from it will return its default value.
   package mutating func clearEngineUser() {_uniqueStorage()._engineUser = nil}
 
+  /// absent: no inputs
+  package var locality: Reeve_V1_LocalityCounts {
+    get {_storage._locality ?? Reeve_V1_LocalityCounts()}
+    set {_uniqueStorage()._locality = newValue}
+  }
+  /// Returns true if `locality` has been explicitly set.
+  package var hasLocality: Bool {_storage._locality != nil}
+  /// Clears the value of `locality`. Subsequent reads from it will return its default value.
+  package mutating func clearLocality() {_uniqueStorage()._locality = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -168,7 +178,7 @@ fileprivate nonisolated let _protobuf_package = "reeve.internal.v1"
 
 nonisolated extension Reeve_V1_AttemptMetadata: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".AttemptMetadata"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}node\0\u{1}name\0\u{1}resources\0\u{3}memory_max\0\u{3}limits_memory\0\u{1}units\0\u{1}exclusive\0\u{3}anti_affinity\0\u{3}time_limit_micros\0\u{3}grace_micros\0\u{1}warning\0\u{3}uses_data\0\u{1}checkpoint\0\u{3}output_files\0\u{1}user\0\u{1}image\0\u{3}engine_user\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}node\0\u{1}name\0\u{1}resources\0\u{3}memory_max\0\u{3}limits_memory\0\u{1}units\0\u{1}exclusive\0\u{3}anti_affinity\0\u{3}time_limit_micros\0\u{3}grace_micros\0\u{1}warning\0\u{3}uses_data\0\u{1}checkpoint\0\u{3}output_files\0\u{1}user\0\u{1}image\0\u{3}engine_user\0\u{1}locality\0")
 
   fileprivate class _StorageClass {
     var _task: UInt64 = 0
@@ -189,6 +199,7 @@ nonisolated extension Reeve_V1_AttemptMetadata: SwiftProtobuf.Message, SwiftProt
     var _user: String = String()
     var _image: Reeve_V1_ImageUse? = nil
     var _engineUser: UInt32? = nil
+    var _locality: Reeve_V1_LocalityCounts? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -217,6 +228,7 @@ nonisolated extension Reeve_V1_AttemptMetadata: SwiftProtobuf.Message, SwiftProt
       _user = source._user
       _image = source._image
       _engineUser = source._engineUser
+      _locality = source._locality
     }
   }
 
@@ -253,6 +265,7 @@ nonisolated extension Reeve_V1_AttemptMetadata: SwiftProtobuf.Message, SwiftProt
         case 16: try { try decoder.decodeSingularStringField(value: &_storage._user) }()
         case 17: try { try decoder.decodeSingularMessageField(value: &_storage._image) }()
         case 18: try { try decoder.decodeSingularUInt32Field(value: &_storage._engineUser) }()
+        case 19: try { try decoder.decodeSingularMessageField(value: &_storage._locality) }()
         default: break
         }
       }
@@ -319,6 +332,9 @@ nonisolated extension Reeve_V1_AttemptMetadata: SwiftProtobuf.Message, SwiftProt
       try { if let v = _storage._engineUser {
         try visitor.visitSingularUInt32Field(value: v, fieldNumber: 18)
       } }()
+      try { if let v = _storage._locality {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 19)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -346,6 +362,7 @@ nonisolated extension Reeve_V1_AttemptMetadata: SwiftProtobuf.Message, SwiftProt
         if _storage._user != rhs_storage._user {return false}
         if _storage._image != rhs_storage._image {return false}
         if _storage._engineUser != rhs_storage._engineUser {return false}
+        if _storage._locality != rhs_storage._locality {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -407,11 +407,22 @@ package nonisolated struct Reeve_V1_EndDetail: Sendable {
   /// Clears the value of `image`. Subsequent reads from it will return its default value.
   package mutating func clearImage() {self._image = nil}
 
+  /// absent: the attempt had no inputs, or never started
+  package var locality: Reeve_V1_LocalityCounts {
+    get {_locality ?? Reeve_V1_LocalityCounts()}
+    set {_locality = newValue}
+  }
+  /// Returns true if `locality` has been explicitly set.
+  package var hasLocality: Bool {self._locality != nil}
+  /// Clears the value of `locality`. Subsequent reads from it will return its default value.
+  package mutating func clearLocality() {self._locality = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _image: Reeve_V1_ImageUse? = nil
+  fileprivate var _locality: Reeve_V1_LocalityCounts? = nil
 }
 
 package nonisolated struct Reeve_V1_AttemptColumns: Sendable {
@@ -516,6 +527,9 @@ package nonisolated struct Reeve_V1_LocationColumns: Sendable {
   package var hasAddresses: Bool {self._addresses != nil}
   /// Clears the value of `addresses`. Subsequent reads from it will return its default value.
   package mutating func clearAddresses() {self._addresses = nil}
+
+  /// the addresses are outside the rack of the receiving node
+  package var remote: [Bool] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -726,11 +740,25 @@ package nonisolated struct Reeve_V1_DataFigures: Sendable {
 
   package var servedBytes: Int64 = 0
 
-  /// launches on this node whose inputs were on some node
-  package var placements: Int64 = 0
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
 
-  /// those for which no other node had more of the inputs
-  package var localPlacements: Int64 = 0
+  package init() {}
+}
+
+/// Starts of attempts with inputs, by the source of most of their input bytes.
+package nonisolated struct Reeve_V1_LocalityCounts: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var nodeLocal: Int64 = 0
+
+  package var rackLocal: Int64 = 0
+
+  package var remote: Int64 = 0
+
+  /// fetched from other racks, S3 or the object storage
+  package var remoteBytes: Int64 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1360,7 +1388,7 @@ nonisolated extension Reeve_V1_EndColumns: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".EndDetail"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}place\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{2}$past\0\u{1}outputs\0\u{1}image\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}place\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{2}$past\0\u{1}outputs\0\u{1}image\0\u{1}locality\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1375,6 +1403,7 @@ nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._
       case 40: try { try decoder.decodeRepeatedMessageField(value: &self.past) }()
       case 41: try { try decoder.decodeRepeatedMessageField(value: &self.outputs) }()
       case 42: try { try decoder.decodeSingularMessageField(value: &self._image) }()
+      case 43: try { try decoder.decodeSingularMessageField(value: &self._locality) }()
       default: break
       }
     }
@@ -1406,6 +1435,9 @@ nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._
     try { if let v = self._image {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 42)
     } }()
+    try { if let v = self._locality {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 43)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1417,6 +1449,7 @@ nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.past != rhs.past {return false}
     if lhs.outputs != rhs.outputs {return false}
     if lhs._image != rhs._image {return false}
+    if lhs._locality != rhs._locality {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1583,7 +1616,7 @@ nonisolated extension Reeve_V1_DataColumns: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_LocationColumns: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".LocationColumns"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}items\0\u{1}addresses\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}items\0\u{1}addresses\0\u{1}remote\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1593,6 +1626,7 @@ nonisolated extension Reeve_V1_LocationColumns: SwiftProtobuf.Message, SwiftProt
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._items) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._addresses) }()
+      case 3: try { try decoder.decodeRepeatedBoolField(value: &self.remote) }()
       default: break
       }
     }
@@ -1609,12 +1643,16 @@ nonisolated extension Reeve_V1_LocationColumns: SwiftProtobuf.Message, SwiftProt
     try { if let v = self._addresses {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
     } }()
+    if !self.remote.isEmpty {
+      try visitor.visitPackedBoolField(value: self.remote, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_LocationColumns, rhs: Reeve_V1_LocationColumns) -> Bool {
     if lhs._items != rhs._items {return false}
     if lhs._addresses != rhs._addresses {return false}
+    if lhs.remote != rhs.remote {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1879,7 +1917,7 @@ nonisolated extension Reeve_V1_CheckpointStatus: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Reeve_V1_DataFigures: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DataFigures"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}files\0\u{1}bytes\0\u{3}cached_bytes\0\u{3}local_bytes\0\u{3}fetched_bytes\0\u{3}served_bytes\0\u{1}placements\0\u{3}local_placements\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}files\0\u{1}bytes\0\u{3}cached_bytes\0\u{3}local_bytes\0\u{3}fetched_bytes\0\u{3}served_bytes\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1893,8 +1931,6 @@ nonisolated extension Reeve_V1_DataFigures: SwiftProtobuf.Message, SwiftProtobuf
       case 4: try { try decoder.decodeSingularInt64Field(value: &self.localBytes) }()
       case 5: try { try decoder.decodeSingularInt64Field(value: &self.fetchedBytes) }()
       case 6: try { try decoder.decodeSingularInt64Field(value: &self.servedBytes) }()
-      case 7: try { try decoder.decodeSingularInt64Field(value: &self.placements) }()
-      case 8: try { try decoder.decodeSingularInt64Field(value: &self.localPlacements) }()
       default: break
       }
     }
@@ -1919,12 +1955,6 @@ nonisolated extension Reeve_V1_DataFigures: SwiftProtobuf.Message, SwiftProtobuf
     if self.servedBytes != 0 {
       try visitor.visitSingularInt64Field(value: self.servedBytes, fieldNumber: 6)
     }
-    if self.placements != 0 {
-      try visitor.visitSingularInt64Field(value: self.placements, fieldNumber: 7)
-    }
-    if self.localPlacements != 0 {
-      try visitor.visitSingularInt64Field(value: self.localPlacements, fieldNumber: 8)
-    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1935,8 +1965,51 @@ nonisolated extension Reeve_V1_DataFigures: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.localBytes != rhs.localBytes {return false}
     if lhs.fetchedBytes != rhs.fetchedBytes {return false}
     if lhs.servedBytes != rhs.servedBytes {return false}
-    if lhs.placements != rhs.placements {return false}
-    if lhs.localPlacements != rhs.localPlacements {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_LocalityCounts: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".LocalityCounts"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_local\0\u{3}rack_local\0\u{1}remote\0\u{3}remote_bytes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularInt64Field(value: &self.nodeLocal) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.rackLocal) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.remote) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.remoteBytes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.nodeLocal != 0 {
+      try visitor.visitSingularInt64Field(value: self.nodeLocal, fieldNumber: 1)
+    }
+    if self.rackLocal != 0 {
+      try visitor.visitSingularInt64Field(value: self.rackLocal, fieldNumber: 2)
+    }
+    if self.remote != 0 {
+      try visitor.visitSingularInt64Field(value: self.remote, fieldNumber: 3)
+    }
+    if self.remoteBytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.remoteBytes, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_LocalityCounts, rhs: Reeve_V1_LocalityCounts) -> Bool {
+    if lhs.nodeLocal != rhs.nodeLocal {return false}
+    if lhs.rackLocal != rhs.rackLocal {return false}
+    if lhs.remote != rhs.remote {return false}
+    if lhs.remoteBytes != rhs.remoteBytes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

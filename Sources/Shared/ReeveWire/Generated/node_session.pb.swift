@@ -434,66 +434,70 @@ package nonisolated struct Reeve_V1_NodeHealth: Sendable {
   package init() {}
 }
 
-package nonisolated struct Reeve_V1_NodeData: @unchecked Sendable {
+package nonisolated struct Reeve_V1_NodeData: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// new files; the first reports of a session list all
   package var stored: Reeve_V1_DataColumns {
-    get {_storage._stored ?? Reeve_V1_DataColumns()}
-    set {_uniqueStorage()._stored = newValue}
+    get {_stored ?? Reeve_V1_DataColumns()}
+    set {_stored = newValue}
   }
   /// Returns true if `stored` has been explicitly set.
-  package var hasStored: Bool {_storage._stored != nil}
+  package var hasStored: Bool {self._stored != nil}
   /// Clears the value of `stored`. Subsequent reads from it will return its default value.
-  package mutating func clearStored() {_uniqueStorage()._stored = nil}
+  package mutating func clearStored() {self._stored = nil}
 
   /// SET:PATH
   package var dropped: Reeve_V1_PackedStrings {
-    get {_storage._dropped ?? Reeve_V1_PackedStrings()}
-    set {_uniqueStorage()._dropped = newValue}
+    get {_dropped ?? Reeve_V1_PackedStrings()}
+    set {_dropped = newValue}
   }
   /// Returns true if `dropped` has been explicitly set.
-  package var hasDropped: Bool {_storage._dropped != nil}
+  package var hasDropped: Bool {self._dropped != nil}
   /// Clears the value of `dropped`. Subsequent reads from it will return its default value.
-  package mutating func clearDropped() {_uniqueStorage()._dropped = nil}
+  package mutating func clearDropped() {self._dropped = nil}
 
   /// missing inputs of launches
   package var wanted: Reeve_V1_PackedStrings {
-    get {_storage._wanted ?? Reeve_V1_PackedStrings()}
-    set {_uniqueStorage()._wanted = newValue}
+    get {_wanted ?? Reeve_V1_PackedStrings()}
+    set {_wanted = newValue}
   }
   /// Returns true if `wanted` has been explicitly set.
-  package var hasWanted: Bool {_storage._wanted != nil}
+  package var hasWanted: Bool {self._wanted != nil}
   /// Clears the value of `wanted`. Subsequent reads from it will return its default value.
-  package mutating func clearWanted() {_uniqueStorage()._wanted = nil}
+  package mutating func clearWanted() {self._wanted = nil}
 
   /// only if they have changed
   package var figures: Reeve_V1_DataFigures {
-    get {_storage._figures ?? Reeve_V1_DataFigures()}
-    set {_uniqueStorage()._figures = newValue}
+    get {_figures ?? Reeve_V1_DataFigures()}
+    set {_figures = newValue}
   }
   /// Returns true if `figures` has been explicitly set.
-  package var hasFigures: Bool {_storage._figures != nil}
+  package var hasFigures: Bool {self._figures != nil}
   /// Clears the value of `figures`. Subsequent reads from it will return its default value.
-  package mutating func clearFigures() {_uniqueStorage()._figures = nil}
+  package mutating func clearFigures() {self._figures = nil}
 
   /// only if they have changed; a session starts with none
   package var images: Reeve_V1_NodeImages {
-    get {_storage._images ?? Reeve_V1_NodeImages()}
-    set {_uniqueStorage()._images = newValue}
+    get {_images ?? Reeve_V1_NodeImages()}
+    set {_images = newValue}
   }
   /// Returns true if `images` has been explicitly set.
-  package var hasImages: Bool {_storage._images != nil}
+  package var hasImages: Bool {self._images != nil}
   /// Clears the value of `images`. Subsequent reads from it will return its default value.
-  package mutating func clearImages() {_uniqueStorage()._images = nil}
+  package mutating func clearImages() {self._images = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _stored: Reeve_V1_DataColumns? = nil
+  fileprivate var _dropped: Reeve_V1_PackedStrings? = nil
+  fileprivate var _wanted: Reeve_V1_PackedStrings? = nil
+  fileprivate var _figures: Reeve_V1_DataFigures? = nil
+  fileprivate var _images: Reeve_V1_NodeImages? = nil
 }
 
 package nonisolated struct Reeve_V1_NodeWelcome: Sendable {
@@ -1736,95 +1740,51 @@ nonisolated extension Reeve_V1_NodeData: SwiftProtobuf.Message, SwiftProtobuf._M
   package static let protoMessageName: String = _protobuf_package + ".NodeData"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stored\0\u{1}dropped\0\u{1}wanted\0\u{1}figures\0\u{1}images\0")
 
-  fileprivate class _StorageClass {
-    var _stored: Reeve_V1_DataColumns? = nil
-    var _dropped: Reeve_V1_PackedStrings? = nil
-    var _wanted: Reeve_V1_PackedStrings? = nil
-    var _figures: Reeve_V1_DataFigures? = nil
-    var _images: Reeve_V1_NodeImages? = nil
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _stored = source._stored
-      _dropped = source._dropped
-      _wanted = source._wanted
-      _figures = source._figures
-      _images = source._images
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._stored) }()
-        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._dropped) }()
-        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._wanted) }()
-        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._figures) }()
-        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._images) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._stored) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._dropped) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._wanted) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._figures) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._images) }()
+      default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      try { if let v = _storage._stored {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-      } }()
-      try { if let v = _storage._dropped {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-      } }()
-      try { if let v = _storage._wanted {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-      } }()
-      try { if let v = _storage._figures {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-      } }()
-      try { if let v = _storage._images {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-      } }()
-    }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._stored {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._dropped {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._wanted {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try { if let v = self._figures {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    try { if let v = self._images {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_NodeData, rhs: Reeve_V1_NodeData) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._stored != rhs_storage._stored {return false}
-        if _storage._dropped != rhs_storage._dropped {return false}
-        if _storage._wanted != rhs_storage._wanted {return false}
-        if _storage._figures != rhs_storage._figures {return false}
-        if _storage._images != rhs_storage._images {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs._stored != rhs._stored {return false}
+    if lhs._dropped != rhs._dropped {return false}
+    if lhs._wanted != rhs._wanted {return false}
+    if lhs._figures != rhs._figures {return false}
+    if lhs._images != rhs._images {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1438,6 +1438,15 @@ package nonisolated struct Reeve_V1_ClusterOverview: @unchecked Sendable {
     set {_uniqueStorage()._retried = newValue}
   }
 
+  package var locality: Reeve_V1_LocalityCounts {
+    get {_storage._locality ?? Reeve_V1_LocalityCounts()}
+    set {_uniqueStorage()._locality = newValue}
+  }
+  /// Returns true if `locality` has been explicitly set.
+  package var hasLocality: Bool {_storage._locality != nil}
+  /// Clears the value of `locality`. Subsequent reads from it will return its default value.
+  package mutating func clearLocality() {_uniqueStorage()._locality = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2059,6 +2068,16 @@ package nonisolated struct Reeve_V1_JobProgress: @unchecked Sendable {
     get {_storage._cancelledBy}
     set {_uniqueStorage()._cancelledBy = newValue}
   }
+
+  /// absent: no attempt with inputs has ended
+  package var locality: Reeve_V1_LocalityCounts {
+    get {_storage._locality ?? Reeve_V1_LocalityCounts()}
+    set {_uniqueStorage()._locality = newValue}
+  }
+  /// Returns true if `locality` has been explicitly set.
+  package var hasLocality: Bool {_storage._locality != nil}
+  /// Clears the value of `locality`. Subsequent reads from it will return its default value.
+  package mutating func clearLocality() {_uniqueStorage()._locality = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -5356,7 +5375,7 @@ nonisolated extension Reeve_V1_FileNeeds: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_V1_ClusterOverview: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ClusterOverview"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}at_micros\0\u{1}nodes\0\u{3}nodes_up\0\u{1}racks\0\u{3}racks_connected\0\u{1}frameworks\0\u{1}total\0\u{1}free\0\u{1}jobs\0\u{3}open_jobs\0\u{1}tasks\0\u{1}policy\0\u{1}assigned\0\u{1}started\0\u{1}ended\0\u{1}retried\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}at_micros\0\u{1}nodes\0\u{3}nodes_up\0\u{1}racks\0\u{3}racks_connected\0\u{1}frameworks\0\u{1}total\0\u{1}free\0\u{1}jobs\0\u{3}open_jobs\0\u{1}tasks\0\u{1}policy\0\u{1}assigned\0\u{1}started\0\u{1}ended\0\u{1}retried\0\u{1}locality\0")
 
   fileprivate class _StorageClass {
     var _atMicros: Int64 = 0
@@ -5375,6 +5394,7 @@ nonisolated extension Reeve_V1_ClusterOverview: SwiftProtobuf.Message, SwiftProt
     var _started: UInt64 = 0
     var _ended: [Reeve_V1_ReasonCount] = []
     var _retried: [Reeve_V1_ReasonCount] = []
+    var _locality: Reeve_V1_LocalityCounts? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -5401,6 +5421,7 @@ nonisolated extension Reeve_V1_ClusterOverview: SwiftProtobuf.Message, SwiftProt
       _started = source._started
       _ended = source._ended
       _retried = source._retried
+      _locality = source._locality
     }
   }
 
@@ -5435,6 +5456,7 @@ nonisolated extension Reeve_V1_ClusterOverview: SwiftProtobuf.Message, SwiftProt
         case 14: try { try decoder.decodeSingularUInt64Field(value: &_storage._started) }()
         case 15: try { try decoder.decodeRepeatedMessageField(value: &_storage._ended) }()
         case 16: try { try decoder.decodeRepeatedMessageField(value: &_storage._retried) }()
+        case 17: try { try decoder.decodeSingularMessageField(value: &_storage._locality) }()
         default: break
         }
       }
@@ -5495,6 +5517,9 @@ nonisolated extension Reeve_V1_ClusterOverview: SwiftProtobuf.Message, SwiftProt
       if !_storage._retried.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._retried, fieldNumber: 16)
       }
+      try { if let v = _storage._locality {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -5520,6 +5545,7 @@ nonisolated extension Reeve_V1_ClusterOverview: SwiftProtobuf.Message, SwiftProt
         if _storage._started != rhs_storage._started {return false}
         if _storage._ended != rhs_storage._ended {return false}
         if _storage._retried != rhs_storage._retried {return false}
+        if _storage._locality != rhs_storage._locality {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -6371,7 +6397,7 @@ nonisolated extension Reeve_V1_Ancestor: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_V1_JobProgress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobProgress"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{3}submitted_micros\0\u{3}ended_micros\0\u{1}tasks\0\u{1}blocked\0\u{1}queued\0\u{1}assigned\0\u{1}running\0\u{1}completed\0\u{1}failed\0\u{1}cancelled\0\u{1}reason\0\u{1}status\0\u{1}skipped\0\u{1}open\0\u{1}stopped\0\u{4})dependency_failures\0\u{4}\u{14}kept_until_micros\0\u{4}\u{14}cancelled_by\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{3}submitted_micros\0\u{3}ended_micros\0\u{1}tasks\0\u{1}blocked\0\u{1}queued\0\u{1}assigned\0\u{1}running\0\u{1}completed\0\u{1}failed\0\u{1}cancelled\0\u{1}reason\0\u{1}status\0\u{1}skipped\0\u{1}open\0\u{1}stopped\0\u{4})dependency_failures\0\u{4}\u{14}kept_until_micros\0\u{4}\u{14}cancelled_by\0\u{1}locality\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -6396,6 +6422,7 @@ nonisolated extension Reeve_V1_JobProgress: SwiftProtobuf.Message, SwiftProtobuf
     var _dependencyFailures: UInt64 = 0
     var _keptUntilMicros: Int64 = 0
     var _cancelledBy: [String] = []
+    var _locality: Reeve_V1_LocalityCounts? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -6428,6 +6455,7 @@ nonisolated extension Reeve_V1_JobProgress: SwiftProtobuf.Message, SwiftProtobuf
       _dependencyFailures = source._dependencyFailures
       _keptUntilMicros = source._keptUntilMicros
       _cancelledBy = source._cancelledBy
+      _locality = source._locality
     }
   }
 
@@ -6468,6 +6496,7 @@ nonisolated extension Reeve_V1_JobProgress: SwiftProtobuf.Message, SwiftProtobuf
         case 60: try { try decoder.decodeSingularUInt64Field(value: &_storage._dependencyFailures) }()
         case 80: try { try decoder.decodeSingularInt64Field(value: &_storage._keptUntilMicros) }()
         case 100: try { try decoder.decodeRepeatedStringField(value: &_storage._cancelledBy) }()
+        case 101: try { try decoder.decodeSingularMessageField(value: &_storage._locality) }()
         default: break
         }
       }
@@ -6476,6 +6505,10 @@ nonisolated extension Reeve_V1_JobProgress: SwiftProtobuf.Message, SwiftProtobuf
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
     try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
       if !_storage._id.isEmpty {
         try visitor.visitSingularStringField(value: _storage._id, fieldNumber: 1)
       }
@@ -6542,6 +6575,9 @@ nonisolated extension Reeve_V1_JobProgress: SwiftProtobuf.Message, SwiftProtobuf
       if !_storage._cancelledBy.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._cancelledBy, fieldNumber: 100)
       }
+      try { if let v = _storage._locality {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 101)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -6573,6 +6609,7 @@ nonisolated extension Reeve_V1_JobProgress: SwiftProtobuf.Message, SwiftProtobuf
         if _storage._dependencyFailures != rhs_storage._dependencyFailures {return false}
         if _storage._keptUntilMicros != rhs_storage._keptUntilMicros {return false}
         if _storage._cancelledBy != rhs_storage._cancelledBy {return false}
+        if _storage._locality != rhs_storage._locality {return false}
         return true
       }
       if !storagesAreEqual {return false}

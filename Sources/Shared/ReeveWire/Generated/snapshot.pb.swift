@@ -400,9 +400,36 @@ package nonisolated struct Reeve_V1_SnapshotJobs: Sendable {
   /// the indices of jobs in which ended tasks were retried
   package var reopened: [UInt32] = []
 
+  /// sparse
+  package var localities: [Reeve_V1_SnapshotLocality] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+}
+
+package nonisolated struct Reeve_V1_SnapshotLocality: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// the index in SnapshotJobs
+  package var job: UInt32 = 0
+
+  package var counts: Reeve_V1_LocalityCounts {
+    get {_counts ?? Reeve_V1_LocalityCounts()}
+    set {_counts = newValue}
+  }
+  /// Returns true if `counts` has been explicitly set.
+  package var hasCounts: Bool {self._counts != nil}
+  /// Clears the value of `counts`. Subsequent reads from it will return its default value.
+  package mutating func clearCounts() {self._counts = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _counts: Reeve_V1_LocalityCounts? = nil
 }
 
 package nonisolated struct Reeve_V1_SnapshotClosed: Sendable {
@@ -1208,7 +1235,7 @@ nonisolated extension Reeve_V1_SnapshotNode: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_V1_SnapshotJobs: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotJobs"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jobs\0\u{3}ended_micros\0\u{1}states\0\u{3}last_reasons\0\u{3}last_statuses\0\u{1}priorities\0\u{3}called_off\0\u{1}closed\0\u{3}memory_steps\0\u{1}reopened\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jobs\0\u{3}ended_micros\0\u{1}states\0\u{3}last_reasons\0\u{3}last_statuses\0\u{1}priorities\0\u{3}called_off\0\u{1}closed\0\u{3}memory_steps\0\u{1}reopened\0\u{1}localities\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1226,6 +1253,7 @@ nonisolated extension Reeve_V1_SnapshotJobs: SwiftProtobuf.Message, SwiftProtobu
       case 8: try { try decoder.decodeRepeatedMessageField(value: &self.closed) }()
       case 9: try { try decoder.decodeRepeatedMessageField(value: &self.memorySteps) }()
       case 10: try { try decoder.decodeRepeatedUInt32Field(value: &self.reopened) }()
+      case 11: try { try decoder.decodeRepeatedMessageField(value: &self.localities) }()
       default: break
       }
     }
@@ -1262,6 +1290,9 @@ nonisolated extension Reeve_V1_SnapshotJobs: SwiftProtobuf.Message, SwiftProtobu
     if !self.reopened.isEmpty {
       try visitor.visitPackedUInt32Field(value: self.reopened, fieldNumber: 10)
     }
+    if !self.localities.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.localities, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1276,6 +1307,46 @@ nonisolated extension Reeve_V1_SnapshotJobs: SwiftProtobuf.Message, SwiftProtobu
     if lhs.closed != rhs.closed {return false}
     if lhs.memorySteps != rhs.memorySteps {return false}
     if lhs.reopened != rhs.reopened {return false}
+    if lhs.localities != rhs.localities {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_SnapshotLocality: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SnapshotLocality"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}counts\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.job) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._counts) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.job != 0 {
+      try visitor.visitSingularUInt32Field(value: self.job, fieldNumber: 1)
+    }
+    try { if let v = self._counts {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_SnapshotLocality, rhs: Reeve_V1_SnapshotLocality) -> Bool {
+    if lhs.job != rhs.job {return false}
+    if lhs._counts != rhs._counts {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -17,9 +17,14 @@ import Testing
     )
   }
 
-  private mutating func locate(_ item: DataItem, _ addresses: String..., at time: Int64) {
+  private mutating func locate(
+    _ item: DataItem,
+    _ addresses: String...,
+    isRemote: Bool = false,
+    at time: Int64
+  ) {
     var commands = NodeCommands()
-    commands.data.located = [DataLocation(item, at: addresses)]
+    commands.data.located = [DataLocation(item, at: addresses, isRemote: isRemote)]
     story.at(time, .rackOrdered(1, commands))
   }
 
@@ -55,6 +60,8 @@ import Testing
     #expect(searches == [false, false, true])
     story.at(400, .foundInStorage([a]))
     #expect(fetched == ["a \(DataLocation.storage)"])
+    story.at(401, .fetched(a))
+    #expect(story.localities == [LocalityCounts(remote: 1, remoteBytes: 100)])
   }
 
   @Test mutating func `a fetch that ends late doesn't turn an original into a copy`() {
@@ -99,6 +106,41 @@ import Testing
     #expect(fetched == [])
     story.at(5, .fetched(b))
     #expect(story.spawned == [1, 2])
+  }
+
+  @Test mutating func `all launches that wait for a remote file are remote, and its bytes count once`() {
+    launch(1, reading: "b", at: 1)
+    launch(2, reading: "b", at: 2)
+    locate(b, "far:1", isRemote: true, at: 3)
+    story.at(4, .fetched(b))
+    #expect(story.localities == [LocalityCounts(remote: 1, remoteBytes: 50), LocalityCounts(remote: 1)])
+    story.at(5, .ended(AttemptID(1).end(on: 7)), .ended(AttemptID(2).end(on: 7)))
+    launch(3, reading: "b", at: 6)
+    #expect(story.localities == [LocalityCounts(nodeLocal: 1)])
+    launch(4, at: 7)
+    #expect(story.localities == [nil])
+  }
+
+  @Test(arguments: [99, 100] as [Int64])
+  mutating func `a start has the source of most bytes, and the more distant one in a tie`(size: Int64) {
+    story.at(1, .stored([HeldData(a, isCopy: false)]))
+    launch(1, reading: "a", "b", "c", at: 2)
+    locate(b, "far:1", isRemote: true, at: 3)
+    locate(.file("c", size), "n-8:1", at: 4)
+    story.at(5, .fetched(b), .fetched(.file("c", size)))
+    var expected = size < a.size ? LocalityCounts(nodeLocal: 1) : LocalityCounts(rackLocal: 1)
+    expected.remoteBytes = b.size
+    #expect(story.localities == [expected])
+  }
+
+  @Test mutating func `a fetch for a recalled launch counts for the next start with the file`() {
+    launch(1, reading: "b", at: 1)
+    locate(b, "far:1", isRemote: true, at: 2)
+    var commands = NodeCommands()
+    commands.recalled = [1]
+    story.at(3, .rackOrdered(1, commands), .fetched(b))
+    launch(2, reading: "b", at: 4)
+    #expect(story.localities == [LocalityCounts(remote: 1, remoteBytes: 50)])
   }
 
   @Test mutating func `if a fetch fails, the next address is tried, and then the rack is asked again`() {

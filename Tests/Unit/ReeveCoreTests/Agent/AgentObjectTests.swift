@@ -35,6 +35,7 @@ import Testing
     story.at(2, .objectsFound(1, .found([old.name: 7])))
     #expect(story.effects == [.fetch(old, from: input.url)])
     story.at(3, .fetched(old))
+    #expect(story.localities == [LocalityCounts(remote: 1, remoteBytes: 7)])
     #expect(story.spawned == [1])
     launch(2, reading: input.url, at: 4)
     story.at(5, .objectsFound(2, .found([old.name: 7])))

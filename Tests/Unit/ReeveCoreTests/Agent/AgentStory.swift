@@ -62,3 +62,12 @@ extension AgentSettings {
     launchesWait: .milliseconds(100)
   )
 }
+
+extension AgentStory {
+  /// The sources of the inputs for each spawn of the last turn.
+  var localities: [LocalityCounts?] {
+    effects.flatMap { effect -> [LocalityCounts?] in
+      if case .spawn(let spawns) = effect { spawns.map(\.locality) } else { [] }
+    }
+  }
+}

@@ -64,6 +64,27 @@ import Testing
     #expect(master.core.violations().isEmpty && master.replayed == master.core.state)
   }
 
+  @Test mutating func `locality counts cover all parts and retries, and survive a replay and a snapshot`()
+    throws
+  {
+    var spec = Self.open(1)
+    spec.templates[0].retry = RetryRule(limit: 1, delay: .zero)
+    begin(spec)
+    master.submit(Self.addition(1, named: "more"))
+    master.offer(.cores(100, memory: 64))
+    // Neither start is reported. The second report repeats the first one.
+    var ends = [master.end(1, .exitCode), master.end(2, .none)]
+    ends[0].locality = LocalityCounts(remote: 1, remoteBytes: 70)
+    ends[1].locality = LocalityCounts(rackLocal: 1, remoteBytes: 5)
+    for _ in 1...2 { master.report { $0.ends = ends } }
+    #expect(!master.state(1).isTerminal)
+    #expect(progress().locality == LocalityCounts(rackLocal: 1, remote: 1, remoteBytes: 75))
+    check()
+    var restoration = Restoration()
+    for part in master.core.state.parts() { try restoration.take(part) }
+    #expect(try restoration.finish().state == master.core.state)
+  }
+
   @Test mutating func `added tasks run, and a closed job ends with its last task`() {
     begin(Self.open(1))
     master.submit(Self.addition(2, named: "more"))

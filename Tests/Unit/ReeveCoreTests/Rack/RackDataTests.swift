@@ -38,7 +38,7 @@ import Testing
     var commands = RackCommands()
     commands.data.located = [DataLocation(a, at: ["far:1"])]
     story.at(2, .masterOrdered(1, commands))
-    #expect(located(3) == [DataLocation(a, at: ["far:1"])])
+    #expect(located(3) == [DataLocation(a, at: ["far:1"], isRemote: true)])
     // The address is sent once.
     story.at(3, .masterOrdered(1, commands))
     #expect(located(3) == [])

@@ -103,7 +103,6 @@ import Testing
     #expect(story.launched == [:])
     end(1, on: 1, at: 1_600)
     #expect(story.launched == [1: [5]])
-    #expect(story.report.nodes.reduce(0) { $0 + $1.data.placements - $1.data.localPlacements } <= 1)
   }
 
   @Test mutating func `a node that refuses a launch doesn't count as having its data`() {
@@ -166,16 +165,6 @@ import Testing
     #expect(story.report.returned == [AttemptID(5).named])
     story.at(7, .masterOrdered(1, .recall(1, of: 0)))
     #expect(story.report.returned == [AttemptID(4).named])
-  }
-
-  @Test mutating func `placements are counted, and those on nodes with the data`() {
-    launch([1, 2, 3], reading: "a", at: 2, batch: 1)
-    var status = story.report.nodes
-    story.at(1_100)
-    status += story.report.nodes
-    let placements = status.reduce(0) { $0 + $1.data.placements }
-    let local = status.reduce(0) { $0 + $1.data.localPlacements }
-    #expect(placements == 3 && local == 2)
   }
 }
 

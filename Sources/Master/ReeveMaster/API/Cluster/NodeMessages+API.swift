@@ -56,7 +56,6 @@ extension Reeve_Api_V1_NodeDataStats {
     self.init()
     (fileCount, storedBytes, cachedBytes) = (data.files, data.bytes, data.cachedBytes)
     (localBytes, fetchedBytes, servedBytes) = (data.localBytes, data.fetchedBytes, data.servedBytes)
-    (placementCount, localPlacementCount) = (data.placements, data.localPlacements)
   }
 }
 

@@ -17,6 +17,11 @@ extension Reeve_Api_V1_Job {
     if job.ended != .none { endTime = Google_Protobuf_Timestamp(job.ended) }
     if job.keptUntil != .none { filesExpireTime = Google_Protobuf_Timestamp(job.keptUntil) }
     cancellingUsers = job.cancelledBy
+    guard !job.locality.isEmpty else { return }
+    locality.nodeLocalStarts = job.locality.nodeLocal
+    locality.rackLocalStarts = job.locality.rackLocal
+    locality.remoteStarts = job.locality.remote
+    locality.remoteBytes = job.locality.remoteBytes
   }
 }
 

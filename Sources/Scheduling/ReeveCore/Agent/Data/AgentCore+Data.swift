@@ -28,6 +28,7 @@ extension AgentCore {
       }
       spawn.inputs = spawn.inputs.filter { !$0.isObject } + objects.keys.sorted()
     }
+    if spawn.inputsSoughtAt == nil { spawn.inputsSoughtAt = files.cache.uses }
     let missing = files.cache.pin(spawn.inputs)
     if missing.isEmpty {
       spawnPrepared(spawn)
@@ -45,6 +46,11 @@ extension AgentCore {
 
   /// Starts a launch and unpins its inputs. They are linked into its sandbox before any file is deleted.
   private mutating func spawnPrepared(_ spawn: AgentEffect.Spawn) {
+    var spawn = spawn
+    var counts = files.cache.countStart(with: spawn.inputs, soughtAt: spawn.inputsSoughtAt ?? 0)
+    // A launch is prepared again if an input was lost. Its earlier transfers still count.
+    counts.remoteBytes += spawn.locality?.remoteBytes ?? 0
+    spawn.locality = counts
     turn.spawns.append(spawn)
     unpin(spawn)
   }
@@ -59,12 +65,12 @@ extension AgentCore {
   /// Adds a file that has been fetched and verified.
   mutating func fetched(_ item: DataItem) {
     files.cache.fetched(item.size)
-    stored(HeldData(item, isCopy: true))
+    stored(HeldData(item, isCopy: true), from: files.staging.source(of: item.name))
   }
 
   /// Adds a file of the store, and starts the launches that have waited for it.
-  mutating func stored(_ held: HeldData) {
-    files.cache.add(held)
+  mutating func stored(_ held: HeldData, from source: InputSource = .node) {
+    files.cache.add(held, from: source)
     for _ in files.staging.waiting(for: held.item.name) { files.cache.pin(held.item.name) }
     for spawn in files.staging.arrived(held.item.name) { spawnPrepared(spawn) }
   }

@@ -10,7 +10,8 @@ package struct DataCache: Sendable {
   private let cacheBytes: Int64
   /// Files with changes to report to the rack scheduler.
   private var unreported = OrderedSet<DataName>()
-  private var uses: UInt64 = 0
+  /// A logical clock that advances when a file is added or pinned.
+  private(set) var uses: UInt64 = 0
   /// Counts of files and bytes, in total and for fetched copies, and of the traffic.
   package private(set) var figures = DataFigures()
 
@@ -19,6 +20,10 @@ package struct DataCache: Sendable {
     /// The number of waiting launches that need the file.
     var pins = 0
     var usedAt: UInt64
+    let addedAt: UInt64
+    let source: InputSource
+    /// Whether an attempt has started with the file.
+    var isCounted = false
     /// Another node has the version of a later attempt. This one is deleted when no launch needs it.
     var isSuperseded = false
   }
@@ -38,13 +43,13 @@ package struct DataCache: Sendable {
   /// Adds a file, or replaces an older version of it.
   /// - Returns: `false` if the store has a version of a later attempt.
   @discardableResult
-  package mutating func add(_ held: HeldData) -> Bool {
+  package mutating func add(_ held: HeldData, from source: InputSource = .node) -> Bool {
     let name = held.item.name
     if let known = rows[name]?.held.item, known.supersedes(held.item) { return false }
     let held = held.replacing(rows[name]?.held)
     let pins = remove(name)?.pins ?? 0
     uses += 1
-    rows[name] = CacheRow(held: held, pins: pins, usedAt: uses)
+    rows[name] = CacheRow(held: held, pins: pins, usedAt: uses, addedAt: uses, source: source)
     count(held, 1)
     unreported.append(name)
     return true
@@ -106,6 +111,31 @@ package struct DataCache: Sendable {
       drop(name)
       return true
     }
+  }
+
+  /// Classifies a start by the source of most of its input bytes. In a tie, the more distant source wins.
+  ///
+  /// A file counts as fetched for the launches that waited for it, and for the first one that starts with it.
+  /// Only that first one counts the transfer, so the bytes aren't lost if a waiting launch leaves the node.
+  mutating func countStart(with inputs: [DataName], soughtAt: UInt64) -> LocalityCounts {
+    var counts = LocalityCounts()
+    var bytes: [InputSource: Int64] = [:]
+    for name in inputs {
+      guard let row = rows[name] else { continue }
+      let source = row.isCounted && row.addedAt <= soughtAt ? .node : row.source
+      bytes[source, default: 0] += row.held.item.size
+      if source == .remote, !row.isCounted { counts.remoteBytes += row.held.item.size }
+      rows[name]?.isCounted = true
+    }
+    let most = bytes.values.max() ?? 0
+    if bytes[.remote] == most {
+      counts.remote = 1
+    } else if bytes[.rack] == most {
+      counts.rackLocal = 1
+    } else {
+      counts.nodeLocal = 1
+    }
+    return counts
   }
 
   package mutating func fetched(_ bytes: Int64) { figures.fetchedBytes += bytes }

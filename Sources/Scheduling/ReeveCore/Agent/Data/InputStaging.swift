@@ -56,7 +56,7 @@ package struct InputStaging: Sendable {
     fetches[name, default: Fetch(missingSince: now, askAt: now)].attempts.append(attempt)
     // Objects always come from S3.
     guard let size = waiting[attempt]?.spawn.objects?[name] else { return }
-    located(DataLocation(DataItem(name: name, size: size, checksum: .zero), at: [name.url]))
+    located(DataLocation(DataItem(name: name, size: size, checksum: .zero), at: [name.url], isRemote: true))
   }
 
   /// Removes a launch that won't start.
@@ -93,7 +93,9 @@ package struct InputStaging: Sendable {
 
   /// Notes that the object storage has a file, unless a node has offered it meanwhile.
   package mutating func foundInStorage(_ item: DataItem) {
-    if fetches[item.name]?.location == nil { located(DataLocation(item, at: [DataLocation.storage])) }
+    if fetches[item.name]?.location == nil {
+      located(DataLocation(item, at: [DataLocation.storage], isRemote: true))
+    }
   }
 
   package mutating func storageFailed(_ names: [DataName], _ problem: String) {
@@ -125,6 +127,12 @@ package struct InputStaging: Sendable {
       guard waiting[attempt]?.missing.isEmpty == true else { return nil }
       return waiting.removeValue(forKey: attempt)?.spawn
     }
+  }
+
+  /// The source of a fetch in progress. `.node`: a task has written the file here meanwhile.
+  func source(of name: DataName) -> InputSource {
+    guard let location = fetches[name]?.location else { return .node }
+    return location.isRemote ? .remote : .rack
   }
 
   /// The launches that wait for a file.

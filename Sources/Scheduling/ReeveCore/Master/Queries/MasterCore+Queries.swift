@@ -70,6 +70,7 @@ extension MasterCore {
       let until = progress.ended.microseconds + settings.keepFinished.microseconds
       progress.keptUntil = WallTime(microseconds: min(until, Limits.bytes))
     }
+    progress.locality = job.locality
     progress.isOpen = cluster.state.jobs.open(number)?.isOpen ?? false
     progress.isStopped = cluster.state.jobs.open(number)?.isStopped ?? false
     if progress.counts[.cancelled] > 0, !cluster.state.cancellations.isEmpty {

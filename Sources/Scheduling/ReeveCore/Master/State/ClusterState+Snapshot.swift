@@ -132,7 +132,8 @@ extension ClusterState {
       unstartedEnds: job.unstartedEnds.runs,
       memorySteps: job.memorySteps.runs,
       wasReopened: job.wasReopened,
-      lastEnd: job.lastEnd
+      lastEnd: job.lastEnd,
+      locality: job.locality
     )
   }
 }

@@ -304,6 +304,7 @@ extension ClusterState {
     retryState.status = end.status
     retryState.note(PastAttempt(end, on: attempt.rack))
     retryStates[end.task] = retryState
+    jobs.addLocality(of: end, to: attempt.job)
     queued.append(end.task)
   }
 
@@ -332,6 +333,7 @@ extension ClusterState {
     if !pools.table.isEmpty { noteFiles(after: end, of: attempt) }
     jobs.move(place, of: job, to: end.reason.outcome)
     jobs.noteLastEnd(LastEnd(reason: end.reason, status: end.status), of: job)
+    jobs.addLocality(of: end, to: job)
     noteEnd(of: job, at: end.ended)
     release(after: place, of: job, queued: &queued)
     releaseOutside(after: place..<place + 1, of: job, queued: &queued)

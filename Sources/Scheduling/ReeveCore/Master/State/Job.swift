@@ -42,6 +42,8 @@ package struct Job: Equatable, Sendable {
   /// Number of tasks that failed because of a dependency.
   private(set) var dependencyFailures = 0
   package var lastEnd = LastEnd()
+  /// Ended attempts with inputs. The first part of an open job counts for all parts.
+  package var locality = LocalityCounts()
   private let graph: Dependents
   /// References of entries to the outputs of other tasks.
   let references: OutputReferences
@@ -146,6 +148,7 @@ extension Job {
     else { return false }
     ended = saved.ended
     lastEnd = saved.lastEnd
+    locality = saved.locality
     (self.priorities, self.unstartedEnds, self.memorySteps) = (priorities, unstartedEnds, memorySteps)
     wasReopened = saved.wasReopened
     countDependencyFailures()

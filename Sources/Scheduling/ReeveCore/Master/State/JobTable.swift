@@ -70,6 +70,12 @@ package struct JobTable: Equatable, Sendable {
 
   mutating func noteLastEnd(_ end: LastEnd, of job: JobNumber) { jobs[job.index - 1].lastEnd = end }
 
+  mutating func addLocality(of end: TaskEnd, to job: JobNumber) {
+    guard let counts = end.locality else { return }
+    let head = self[job].head
+    jobs[head.index - 1].locality += counts
+  }
+
   /// Number of jobs. An open job counts once.
   var headCount: Int { ids.count }
 

@@ -6,10 +6,16 @@ extension Tally {
     case .assigned(_, _, let tasks): assigned += tasks.count
     case .started(let starts): started += starts.count
     case .ended(let ends):
-      for end in ends { ended[end.reason] += 1 }
+      for end in ends {
+        ended[end.reason] += 1
+        if let counts = end.locality { locality += counts }
+      }
       started += state.unreportedStarts(of: ends)
     case .retried(let ends):
-      for end in ends { retried[end.reason] += 1 }
+      for end in ends {
+        retried[end.reason] += 1
+        if let counts = end.locality { locality += counts }
+      }
       started += state.unreportedStarts(of: ends)
     case .lost(let attempts): retried[.nodeLost] += attempts.count
     case .calledOff(let runs, let reason, _): ended[reason] += runs.taskCount

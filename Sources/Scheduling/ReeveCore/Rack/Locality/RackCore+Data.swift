@@ -49,7 +49,8 @@ extension RackCore {
     for name in exchange.sought {
       if let location = location(of: name, for: nil) { master.located(location) }
     }
-    for location in exchange.located {
+    for var location in exchange.located {
+      location.isRemote = true
       for node in locality.lookups.take(location.item.name) where nodes[node].isConnected {
         outbox.locate(location, for: node)
       }

@@ -108,17 +108,6 @@ extension RackCore {
     else { return { _ in true } }
     return near.isNear
   }
-
-  /// Counts whether a launch with inputs was placed near its data.
-  mutating func noteNearness(of inputs: InputsNumber, on node: Int) {
-    guard inputs != .none, !locality.catalogue.isImage(inputs),
-      let bytes = locality.catalogue.bytes(of: inputs, nodes: nodes.rooms.count)
-    else {
-      return
-    }
-    let most = nodes.indices.reduce(0) { nodes.isInService($1) ? max($0, bytes[$1]) : $0 }
-    if most > 0 { nodes.notePlacement(on: node, isLocal: Near.isNear(bytes[node], most: most)) }
-  }
 }
 
 /// Nodes with most of a launch's input.

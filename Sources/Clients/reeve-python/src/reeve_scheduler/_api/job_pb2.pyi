@@ -61,7 +61,7 @@ class Dependency(_message.Message):
     def __init__(self, task_id: _Optional[str] = ..., job_id: _Optional[str] = ..., condition: _Optional[_Union[DependencyCondition, str]] = ..., each: bool = ...) -> None: ...
 
 class Job(_message.Message):
-    __slots__ = ["cancelling_users", "create_time", "end_time", "files_expire_time", "job_id", "labels", "name", "open", "state", "task_counts", "user"]
+    __slots__ = ["cancelling_users", "create_time", "end_time", "files_expire_time", "job_id", "labels", "locality", "name", "open", "state", "task_counts", "user"]
     class LabelsEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -75,6 +75,7 @@ class Job(_message.Message):
     FILES_EXPIRE_TIME_FIELD_NUMBER: _ClassVar[int]
     JOB_ID_FIELD_NUMBER: _ClassVar[int]
     LABELS_FIELD_NUMBER: _ClassVar[int]
+    LOCALITY_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     OPEN_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
@@ -86,12 +87,25 @@ class Job(_message.Message):
     files_expire_time: _timestamp_pb2.Timestamp
     job_id: str
     labels: _containers.ScalarMap[str, str]
+    locality: JobLocality
     name: str
     open: bool
     state: JobState
     task_counts: TaskCounts
     user: str
-    def __init__(self, job_id: _Optional[str] = ..., name: _Optional[str] = ..., user: _Optional[str] = ..., labels: _Optional[_Mapping[str, str]] = ..., state: _Optional[_Union[JobState, str]] = ..., task_counts: _Optional[_Union[TaskCounts, _Mapping]] = ..., open: bool = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., files_expire_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., cancelling_users: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, job_id: _Optional[str] = ..., name: _Optional[str] = ..., user: _Optional[str] = ..., labels: _Optional[_Mapping[str, str]] = ..., state: _Optional[_Union[JobState, str]] = ..., task_counts: _Optional[_Union[TaskCounts, _Mapping]] = ..., open: bool = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., files_expire_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., cancelling_users: _Optional[_Iterable[str]] = ..., locality: _Optional[_Union[JobLocality, _Mapping]] = ...) -> None: ...
+
+class JobLocality(_message.Message):
+    __slots__ = ["node_local_starts", "rack_local_starts", "remote_bytes", "remote_starts"]
+    NODE_LOCAL_STARTS_FIELD_NUMBER: _ClassVar[int]
+    RACK_LOCAL_STARTS_FIELD_NUMBER: _ClassVar[int]
+    REMOTE_BYTES_FIELD_NUMBER: _ClassVar[int]
+    REMOTE_STARTS_FIELD_NUMBER: _ClassVar[int]
+    node_local_starts: int
+    rack_local_starts: int
+    remote_bytes: int
+    remote_starts: int
+    def __init__(self, node_local_starts: _Optional[int] = ..., rack_local_starts: _Optional[int] = ..., remote_starts: _Optional[int] = ..., remote_bytes: _Optional[int] = ...) -> None: ...
 
 class JobSpec(_message.Message):
     __slots__ = ["allow_pending", "defaults", "hold", "labels", "max_failures", "name", "open", "tasks"]

@@ -16,7 +16,7 @@ from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__
 from reeve_scheduler._api import common_pb2 as reeve__scheduler_dot___api_dot_common__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\'reeve_scheduler/_api/node_service.proto\x12\x13reeve_scheduler.api\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a!reeve_scheduler/_api/common.proto\"\x9a\x06\n\x04Node\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0c\n\x04rack\x18\x02 \x01(\t\x12-\n\x05state\x18\x03 \x01(\x0e\x32\x1e.reeve_scheduler.api.NodeState\x12\x0f\n\x07problem\x18\x04 \x01(\t\x12\x0f\n\x07\x64rained\x18\x05 \x01(\x08\x12\x37\n\x13\x64rain_deadline_time\x18\x06 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x1a\n\x12running_task_count\x18\x07 \x01(\x05\x12-\n\x05total\x18\x08 \x01(\x0b\x32\x1e.reeve_scheduler.api.Resources\x12,\n\x04\x66ree\x18\t \x01(\x0b\x32\x1e.reeve_scheduler.api.Resources\x12=\n\nattributes\x18\n \x03(\x0b\x32).reeve_scheduler.api.Node.AttributesEntry\x12\x0f\n\x07\x61\x64\x64ress\x18\x0b \x01(\t\x12-\n\x05usage\x18\x0c \x01(\x0b\x32\x1e.reeve_scheduler.api.NodeUsage\x12\x30\n\x04\x64\x61ta\x18\r \x01(\x0b\x32\".reeve_scheduler.api.NodeDataStats\x12H\n\x10\x63ustom_resources\x18\x0e \x03(\x0b\x32..reeve_scheduler.api.Node.CustomResourcesEntry\x12Q\n\x15\x66ree_custom_resources\x18\x0f \x03(\x0b\x32\x32.reeve_scheduler.api.Node.FreeCustomResourcesEntry\x1a\x31\n\x0f\x41ttributesEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\x1a\x36\n\x14\x43ustomResourcesEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\x03:\x02\x38\x01\x1a:\n\x18\x46reeCustomResourcesEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\x03:\x02\x38\x01\"\xd2\x01\n\tNodeUsage\x12\x0c\n\x04\x63pus\x18\x01 \x01(\x01\x12\x14\n\x0cmemory_bytes\x18\x02 \x01(\x03\x12\x1c\n\x14\x64isk_available_bytes\x18\x03 \x01(\x03\x12\x0c\n\x04load\x18\x04 \x01(\x01\x12\x14\n\x0c\x63pu_pressure\x18\x05 \x01(\x01\x12\x17\n\x0fmemory_pressure\x18\x06 \x01(\x01\x12\x13\n\x0bio_pressure\x18\x07 \x01(\x01\x12\x19\n\x11receive_byte_rate\x18\x08 \x01(\x03\x12\x16\n\x0esend_byte_rate\x18\t \x01(\x03\"\xc9\x01\n\rNodeDataStats\x12\x12\n\nfile_count\x18\x01 \x01(\x03\x12\x14\n\x0cstored_bytes\x18\x02 \x01(\x03\x12\x14\n\x0c\x63\x61\x63hed_bytes\x18\x03 \x01(\x03\x12\x13\n\x0blocal_bytes\x18\x04 \x01(\x03\x12\x15\n\rfetched_bytes\x18\x05 \x01(\x03\x12\x14\n\x0cserved_bytes\x18\x06 \x01(\x03\x12\x17\n\x0fplacement_count\x18\x07 \x01(\x03\x12\x1d\n\x15local_placement_count\x18\x08 \x01(\x03\"\xf6\x01\n\x04Rack\x12\x0c\n\x04name\x18\x01 \x01(\t\x12-\n\x05state\x18\x02 \x01(\x0e\x32\x1e.reeve_scheduler.api.RackState\x12\x12\n\nnode_count\x18\x03 \x01(\x05\x12\x1b\n\x13\x61ssigned_task_count\x18\x04 \x01(\x03\x12-\n\x05total\x18\x05 \x01(\x0b\x32\x1e.reeve_scheduler.api.Resources\x12,\n\x04\x66ree\x18\x06 \x01(\x0b\x32\x1e.reeve_scheduler.api.Resources\x12\x0f\n\x07\x61\x64\x64ress\x18\x07 \x01(\t\x12\x12\n\ngeneration\x18\x08 \x01(\t\"\x1e\n\x0eGetNodeRequest\x12\x0c\n\x04node\x18\x01 \x01(\t\"\x89\x01\n\x10ListNodesRequest\x12\x11\n\tpage_size\x18\x01 \x01(\x05\x12\x12\n\npage_token\x18\x02 \x01(\t\x12\x10\n\x08order_by\x18\x03 \x01(\t\x12.\n\x06states\x18\x04 \x03(\x0e\x32\x1e.reeve_scheduler.api.NodeState\x12\x0c\n\x04rack\x18\x05 \x01(\t\"V\n\x11ListNodesResponse\x12(\n\x05nodes\x18\x01 \x03(\x0b\x32\x19.reeve_scheduler.api.Node\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"\x8a\x01\n\x05Image\x12\x0c\n\x04node\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x0e\n\x06\x64river\x18\x03 \x01(\t\x12\x0e\n\x06\x64igest\x18\x04 \x01(\t\x12\x12\n\nsize_bytes\x18\x05 \x01(\x03\x12\x31\n\rlast_use_time\x18\x06 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\"H\n\x11ListImagesRequest\x12\x11\n\tpage_size\x18\x01 \x01(\x05\x12\x12\n\npage_token\x18\x02 \x01(\t\x12\x0c\n\x04node\x18\x03 \x01(\t\"Y\n\x12ListImagesResponse\x12*\n\x06images\x18\x01 \x03(\x0b\x32\x1a.reeve_scheduler.api.Image\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"O\n\x11\x44rainNodesRequest\x12\r\n\x05nodes\x18\x01 \x03(\t\x12+\n\x08\x64\x65\x61\x64line\x18\x02 \x01(\x0b\x32\x19.google.protobuf.Duration\"0\n\x12\x44rainNodesResponse\x12\x1a\n\x12running_task_count\x18\x01 \x01(\x03\"#\n\x12ResumeNodesRequest\x12\r\n\x05nodes\x18\x01 \x03(\t\",\n\x13ResumeNodesResponse\x12\x15\n\rresumed_count\x18\x01 \x01(\x05\"D\n\x10MoveNodesRequest\x12\r\n\x05nodes\x18\x01 \x03(\t\x12\x0c\n\x04rack\x18\x02 \x01(\t\x12\x13\n\x0b\x61s_labelled\x18\x03 \x01(\x08\"(\n\x11MoveNodesResponse\x12\x13\n\x0bmoved_count\x18\x01 \x01(\x05\"!\n\x11RemoveNodeRequest\x12\x0c\n\x04node\x18\x01 \x01(\t\"0\n\x12RemoveNodeResponse\x12\x1a\n\x12running_task_count\x18\x01 \x01(\x03\"!\n\x11\x46orgetNodeRequest\x12\x0c\n\x04node\x18\x01 \x01(\t\"0\n\x12\x46orgetNodeResponse\x12\x1a\n\x12waiting_task_count\x18\x01 \x01(\x03\"9\n\x10ListRacksRequest\x12\x11\n\tpage_size\x18\x01 \x01(\x05\x12\x12\n\npage_token\x18\x02 \x01(\t\"V\n\x11ListRacksResponse\x12(\n\x05racks\x18\x01 \x03(\x0b\x32\x19.reeve_scheduler.api.Rack\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"0\n\x0fMoveRackRequest\x12\x0c\n\x04rack\x18\x01 \x01(\t\x12\x0f\n\x07\x61\x64\x64ress\x18\x02 \x01(\t\"!\n\x10MoveRackResponse\x12\r\n\x05moved\x18\x01 \x01(\x08*\xfe\x01\n\tNodeState\x12\x1a\n\x16NODE_STATE_UNSPECIFIED\x10\x00\x12\x11\n\rNODE_STATE_UP\x10\x01\x12\x17\n\x13NODE_STATE_DRAINING\x10\x02\x12\x16\n\x12NODE_STATE_DRAINED\x10\x03\x12\x18\n\x14NODE_STATE_UNHEALTHY\x10\x04\x12\x16\n\x12NODE_STATE_FAILING\x10\x05\x12\x16\n\x12NODE_STATE_SUSPECT\x10\x06\x12\x13\n\x0fNODE_STATE_LOST\x10\x07\x12\x16\n\x12NODE_STATE_UNKNOWN\x10\x08\x12\x1a\n\x16NODE_STATE_INTERRUPTED\x10\t*q\n\tRackState\x12\x1a\n\x16RACK_STATE_UNSPECIFIED\x10\x00\x12\x18\n\x14RACK_STATE_CONNECTED\x10\x01\x12\x19\n\x15RACK_STATE_RECOVERING\x10\x02\x12\x13\n\x0fRACK_STATE_AWAY\x10\x03\x62\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\'reeve_scheduler/_api/node_service.proto\x12\x13reeve_scheduler.api\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a!reeve_scheduler/_api/common.proto\"\x9a\x06\n\x04Node\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0c\n\x04rack\x18\x02 \x01(\t\x12-\n\x05state\x18\x03 \x01(\x0e\x32\x1e.reeve_scheduler.api.NodeState\x12\x0f\n\x07problem\x18\x04 \x01(\t\x12\x0f\n\x07\x64rained\x18\x05 \x01(\x08\x12\x37\n\x13\x64rain_deadline_time\x18\x06 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x1a\n\x12running_task_count\x18\x07 \x01(\x05\x12-\n\x05total\x18\x08 \x01(\x0b\x32\x1e.reeve_scheduler.api.Resources\x12,\n\x04\x66ree\x18\t \x01(\x0b\x32\x1e.reeve_scheduler.api.Resources\x12=\n\nattributes\x18\n \x03(\x0b\x32).reeve_scheduler.api.Node.AttributesEntry\x12\x0f\n\x07\x61\x64\x64ress\x18\x0b \x01(\t\x12-\n\x05usage\x18\x0c \x01(\x0b\x32\x1e.reeve_scheduler.api.NodeUsage\x12\x30\n\x04\x64\x61ta\x18\r \x01(\x0b\x32\".reeve_scheduler.api.NodeDataStats\x12H\n\x10\x63ustom_resources\x18\x0e \x03(\x0b\x32..reeve_scheduler.api.Node.CustomResourcesEntry\x12Q\n\x15\x66ree_custom_resources\x18\x0f \x03(\x0b\x32\x32.reeve_scheduler.api.Node.FreeCustomResourcesEntry\x1a\x31\n\x0f\x41ttributesEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\x1a\x36\n\x14\x43ustomResourcesEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\x03:\x02\x38\x01\x1a:\n\x18\x46reeCustomResourcesEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\x03:\x02\x38\x01\"\xd2\x01\n\tNodeUsage\x12\x0c\n\x04\x63pus\x18\x01 \x01(\x01\x12\x14\n\x0cmemory_bytes\x18\x02 \x01(\x03\x12\x1c\n\x14\x64isk_available_bytes\x18\x03 \x01(\x03\x12\x0c\n\x04load\x18\x04 \x01(\x01\x12\x14\n\x0c\x63pu_pressure\x18\x05 \x01(\x01\x12\x17\n\x0fmemory_pressure\x18\x06 \x01(\x01\x12\x13\n\x0bio_pressure\x18\x07 \x01(\x01\x12\x19\n\x11receive_byte_rate\x18\x08 \x01(\x03\x12\x16\n\x0esend_byte_rate\x18\t \x01(\x03\"\x91\x01\n\rNodeDataStats\x12\x12\n\nfile_count\x18\x01 \x01(\x03\x12\x14\n\x0cstored_bytes\x18\x02 \x01(\x03\x12\x14\n\x0c\x63\x61\x63hed_bytes\x18\x03 \x01(\x03\x12\x13\n\x0blocal_bytes\x18\x04 \x01(\x03\x12\x15\n\rfetched_bytes\x18\x05 \x01(\x03\x12\x14\n\x0cserved_bytes\x18\x06 \x01(\x03\"\xf6\x01\n\x04Rack\x12\x0c\n\x04name\x18\x01 \x01(\t\x12-\n\x05state\x18\x02 \x01(\x0e\x32\x1e.reeve_scheduler.api.RackState\x12\x12\n\nnode_count\x18\x03 \x01(\x05\x12\x1b\n\x13\x61ssigned_task_count\x18\x04 \x01(\x03\x12-\n\x05total\x18\x05 \x01(\x0b\x32\x1e.reeve_scheduler.api.Resources\x12,\n\x04\x66ree\x18\x06 \x01(\x0b\x32\x1e.reeve_scheduler.api.Resources\x12\x0f\n\x07\x61\x64\x64ress\x18\x07 \x01(\t\x12\x12\n\ngeneration\x18\x08 \x01(\t\"\x1e\n\x0eGetNodeRequest\x12\x0c\n\x04node\x18\x01 \x01(\t\"\x89\x01\n\x10ListNodesRequest\x12\x11\n\tpage_size\x18\x01 \x01(\x05\x12\x12\n\npage_token\x18\x02 \x01(\t\x12\x10\n\x08order_by\x18\x03 \x01(\t\x12.\n\x06states\x18\x04 \x03(\x0e\x32\x1e.reeve_scheduler.api.NodeState\x12\x0c\n\x04rack\x18\x05 \x01(\t\"V\n\x11ListNodesResponse\x12(\n\x05nodes\x18\x01 \x03(\x0b\x32\x19.reeve_scheduler.api.Node\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"\x8a\x01\n\x05Image\x12\x0c\n\x04node\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x0e\n\x06\x64river\x18\x03 \x01(\t\x12\x0e\n\x06\x64igest\x18\x04 \x01(\t\x12\x12\n\nsize_bytes\x18\x05 \x01(\x03\x12\x31\n\rlast_use_time\x18\x06 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\"H\n\x11ListImagesRequest\x12\x11\n\tpage_size\x18\x01 \x01(\x05\x12\x12\n\npage_token\x18\x02 \x01(\t\x12\x0c\n\x04node\x18\x03 \x01(\t\"Y\n\x12ListImagesResponse\x12*\n\x06images\x18\x01 \x03(\x0b\x32\x1a.reeve_scheduler.api.Image\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"O\n\x11\x44rainNodesRequest\x12\r\n\x05nodes\x18\x01 \x03(\t\x12+\n\x08\x64\x65\x61\x64line\x18\x02 \x01(\x0b\x32\x19.google.protobuf.Duration\"0\n\x12\x44rainNodesResponse\x12\x1a\n\x12running_task_count\x18\x01 \x01(\x03\"#\n\x12ResumeNodesRequest\x12\r\n\x05nodes\x18\x01 \x03(\t\",\n\x13ResumeNodesResponse\x12\x15\n\rresumed_count\x18\x01 \x01(\x05\"D\n\x10MoveNodesRequest\x12\r\n\x05nodes\x18\x01 \x03(\t\x12\x0c\n\x04rack\x18\x02 \x01(\t\x12\x13\n\x0b\x61s_labelled\x18\x03 \x01(\x08\"(\n\x11MoveNodesResponse\x12\x13\n\x0bmoved_count\x18\x01 \x01(\x05\"!\n\x11RemoveNodeRequest\x12\x0c\n\x04node\x18\x01 \x01(\t\"0\n\x12RemoveNodeResponse\x12\x1a\n\x12running_task_count\x18\x01 \x01(\x03\"!\n\x11\x46orgetNodeRequest\x12\x0c\n\x04node\x18\x01 \x01(\t\"0\n\x12\x46orgetNodeResponse\x12\x1a\n\x12waiting_task_count\x18\x01 \x01(\x03\"9\n\x10ListRacksRequest\x12\x11\n\tpage_size\x18\x01 \x01(\x05\x12\x12\n\npage_token\x18\x02 \x01(\t\"V\n\x11ListRacksResponse\x12(\n\x05racks\x18\x01 \x03(\x0b\x32\x19.reeve_scheduler.api.Rack\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"0\n\x0fMoveRackRequest\x12\x0c\n\x04rack\x18\x01 \x01(\t\x12\x0f\n\x07\x61\x64\x64ress\x18\x02 \x01(\t\"!\n\x10MoveRackResponse\x12\r\n\x05moved\x18\x01 \x01(\x08*\xfe\x01\n\tNodeState\x12\x1a\n\x16NODE_STATE_UNSPECIFIED\x10\x00\x12\x11\n\rNODE_STATE_UP\x10\x01\x12\x17\n\x13NODE_STATE_DRAINING\x10\x02\x12\x16\n\x12NODE_STATE_DRAINED\x10\x03\x12\x18\n\x14NODE_STATE_UNHEALTHY\x10\x04\x12\x16\n\x12NODE_STATE_FAILING\x10\x05\x12\x16\n\x12NODE_STATE_SUSPECT\x10\x06\x12\x13\n\x0fNODE_STATE_LOST\x10\x07\x12\x16\n\x12NODE_STATE_UNKNOWN\x10\x08\x12\x1a\n\x16NODE_STATE_INTERRUPTED\x10\t*q\n\tRackState\x12\x1a\n\x16RACK_STATE_UNSPECIFIED\x10\x00\x12\x18\n\x14RACK_STATE_CONNECTED\x10\x01\x12\x19\n\x15RACK_STATE_RECOVERING\x10\x02\x12\x13\n\x0fRACK_STATE_AWAY\x10\x03\x62\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'reeve_scheduler._api.node_service_pb2', globals())
@@ -29,10 +29,10 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _NODE_CUSTOMRESOURCESENTRY._serialized_options = b'8\001'
   _NODE_FREECUSTOMRESOURCESENTRY._options = None
   _NODE_FREECUSTOMRESOURCESENTRY._serialized_options = b'8\001'
-  _NODESTATE._serialized_start=2922
-  _NODESTATE._serialized_end=3176
-  _RACKSTATE._serialized_start=3178
-  _RACKSTATE._serialized_end=3291
+  _NODESTATE._serialized_start=2866
+  _NODESTATE._serialized_end=3120
+  _RACKSTATE._serialized_start=3122
+  _RACKSTATE._serialized_end=3235
   _NODE._serialized_start=165
   _NODE._serialized_end=959
   _NODE_ATTRIBUTESENTRY._serialized_start=794
@@ -44,47 +44,47 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _NODEUSAGE._serialized_start=962
   _NODEUSAGE._serialized_end=1172
   _NODEDATASTATS._serialized_start=1175
-  _NODEDATASTATS._serialized_end=1376
-  _RACK._serialized_start=1379
-  _RACK._serialized_end=1625
-  _GETNODEREQUEST._serialized_start=1627
-  _GETNODEREQUEST._serialized_end=1657
-  _LISTNODESREQUEST._serialized_start=1660
-  _LISTNODESREQUEST._serialized_end=1797
-  _LISTNODESRESPONSE._serialized_start=1799
-  _LISTNODESRESPONSE._serialized_end=1885
-  _IMAGE._serialized_start=1888
-  _IMAGE._serialized_end=2026
-  _LISTIMAGESREQUEST._serialized_start=2028
-  _LISTIMAGESREQUEST._serialized_end=2100
-  _LISTIMAGESRESPONSE._serialized_start=2102
-  _LISTIMAGESRESPONSE._serialized_end=2191
-  _DRAINNODESREQUEST._serialized_start=2193
-  _DRAINNODESREQUEST._serialized_end=2272
-  _DRAINNODESRESPONSE._serialized_start=2274
-  _DRAINNODESRESPONSE._serialized_end=2322
-  _RESUMENODESREQUEST._serialized_start=2324
-  _RESUMENODESREQUEST._serialized_end=2359
-  _RESUMENODESRESPONSE._serialized_start=2361
-  _RESUMENODESRESPONSE._serialized_end=2405
-  _MOVENODESREQUEST._serialized_start=2407
-  _MOVENODESREQUEST._serialized_end=2475
-  _MOVENODESRESPONSE._serialized_start=2477
-  _MOVENODESRESPONSE._serialized_end=2517
-  _REMOVENODEREQUEST._serialized_start=2519
-  _REMOVENODEREQUEST._serialized_end=2552
-  _REMOVENODERESPONSE._serialized_start=2554
-  _REMOVENODERESPONSE._serialized_end=2602
-  _FORGETNODEREQUEST._serialized_start=2604
-  _FORGETNODEREQUEST._serialized_end=2637
-  _FORGETNODERESPONSE._serialized_start=2639
-  _FORGETNODERESPONSE._serialized_end=2687
-  _LISTRACKSREQUEST._serialized_start=2689
-  _LISTRACKSREQUEST._serialized_end=2746
-  _LISTRACKSRESPONSE._serialized_start=2748
-  _LISTRACKSRESPONSE._serialized_end=2834
-  _MOVERACKREQUEST._serialized_start=2836
-  _MOVERACKREQUEST._serialized_end=2884
-  _MOVERACKRESPONSE._serialized_start=2886
-  _MOVERACKRESPONSE._serialized_end=2919
+  _NODEDATASTATS._serialized_end=1320
+  _RACK._serialized_start=1323
+  _RACK._serialized_end=1569
+  _GETNODEREQUEST._serialized_start=1571
+  _GETNODEREQUEST._serialized_end=1601
+  _LISTNODESREQUEST._serialized_start=1604
+  _LISTNODESREQUEST._serialized_end=1741
+  _LISTNODESRESPONSE._serialized_start=1743
+  _LISTNODESRESPONSE._serialized_end=1829
+  _IMAGE._serialized_start=1832
+  _IMAGE._serialized_end=1970
+  _LISTIMAGESREQUEST._serialized_start=1972
+  _LISTIMAGESREQUEST._serialized_end=2044
+  _LISTIMAGESRESPONSE._serialized_start=2046
+  _LISTIMAGESRESPONSE._serialized_end=2135
+  _DRAINNODESREQUEST._serialized_start=2137
+  _DRAINNODESREQUEST._serialized_end=2216
+  _DRAINNODESRESPONSE._serialized_start=2218
+  _DRAINNODESRESPONSE._serialized_end=2266
+  _RESUMENODESREQUEST._serialized_start=2268
+  _RESUMENODESREQUEST._serialized_end=2303
+  _RESUMENODESRESPONSE._serialized_start=2305
+  _RESUMENODESRESPONSE._serialized_end=2349
+  _MOVENODESREQUEST._serialized_start=2351
+  _MOVENODESREQUEST._serialized_end=2419
+  _MOVENODESRESPONSE._serialized_start=2421
+  _MOVENODESRESPONSE._serialized_end=2461
+  _REMOVENODEREQUEST._serialized_start=2463
+  _REMOVENODEREQUEST._serialized_end=2496
+  _REMOVENODERESPONSE._serialized_start=2498
+  _REMOVENODERESPONSE._serialized_end=2546
+  _FORGETNODEREQUEST._serialized_start=2548
+  _FORGETNODEREQUEST._serialized_end=2581
+  _FORGETNODERESPONSE._serialized_start=2583
+  _FORGETNODERESPONSE._serialized_end=2631
+  _LISTRACKSREQUEST._serialized_start=2633
+  _LISTRACKSREQUEST._serialized_end=2690
+  _LISTRACKSRESPONSE._serialized_start=2692
+  _LISTRACKSRESPONSE._serialized_end=2778
+  _MOVERACKREQUEST._serialized_start=2780
+  _MOVERACKREQUEST._serialized_end=2828
+  _MOVERACKRESPONSE._serialized_start=2830
+  _MOVERACKRESPONSE._serialized_end=2863
 # @@protoc_insertion_point(module_scope)

@@ -213,24 +213,20 @@ class Node(_message.Message):
     def __init__(self, name: _Optional[str] = ..., rack: _Optional[str] = ..., state: _Optional[_Union[NodeState, str]] = ..., problem: _Optional[str] = ..., drained: bool = ..., drain_deadline_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., running_task_count: _Optional[int] = ..., total: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., attributes: _Optional[_Mapping[str, str]] = ..., address: _Optional[str] = ..., usage: _Optional[_Union[NodeUsage, _Mapping]] = ..., data: _Optional[_Union[NodeDataStats, _Mapping]] = ..., custom_resources: _Optional[_Mapping[str, int]] = ..., free_custom_resources: _Optional[_Mapping[str, int]] = ...) -> None: ...
 
 class NodeDataStats(_message.Message):
-    __slots__ = ["cached_bytes", "fetched_bytes", "file_count", "local_bytes", "local_placement_count", "placement_count", "served_bytes", "stored_bytes"]
+    __slots__ = ["cached_bytes", "fetched_bytes", "file_count", "local_bytes", "served_bytes", "stored_bytes"]
     CACHED_BYTES_FIELD_NUMBER: _ClassVar[int]
     FETCHED_BYTES_FIELD_NUMBER: _ClassVar[int]
     FILE_COUNT_FIELD_NUMBER: _ClassVar[int]
     LOCAL_BYTES_FIELD_NUMBER: _ClassVar[int]
-    LOCAL_PLACEMENT_COUNT_FIELD_NUMBER: _ClassVar[int]
-    PLACEMENT_COUNT_FIELD_NUMBER: _ClassVar[int]
     SERVED_BYTES_FIELD_NUMBER: _ClassVar[int]
     STORED_BYTES_FIELD_NUMBER: _ClassVar[int]
     cached_bytes: int
     fetched_bytes: int
     file_count: int
     local_bytes: int
-    local_placement_count: int
-    placement_count: int
     served_bytes: int
     stored_bytes: int
-    def __init__(self, file_count: _Optional[int] = ..., stored_bytes: _Optional[int] = ..., cached_bytes: _Optional[int] = ..., local_bytes: _Optional[int] = ..., fetched_bytes: _Optional[int] = ..., served_bytes: _Optional[int] = ..., placement_count: _Optional[int] = ..., local_placement_count: _Optional[int] = ...) -> None: ...
+    def __init__(self, file_count: _Optional[int] = ..., stored_bytes: _Optional[int] = ..., cached_bytes: _Optional[int] = ..., local_bytes: _Optional[int] = ..., fetched_bytes: _Optional[int] = ..., served_bytes: _Optional[int] = ...) -> None: ...
 
 class NodeUsage(_message.Message):
     __slots__ = ["cpu_pressure", "cpus", "disk_available_bytes", "io_pressure", "load", "memory_bytes", "memory_pressure", "receive_byte_rate", "send_byte_rate"]

@@ -52,24 +52,20 @@ class DataExchange(_message.Message):
     def __init__(self, sought: _Optional[_Union[_job_pb2.PackedStrings, _Mapping]] = ..., located: _Optional[_Union[LocationColumns, _Mapping]] = ..., sets: _Optional[_Union[_job_pb2.PackedStrings, _Mapping]] = ..., held: _Optional[_Union[SetColumns, _Mapping]] = ...) -> None: ...
 
 class DataFigures(_message.Message):
-    __slots__ = ["bytes", "cached_bytes", "fetched_bytes", "files", "local_bytes", "local_placements", "placements", "served_bytes"]
+    __slots__ = ["bytes", "cached_bytes", "fetched_bytes", "files", "local_bytes", "served_bytes"]
     BYTES_FIELD_NUMBER: _ClassVar[int]
     CACHED_BYTES_FIELD_NUMBER: _ClassVar[int]
     FETCHED_BYTES_FIELD_NUMBER: _ClassVar[int]
     FILES_FIELD_NUMBER: _ClassVar[int]
     LOCAL_BYTES_FIELD_NUMBER: _ClassVar[int]
-    LOCAL_PLACEMENTS_FIELD_NUMBER: _ClassVar[int]
-    PLACEMENTS_FIELD_NUMBER: _ClassVar[int]
     SERVED_BYTES_FIELD_NUMBER: _ClassVar[int]
     bytes: int
     cached_bytes: int
     fetched_bytes: int
     files: int
     local_bytes: int
-    local_placements: int
-    placements: int
     served_bytes: int
-    def __init__(self, files: _Optional[int] = ..., bytes: _Optional[int] = ..., cached_bytes: _Optional[int] = ..., local_bytes: _Optional[int] = ..., fetched_bytes: _Optional[int] = ..., served_bytes: _Optional[int] = ..., placements: _Optional[int] = ..., local_placements: _Optional[int] = ...) -> None: ...
+    def __init__(self, files: _Optional[int] = ..., bytes: _Optional[int] = ..., cached_bytes: _Optional[int] = ..., local_bytes: _Optional[int] = ..., fetched_bytes: _Optional[int] = ..., served_bytes: _Optional[int] = ...) -> None: ...
 
 class EndColumns(_message.Message):
     __slots__ = ["attempts", "cpu_micros", "details", "earlier", "ended_micros", "memory_peak", "memory_steps", "nodes", "placements", "preemptors", "read_bytes", "reasons", "started_micros", "statuses", "tasks", "write_bytes"]
@@ -108,8 +104,9 @@ class EndColumns(_message.Message):
     def __init__(self, attempts: _Optional[_Iterable[int]] = ..., tasks: _Optional[_Iterable[int]] = ..., nodes: _Optional[_Iterable[int]] = ..., reasons: _Optional[_Iterable[int]] = ..., statuses: _Optional[_Iterable[int]] = ..., started_micros: _Optional[_Iterable[int]] = ..., ended_micros: _Optional[_Iterable[int]] = ..., cpu_micros: _Optional[_Iterable[int]] = ..., memory_peak: _Optional[_Iterable[int]] = ..., read_bytes: _Optional[_Iterable[int]] = ..., write_bytes: _Optional[_Iterable[int]] = ..., details: _Optional[_Iterable[_Union[EndDetail, _Mapping]]] = ..., earlier: _Optional[_Iterable[int]] = ..., preemptors: _Optional[_Iterable[int]] = ..., memory_steps: _Optional[_Iterable[int]] = ..., placements: _Optional[_Union[PlacementColumns, _Mapping]] = ...) -> None: ...
 
 class EndDetail(_message.Message):
-    __slots__ = ["image", "message", "outputs", "past", "place", "stderr_tail", "stdout_tail"]
+    __slots__ = ["image", "locality", "message", "outputs", "past", "place", "stderr_tail", "stdout_tail"]
     IMAGE_FIELD_NUMBER: _ClassVar[int]
+    LOCALITY_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_FIELD_NUMBER: _ClassVar[int]
     OUTPUTS_FIELD_NUMBER: _ClassVar[int]
     PAST_FIELD_NUMBER: _ClassVar[int]
@@ -117,13 +114,14 @@ class EndDetail(_message.Message):
     STDERR_TAIL_FIELD_NUMBER: _ClassVar[int]
     STDOUT_TAIL_FIELD_NUMBER: _ClassVar[int]
     image: ImageUse
+    locality: LocalityCounts
     message: str
     outputs: _containers.RepeatedCompositeFieldContainer[_job_pb2.Variable]
     past: _containers.RepeatedCompositeFieldContainer[PastAttempt]
     place: int
     stderr_tail: bytes
     stdout_tail: bytes
-    def __init__(self, place: _Optional[int] = ..., message: _Optional[str] = ..., stdout_tail: _Optional[bytes] = ..., stderr_tail: _Optional[bytes] = ..., past: _Optional[_Iterable[_Union[PastAttempt, _Mapping]]] = ..., outputs: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., image: _Optional[_Union[ImageUse, _Mapping]] = ...) -> None: ...
+    def __init__(self, place: _Optional[int] = ..., message: _Optional[str] = ..., stdout_tail: _Optional[bytes] = ..., stderr_tail: _Optional[bytes] = ..., past: _Optional[_Iterable[_Union[PastAttempt, _Mapping]]] = ..., outputs: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., image: _Optional[_Union[ImageUse, _Mapping]] = ..., locality: _Optional[_Union[LocalityCounts, _Mapping]] = ...) -> None: ...
 
 class ImageUse(_message.Message):
     __slots__ = ["digest", "driver"]
@@ -189,13 +187,27 @@ class LiveUse(_message.Message):
     progress: _task_pb2.TaskProgress
     def __init__(self, cpu_millis: _Optional[_Iterable[int]] = ..., memory: _Optional[_Iterable[int]] = ..., processes: _Optional[int] = ..., checkpoint: _Optional[_Union[CheckpointStatus, _Mapping]] = ..., progress: _Optional[_Union[_task_pb2.TaskProgress, _Mapping]] = ...) -> None: ...
 
+class LocalityCounts(_message.Message):
+    __slots__ = ["node_local", "rack_local", "remote", "remote_bytes"]
+    NODE_LOCAL_FIELD_NUMBER: _ClassVar[int]
+    RACK_LOCAL_FIELD_NUMBER: _ClassVar[int]
+    REMOTE_BYTES_FIELD_NUMBER: _ClassVar[int]
+    REMOTE_FIELD_NUMBER: _ClassVar[int]
+    node_local: int
+    rack_local: int
+    remote: int
+    remote_bytes: int
+    def __init__(self, node_local: _Optional[int] = ..., rack_local: _Optional[int] = ..., remote: _Optional[int] = ..., remote_bytes: _Optional[int] = ...) -> None: ...
+
 class LocationColumns(_message.Message):
-    __slots__ = ["addresses", "items"]
+    __slots__ = ["addresses", "items", "remote"]
     ADDRESSES_FIELD_NUMBER: _ClassVar[int]
     ITEMS_FIELD_NUMBER: _ClassVar[int]
+    REMOTE_FIELD_NUMBER: _ClassVar[int]
     addresses: _job_pb2.PackedLists
     items: DataColumns
-    def __init__(self, items: _Optional[_Union[DataColumns, _Mapping]] = ..., addresses: _Optional[_Union[_job_pb2.PackedLists, _Mapping]] = ...) -> None: ...
+    remote: _containers.RepeatedScalarFieldContainer[bool]
+    def __init__(self, items: _Optional[_Union[DataColumns, _Mapping]] = ..., addresses: _Optional[_Union[_job_pb2.PackedLists, _Mapping]] = ..., remote: _Optional[_Iterable[bool]] = ...) -> None: ...
 
 class LostColumns(_message.Message):
     __slots__ = ["attempts", "nodes", "tasks"]

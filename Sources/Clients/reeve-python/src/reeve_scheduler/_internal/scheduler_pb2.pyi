@@ -84,13 +84,14 @@ class CloseOrder(_message.Message):
     def __init__(self) -> None: ...
 
 class ClusterOverview(_message.Message):
-    __slots__ = ["assigned", "at_micros", "ended", "frameworks", "free", "jobs", "nodes", "nodes_up", "open_jobs", "policy", "racks", "racks_connected", "retried", "started", "tasks", "total"]
+    __slots__ = ["assigned", "at_micros", "ended", "frameworks", "free", "jobs", "locality", "nodes", "nodes_up", "open_jobs", "policy", "racks", "racks_connected", "retried", "started", "tasks", "total"]
     ASSIGNED_FIELD_NUMBER: _ClassVar[int]
     AT_MICROS_FIELD_NUMBER: _ClassVar[int]
     ENDED_FIELD_NUMBER: _ClassVar[int]
     FRAMEWORKS_FIELD_NUMBER: _ClassVar[int]
     FREE_FIELD_NUMBER: _ClassVar[int]
     JOBS_FIELD_NUMBER: _ClassVar[int]
+    LOCALITY_FIELD_NUMBER: _ClassVar[int]
     NODES_FIELD_NUMBER: _ClassVar[int]
     NODES_UP_FIELD_NUMBER: _ClassVar[int]
     OPEN_JOBS_FIELD_NUMBER: _ClassVar[int]
@@ -107,6 +108,7 @@ class ClusterOverview(_message.Message):
     frameworks: int
     free: _job_pb2.Resources
     jobs: int
+    locality: _columns_pb2.LocalityCounts
     nodes: int
     nodes_up: int
     open_jobs: int
@@ -117,7 +119,7 @@ class ClusterOverview(_message.Message):
     started: int
     tasks: JobProgress
     total: _job_pb2.Resources
-    def __init__(self, at_micros: _Optional[int] = ..., nodes: _Optional[int] = ..., nodes_up: _Optional[int] = ..., racks: _Optional[int] = ..., racks_connected: _Optional[int] = ..., frameworks: _Optional[int] = ..., total: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., jobs: _Optional[int] = ..., open_jobs: _Optional[int] = ..., tasks: _Optional[_Union[JobProgress, _Mapping]] = ..., policy: _Optional[str] = ..., assigned: _Optional[int] = ..., started: _Optional[int] = ..., ended: _Optional[_Iterable[_Union[ReasonCount, _Mapping]]] = ..., retried: _Optional[_Iterable[_Union[ReasonCount, _Mapping]]] = ...) -> None: ...
+    def __init__(self, at_micros: _Optional[int] = ..., nodes: _Optional[int] = ..., nodes_up: _Optional[int] = ..., racks: _Optional[int] = ..., racks_connected: _Optional[int] = ..., frameworks: _Optional[int] = ..., total: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., jobs: _Optional[int] = ..., open_jobs: _Optional[int] = ..., tasks: _Optional[_Union[JobProgress, _Mapping]] = ..., policy: _Optional[str] = ..., assigned: _Optional[int] = ..., started: _Optional[int] = ..., ended: _Optional[_Iterable[_Union[ReasonCount, _Mapping]]] = ..., retried: _Optional[_Iterable[_Union[ReasonCount, _Mapping]]] = ..., locality: _Optional[_Union[_columns_pb2.LocalityCounts, _Mapping]] = ...) -> None: ...
 
 class DeleteFilesOrder(_message.Message):
     __slots__ = []
@@ -312,7 +314,7 @@ class HoldOrder(_message.Message):
     def __init__(self) -> None: ...
 
 class JobProgress(_message.Message):
-    __slots__ = ["assigned", "blocked", "cancelled", "cancelled_by", "completed", "dependency_failures", "ended_micros", "failed", "id", "kept_until_micros", "labels", "name", "open", "queued", "reason", "running", "skipped", "status", "stopped", "submitted_micros", "tasks", "user"]
+    __slots__ = ["assigned", "blocked", "cancelled", "cancelled_by", "completed", "dependency_failures", "ended_micros", "failed", "id", "kept_until_micros", "labels", "locality", "name", "open", "queued", "reason", "running", "skipped", "status", "stopped", "submitted_micros", "tasks", "user"]
     ASSIGNED_FIELD_NUMBER: _ClassVar[int]
     BLOCKED_FIELD_NUMBER: _ClassVar[int]
     CANCELLED_BY_FIELD_NUMBER: _ClassVar[int]
@@ -324,6 +326,7 @@ class JobProgress(_message.Message):
     ID_FIELD_NUMBER: _ClassVar[int]
     KEPT_UNTIL_MICROS_FIELD_NUMBER: _ClassVar[int]
     LABELS_FIELD_NUMBER: _ClassVar[int]
+    LOCALITY_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     OPEN_FIELD_NUMBER: _ClassVar[int]
     QUEUED_FIELD_NUMBER: _ClassVar[int]
@@ -346,6 +349,7 @@ class JobProgress(_message.Message):
     id: str
     kept_until_micros: int
     labels: _containers.RepeatedCompositeFieldContainer[_job_pb2.Variable]
+    locality: _columns_pb2.LocalityCounts
     name: str
     open: bool
     queued: int
@@ -357,7 +361,7 @@ class JobProgress(_message.Message):
     submitted_micros: int
     tasks: int
     user: str
-    def __init__(self, id: _Optional[str] = ..., name: _Optional[str] = ..., user: _Optional[str] = ..., labels: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., submitted_micros: _Optional[int] = ..., ended_micros: _Optional[int] = ..., tasks: _Optional[int] = ..., blocked: _Optional[int] = ..., queued: _Optional[int] = ..., assigned: _Optional[int] = ..., running: _Optional[int] = ..., completed: _Optional[int] = ..., failed: _Optional[int] = ..., cancelled: _Optional[int] = ..., reason: _Optional[str] = ..., status: _Optional[int] = ..., skipped: _Optional[int] = ..., open: bool = ..., stopped: bool = ..., dependency_failures: _Optional[int] = ..., kept_until_micros: _Optional[int] = ..., cancelled_by: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, id: _Optional[str] = ..., name: _Optional[str] = ..., user: _Optional[str] = ..., labels: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., submitted_micros: _Optional[int] = ..., ended_micros: _Optional[int] = ..., tasks: _Optional[int] = ..., blocked: _Optional[int] = ..., queued: _Optional[int] = ..., assigned: _Optional[int] = ..., running: _Optional[int] = ..., completed: _Optional[int] = ..., failed: _Optional[int] = ..., cancelled: _Optional[int] = ..., reason: _Optional[str] = ..., status: _Optional[int] = ..., skipped: _Optional[int] = ..., open: bool = ..., stopped: bool = ..., dependency_failures: _Optional[int] = ..., kept_until_micros: _Optional[int] = ..., cancelled_by: _Optional[_Iterable[str]] = ..., locality: _Optional[_Union[_columns_pb2.LocalityCounts, _Mapping]] = ...) -> None: ...
 
 class JobsQuery(_message.Message):
     __slots__ = ["all", "before", "job", "label", "limit", "state", "user"]

@@ -1,0 +1,9 @@
+import ReeveModel
+
+extension NodeTable {
+  /// Stores the figures that a node reports about its data.
+  mutating func note(_ figures: DataFigures, of node: Int) {
+    rows[node].data = figures
+    changed(node, .figures)
+  }
+}
