@@ -75,6 +75,22 @@ class Demo:
             f"and {len(nodes)} nodes with {sum(node['cpus'] for node in nodes)} CPUs in total."
         )
 
+    def read_data(self):
+        """Each file has one reader, which can run beside it. The last task needs the files of all nodes."""
+        part, parts = "part-%{index}", [f"part-{index}" for index in range(1, 9)]
+        tasks = [
+            {"id": "write", "array": "1-8", "command": f"head -c 1M /dev/urandom > {part}", "outputs": [part]},
+            {"id": "read", "array": "1-8", "command": f"cksum {part}", "after": ["write"], "inputs": [part]},
+            {"id": "join", "command": "cat part-* | cksum", "after": ["read"], "inputs": parts},
+        ]
+        (self.directory / "files.json").write_text(json.dumps({"tasks": tasks}))
+        reeve("submit", "--id", "files", "-f", "files.json", "--wait")
+        job = json.loads(reeve("show", "files", "--json"))
+        self.show(
+            f"Ran a job that reads files. Its starts: {job['nodeLocalStarts']} node-local, {job['rackLocalStarts']} rack-local, "
+            f"{job['remoteStarts']} remote. {job['remoteBytes'] / 2**20:.0f} MiB moved between racks."
+        )
+
     def submit_picture(self):
         (self.directory / "picture").mkdir()
         job = subprocess.check_output([ROOT / "Examples/mandelbrot/make-job", self.directory / "picture", PAUSE_SECONDS])
@@ -140,6 +156,7 @@ Requeued   {sum(task["attempts"] > 1 for task in picture + words)} of the tasks 
 
     def run(self):
         self.start_cluster()
+        self.read_data()
         self.submit_picture()
         self.start_framework()
         self.measure_shares()
