@@ -78,8 +78,6 @@ extension Reeve_V1_DataFigures {
     localBytes = figures.localBytes
     fetchedBytes = figures.fetchedBytes
     servedBytes = figures.servedBytes
-    placements = figures.placements
-    localPlacements = figures.localPlacements
   }
 }
 
@@ -92,9 +90,7 @@ extension DataFigures {
     localBytes = wire.localBytes
     fetchedBytes = wire.fetchedBytes
     servedBytes = wire.servedBytes
-    placements = wire.placements
-    localPlacements = wire.localPlacements
-    let all = [files, bytes, cachedBytes, localBytes, fetchedBytes, servedBytes, placements, localPlacements]
+    let all = [files, bytes, cachedBytes, localBytes, fetchedBytes, servedBytes]
     guard all.allSatisfy({ $0 >= 0 }) else { throw WireError(field, "negative count in \(all)") }
   }
 }
