@@ -1,0 +1,57 @@
+import ReeveCore
+import ReeveModel
+
+/// The cores of one role, with the events and deadlines that await them.
+struct CoreGroup<Member: Core> {
+  private(set) var cores: [Member]
+  /// Events by their time of arrival. `nil`: a deadline, which counts only if it matches `deadlines`.
+  private var queue = EventQueue<(index: Int, event: Member.Event?)>()
+  private var deadlines: [Instant?]
+  private var inboxes: [[Member.Event]]
+  private var isDue: [Bool]
+
+  init(_ cores: [Member]) {
+    self.cores = cores
+    deadlines = cores.map { _ in nil }
+    inboxes = cores.map { _ in [] }
+    isDue = cores.map { _ in false }
+  }
+
+  var nextTime: Instant? { queue.nextTime }
+
+  mutating func send(_ event: Member.Event, to index: Int, at time: Instant) {
+    queue.schedule((index, event), at: time)
+  }
+
+  /// Delivers the events that have arrived.
+  /// - Returns: the indices of the cores that need a turn.
+  mutating func deliverEvents(at now: Instant) -> [Int] {
+    var due: [Int] = []
+    while let time = queue.nextTime, time <= now, let (index, event) = queue.popFirst()?.happening {
+      if let event { inboxes[index].append(event) } else if deadlines[index] != time { continue }
+      if !isDue[index] { due.append(index) }
+      isDue[index] = true
+    }
+    return due
+  }
+
+  mutating func runTurn(of index: Int, at now: Now) -> [Member.Effect] {
+    var effects: [Member.Effect] = []
+    for event in inboxes[index] { cores[index].handle(event, at: now, into: &effects) }
+    inboxes[index].removeAll(keepingCapacity: true)
+    isDue[index] = false
+    cores[index].decide(at: now, into: &effects)
+    // Time must pass before the next turn, as it does in a process.
+    let deadline = cores[index].nextDeadline.map { max($0, now.boot + .microseconds(1)) }
+    if let deadline, deadline != deadlines[index], deadline.microseconds < TimeSpan.never.microseconds {
+      queue.schedule((index, nil), at: deadline)
+    }
+    deadlines[index] = deadline
+    return effects
+  }
+}
+
+extension TimeSpan {
+  /// A timeout that no simulation reaches. Sums with it don't overflow.
+  static var never: TimeSpan { .microseconds(1 << 61) }
+}

@@ -1,0 +1,182 @@
+package import ReeveCore
+package import ReeveModel
+
+/// Runs the real cores of a master, its racks and their agents in virtual time, without faults.
+///
+/// At each instant, tasks end first. Then agents, racks and the master take turns, and a level waits until
+/// the levels below it are quiet. Without a link delay, the master therefore sees the ends and the
+/// submissions of an instant in one turn.
+///
+/// The timeouts that detect silence and suspension are infinite, so that idle time needs no heartbeats or
+/// ticks. All other settings are the defaults.
+package final class VirtualCluster {
+  package let nodes: [NodeBlueprint]
+  /// The time since the cluster was ready.
+  package private(set) var now: TimeSpan
+  /// All attempts, in the order of their starts.
+  package internal(set) var attempts: [ObservedAttempt] = []
+  package internal(set) var transfers: [ObservedTransfer] = []
+  /// The master's refusals of jobs, commands and requests of frameworks.
+  package internal(set) var refusals: [Refusal] = []
+  /// The time that the master's turns took by `clock`.
+  package internal(set) var masterTime = Duration.zero
+
+  /// The run time of an attempt. `nil`: it never ends. By default, the command's last word gives the seconds.
+  package var runTime: (AgentEffect.Spawn) -> TimeSpan? = { spawn in
+    let seconds = (spawn.arguments.last ?? spawn.template.command.last).flatMap { Double($0) }
+    return seconds.flatMap { $0.isFinite ? .microseconds(Int64(($0 * 1e6).rounded())) : nil }
+  }
+  package var transferTime: (ObservedTransfer) -> TimeSpan = { _ in .zero }
+  /// Receives each start and each end. It must not run the cluster.
+  package var onAttempt: ((ObservedAttempt) -> Void)?
+  /// Receives each effect of the master, such as its journal entries. It must not run the cluster.
+  package var onMasterEffect: ((MasterEffect) -> Void)?
+  package var clock: (() -> Duration)?
+
+  let linkDelay: TimeSpan
+  var masters: CoreGroup<MasterCore>
+  var rackSchedulers: CoreGroup<RackCore>
+  var agents: CoreGroup<AgentCore>
+  var frameworks: [EagerFramework] = []
+  var plannedEnds = EventQueue<AttemptID>()
+  /// The indices in `attempts` of the running ones.
+  var runningIndices: [AttemptID: Int] = [:]
+  /// The number of submitted tasks that haven't succeeded.
+  var unfinished = 0
+  /// The time of the last submission or end.
+  var lastProgress = TimeSpan.zero
+  var lastAnswer: Answer?
+  private var requests = 0
+
+  /// The cores' clock when the cluster is ready. Nodes register and report their files before that.
+  private static let origin = Instant(microseconds: 60_000_000)
+  /// An idle cluster that starts no waiting task for this time is stuck. All timers of the cores are shorter.
+  private static let stuckAfter = TimeSpan.seconds(3_600)
+  /// More rounds than this at one instant, without a start, show that cores answer each other endlessly.
+  private static let idleRoundsMax = 100_000
+
+  /// Starts a cluster and waits until it is ready.
+  ///
+  /// `linkDelay` is the time of a message between the master and a rack. Other messages take no time.
+  package init(_ nodes: [NodeBlueprint], policy: PolicySetting? = nil, linkDelay: TimeSpan = .zero) {
+    (self.nodes, self.linkDelay) = (nodes, linkDelay)
+    let boot = Now(boot: Instant(microseconds: 0), wall: Self.wall(at: Instant(microseconds: 0)))
+    now = boot.boot - Self.origin
+    var settings = MasterCore.Settings()
+    settings.nodeTimeout = .never
+    masters = CoreGroup([MasterCore(settings: settings)])
+    let rack = RackCore(RackSettings(nodeSuspectAfter: .never, lateTurn: .never))
+    rackSchedulers = CoreGroup(Array(repeating: rack, count: (nodes.map(\.rack).max() ?? 0) + 1))
+    agents = CoreGroup(nodes.indices.map { Self.agent(of: nodes[$0], index: $0, at: boot) })
+    sendToMaster(.leading(Term(1)))
+    for i in racks.indices {
+      let hello = RackHello(rack: "rack-\(i)", address: "rack-\(i)", incarnation: UInt64(i) + 1)
+      sendToMaster(.rackConnected(SessionNumber(peer: i), hello))
+    }
+    for i in nodes.indices {
+      sendToMaster(.nodeLocated(nextRequest(), node: "node-\(i)", rack: "rack-\(nodes[i].rack)"))
+    }
+    if let policy { order(.policy(policy)) }
+    run(until: .zero)
+  }
+
+  package var master: MasterCore { masters.cores[0] }
+  package var racks: [RackCore] { rackSchedulers.cores }
+  /// The running attempts, in the order of their starts.
+  package var running: [ObservedAttempt] { runningIndices.values.sorted().map { attempts[$0] } }
+
+  /// The mean fraction of all CPUs that attempts held during a period.
+  package func cpuUse(during period: Range<TimeSpan>) -> Double {
+    attempts.mean(during: period) { Double($0.spawn.template.resources.cpuMillis) }
+      / Double(nodes.total.standard.cpuMillis)
+  }
+
+  /// Submits a valid job, now or at a later time.
+  package func submit(_ job: JobSpec, at time: TimeSpan? = nil) {
+    let time = max(time ?? now, now)
+    unfinished += job.count
+    lastProgress = max(lastProgress, time)
+    masters.send(.submitted(nextRequest(), job), to: 0, at: Self.origin + time)
+  }
+
+  package func order(_ command: OperatorCommand, _ tasks: [TaskSelector] = []) {
+    sendToMaster(.ordered(nextRequest(), command, tasks))
+  }
+
+  /// Completes the current instant, and then asks the master.
+  package func ask(_ query: Query) -> Answer? {
+    run(for: .zero)
+    sendToMaster(.asked(nextRequest(), query))
+    run(for: .zero)
+    return lastAnswer.take()
+  }
+
+  /// Draws the run times of all later attempts from a distribution.
+  package func drawRunTimes(from times: RunTimes, seed: UInt64 = 1) {
+    var chance = SeededRandom(seed)
+    runTime = { _ in times.draw(&chance) }
+  }
+
+  package func run(for span: TimeSpan) { run(until: now + span) }
+
+  /// Runs all instants up to and including `end`.
+  package func run(until end: TimeSpan) {
+    while let next = nextTime, next <= end { runInstant(next) }
+    now = max(now, end)
+  }
+
+  /// Runs until all submitted tasks have succeeded.
+  /// - Throws: the master's first refusal, or a refusal if the remaining tasks make no progress.
+  package func finish() throws(Refusal) {
+    while unfinished > 0 {
+      if let refusal = refusals.first { throw refusal }
+      guard let next = nextTime, !plannedEnds.isEmpty || next <= lastProgress + Self.stuckAfter else {
+        throw Refusal(
+          .unavailable,
+          "the simulated cluster is stuck after \(lastProgress), with \(unfinished) tasks left",
+          hint: "report this as a bug, with the command and its files"
+        )
+      }
+      runInstant(next)
+    }
+  }
+
+  private var nextTime: TimeSpan? {
+    [plannedEnds.nextTime, agents.nextTime, rackSchedulers.nextTime, masters.nextTime].lazy.compactMap { $0 }
+      .min().map { $0 - Self.origin }
+  }
+
+  private func runInstant(_ next: TimeSpan) {
+    now = next
+    var (starts, idleRounds) = (attempts.count, 0)
+    repeat {
+      endDueAttempts()
+      idleRounds = starts == attempts.count ? idleRounds + 1 : 0
+      starts = attempts.count
+      precondition(idleRounds < Self.idleRoundsMax, "the cores exchange messages endlessly at \(now)")
+    } while runAgents() || runRacks() || runMaster()
+  }
+
+  var time: Now { Now(boot: Self.origin + now, wall: Self.wall(at: Self.origin + now)) }
+
+  private static func wall(at instant: Instant) -> WallTime {
+    WallTime(microseconds: 1_700_000_000_000_000 + instant.microseconds)
+  }
+
+  /// Requests are numbered from 1. The first ones locate the nodes, in their order.
+  func nextRequest() -> RequestNumber {
+    requests += 1
+    return RequestNumber(UInt64(requests))
+  }
+
+  func sendToMaster(_ event: MasterEvent, after delay: TimeSpan = .zero) {
+    masters.send(event, to: 0, at: time.boot + delay)
+  }
+}
+
+extension SessionNumber {
+  /// The only session of the node, rack or framework with this index.
+  init(peer: Int) { self.init(UInt64(peer) + 1) }
+
+  var peer: Int { index - 1 }
+}

@@ -1,0 +1,77 @@
+import ReeveCore
+package import ReeveModel
+
+/// Endless pods that arrive one by one in random order, until they request 130 % of the GPUs.
+///
+/// The method is from Weng et al., "Beware of Fragmentation", USENIX ATC 2023.
+package struct PodWorkload: MeasuredWorkload {
+  /// Whether fractions are rounded up to whole GPUs.
+  package var usesWholeGPUs = false
+  /// Whether pods keep their constraints on the GPU model.
+  package var hasConstraints = false
+  package var seed: UInt64 = 1
+  private let pods: [TaskTemplate]
+  private let nodes: [NodeBlueprint]
+
+  private static let requestedPercent: Int64 = 130
+  /// The time between two arrivals. It is long enough for a pod to start before the next one arrives.
+  private static let interval = TimeSpan.milliseconds(250)
+  /// The time after the last arrival, in which reservations that lead nowhere can end.
+  private static let settling = TimeSpan.seconds(600)
+  /// The most arrivals. Tiny requests would otherwise fill the memory before they fill the GPUs.
+  private static let arrivalsMax = 200_000
+  private static let gpu = CustomResourceAmount.gpuName
+
+  package init(_ pods: [TaskTemplate], on nodes: [NodeBlueprint]) { (self.pods, self.nodes) = (pods, nodes) }
+
+  package func run(racks: Int, policy: PolicySetting) throws(Refusal) -> WorkloadResult {
+    let arrivals = try arrivals()
+    let cluster = VirtualCluster(try nodes.inRacks(racks), policy: policy)
+    for (i, pod) in arrivals.enumerated() {
+      cluster.submit(JobSpec("\(i)", of: pod))
+      cluster.run(for: Self.interval)
+    }
+    cluster.run(for: Self.settling)
+    let (running, total) = (cluster.running, nodes.total)
+    let used = running.reduce(ResourceSet.zero) { $0 + $1.amounts }
+    return WorkloadResult(
+      cluster,
+      waits: running.map { $0.start.seconds - (Double($0.spawn.job.text) ?? 0) * Self.interval.seconds },
+      countsGPUs: true,
+      figures: [
+        ("gpus_in_use", Double(used[Self.gpu]) / Double(total[Self.gpu])),
+        ("cpus_in_use", Double(used.standard.cpuMillis) / Double(total.standard.cpuMillis)),
+        ("pods", Double(arrivals.count)), ("running", Double(running.count)),
+        ("refused", Double(cluster.refusals.count)),
+      ]
+    )
+  }
+
+  /// Draws pods without replacement. If the list runs out, it is shuffled again.
+  private func arrivals() throws(Refusal) -> [TaskTemplate] {
+    var chance = SeededRandom(seed)
+    var missing = nodes.total[Self.gpu] * Self.requestedPercent / 100
+    guard missing > 0 else {
+      throw Refusal(.invalid, field: "inventory", "the nodes have 0 GPUs", hint: "add nodes with GPUs")
+    }
+    var (arrivals, left): ([TaskTemplate], [TaskTemplate]) = ([], [])
+    while missing > 0 {
+      if left.isEmpty { left = pods.shuffled(using: &chance) }
+      guard arrivals.count < Self.arrivalsMax, var pod = left.popLast() else {
+        throw Refusal(
+          .invalid,
+          field: "num_gpu",
+          "\(arrivals.count) pods don't fill the GPUs",
+          hint: "use pods with more GPUs, or fewer nodes"
+        )
+      }
+      if usesWholeGPUs {
+        pod.placement.units = pod.placement.units.map { CustomResourceAmount($0.name, $0.count) }
+      }
+      if !hasConstraints { pod.constraints = [] }
+      missing -= pod.shape.amounts[Self.gpu]
+      arrivals.append(pod)
+    }
+    return arrivals
+  }
+}
