@@ -264,7 +264,7 @@ let package = Package(
     // The simulator and the benchmarks. `reeve simulate` and `reeve bench` start `reeve-lab`.
     .target(
       name: "ReeveSimulation",
-      dependencies: ["ReeveModel", "ReeveCore", "ReeveJobFile", heap],
+      dependencies: ["ReeveModel", "ReeveCore", "ReeveJobFile"],
       swiftSettings: strict
     ),
     // Fault injection with real processes, for benchmarks and tests.
@@ -272,7 +272,7 @@ let package = Package(
     .target(
       name: "ReeveBench",
       dependencies: [
-        "ReeveModel", "ReeveCore", "ReeveRuntime", "ReeveFaults", "ReeveJobFile", "ReeveClient",
+        "ReeveModel", "ReeveCore", "ReeveRuntime", "ReeveFaults", "ReeveClient",
         "ReeveFramework", "ReeveMaster", "ReeveProcess", "ReeveReplication", "ReeveSimulation", "ReeveCloud",
       ] + collections + nio,
       swiftSettings: strict

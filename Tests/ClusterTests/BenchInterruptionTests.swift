@@ -2,7 +2,7 @@ import Testing
 
 extension ClusterTests {
   @Suite("Interrupted benchmarks", .timeLimit(.minutes(5))) struct BenchInterruptionTests {
-    @Test(arguments: [("cores", "INT"), ("packing", "TERM"), ("chain", "HUP")])
+    @Test(arguments: [("cores", "INT"), ("scale", "TERM"), ("chain", "HUP")])
     func `a signal ends a scenario and leaves no files`(scenario: String, signal: String) async throws {
       try await TemporaryCluster.prepare { cluster in
         let run = try await cluster.shell(

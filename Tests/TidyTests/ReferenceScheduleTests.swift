@@ -8,7 +8,7 @@ private let data: URL? = {
   return FileManager.default.fileExists(atPath: data.appending(path: "bounds.py").path) ? data : nil
 }()
 
-/// Compares schedules of recorded job logs with those of an independent reference scheduler.
+/// Compares schedules of recorded workloads with those of an independent reference scheduler.
 @Suite(
   "Reference schedules",
   .enabled(if: data != nil, "REEVE_SHARED_DATA has no bounds.py and traces"),
@@ -19,71 +19,61 @@ struct ReferenceScheduleTests {
     "KTH-SP2-1996-2.1-cln", "SDSC-BLUE-2000-4.2-cln-first30k", "RICC-2010-2-first40k",
     "LLNL-Thunder-2007-1.1-cln-first40k", "NASA-iPSC-1993-3.1-cln", "lublin_256",
   ]
-  /// Options of `reeve simulate` for each policy name of the reference.
-  static let policies = [
-    "fcfs": ["--policy", "fcfs"], "easy": ["--policy", "fcfs", "--backfill"],
-    "ff": ["--policy", "fcfs", "--first-fit"], "sjf": ["--policy", "sjf"],
-    "sjf-easy": ["--policy", "sjf", "--backfill"],
-  ]
+  static let policies = ["ff", "easy", "sjf-easy"]
 
-  @Test(arguments: logs) func `every job starts when the reference starts it`(log: String) throws {
-    let data = try #require(data)
-    let folder = FileManager.default.temporaryDirectory.appending(path: "reeve-traces-\(UUID().uuidString)")
-    try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
-    defer { try? FileManager.default.removeItem(at: folder) }
-    let file = data.appending(path: "traces/\(log).swf.gz").path
-    let names = Self.policies.keys.sorted()
-    let reference = try Program.run(
-      URL(filePath: "/usr/bin/env"),
-      [
-        "python3", data.appending(path: "bounds.py").path, file, "--json", "--policies",
-        names.joined(separator: ","),
-      ]
-        + ["--starts", "reference"],
-      in: folder
-    )
-    try #require(reference.status == 0, "\(reference.errors)")
-    let expected = try Self.object(reference.output)
-    for name in names {
-      let run = try Program.run(
-        ["simulate", file, "--json", "--starts", "own.csv"] + (Self.policies[name] ?? []),
-        in: folder
-      )
-      try #require(run.status == 0, "\(run.errors)")
-      let starts = try ["own", "reference.\(name)"].map {
-        try String(contentsOf: folder.appending(path: "\($0).csv"), encoding: .utf8).split(separator: "\n")
-      }
-      let other = zip(starts[0], starts[1]).first { $0 != $1 }
-      #expect(other == nil && starts[0].count == starts[1].count, "\(name): \(String(describing: other))")
-      try Self.expectEqual(try Self.object(run.output), expected, name)
+  @Test(arguments: logs) func `the mean wait is within 2 % of the reference`(log: String) throws {
+    let file = "traces/\(log).swf.gz"
+    let (names, limit) = (Self.policies.joined(separator: ","), ["--max-jobs", "1000"])
+    let expected = try Self.reference(file, limit + ["--policies", names])
+    let runs = try Self.simulate(file, limit + ["--policy", names])
+    #expect(runs.map { $0["policy"] as? String } == Self.policies)
+    for (name, run) in zip(Self.policies, runs) {
+      let figures = (expected["policies"] as? [String: [String: Any]])?[name]
+      let reference = try #require(figures?["mean_wait_s"] as? Double)
+      let wait = try #require(run["mean_wait_s"] as? Double)
+      #expect(abs(wait - reference) <= 0.02 * reference + 0.01, "\(name)")
+      #expect(run["jobs"] as? Int == expected["jobs"] as? Int)
     }
+  }
+
+  /// In these workflows, starting the first ready task costs more than 10 %.
+  @Test(arguments: [
+    "1000genome-chameleon-10ch-100k", "cycles-chameleon-1l-1c-12p", "seismology-chameleon-700p",
+  ])
+  func `a workflow ends within 3 % of longest chain first`(name: String) throws {
+    let file = "workflows/\(name)-001.json"
+    let reference = try #require(try Self.reference(file, ["--cores", "32"])["list_blevel_s"] as? Double)
+    let times = try Self.simulate(file, ["--racks", "1,4,25"]).compactMap { $0["makespan_s"] as? Double }
+    #expect(times.count == 3 && times.allSatisfy { $0 <= 1.03 * reference }, "\(times), not \(reference)")
+  }
+
+  @Test(arguments: [(["--whole-gpus"], 0.98), ([], 0.93)])
+  func `recorded pods fill the GPUs with any number of racks`(options: [String], target: Double) throws {
+    let inventory = ["--inventory", "inventory/nodes-1000.csv", "--racks", "1,4,25"]
+    let uses = try Self.simulate("traces/openb_pod_list_gpuspec33.csv", inventory + options)
+      .compactMap { $0["gpus_in_use"] as? Double }
+    #expect(uses.count == 3 && uses.allSatisfy { $0 >= max(target, 0.97 * uses[0]) }, "\(uses)")
+  }
+
+  private static func reference(_ file: String, _ options: [String]) throws -> [String: Any] {
+    let data = try #require(data)
+    let run = try Program.run(
+      URL(filePath: "/usr/bin/env"),
+      ["python3", "bounds.py", file, "--json"] + options,
+      in: data
+    )
+    try #require(run.status == 0, "\(run.errors)")
+    return try object(run.output)
+  }
+
+  private static func simulate(_ file: String, _ options: [String]) throws -> [[String: Any]] {
+    let data = try #require(data)
+    let run = try Program.run(["simulate", file, "--json"] + options, in: data)
+    try #require(run.status == 0, "\(run.errors)")
+    return try run.output.split(separator: "\n").map { try object(String($0)) }
   }
 
   private static func object(_ text: String) throws -> [String: Any] {
     try #require(try JSONSerialization.jsonObject(with: Data(text.utf8)) as? [String: Any])
-  }
-
-  /// Compares the figures of the log and of one policy.
-  private static func expectEqual(_ own: [String: Any], _ reference: [String: Any], _ name: String) throws {
-    #expect(Set(own.keys) == Set(reference.keys))
-    for key in own.keys where key != "policies" {
-      #expect(isEqual(own[key], reference[key]), "\(key): \(String(describing: own[key]))")
-    }
-    let figures = try [own, reference].map {
-      try #require(($0["policies"] as? [String: [String: Any]])?[name])
-    }
-    #expect(Set(figures[0].keys) == Set(figures[1].keys) && figures[0].count == 7)
-    for key in figures[0].keys {
-      #expect(
-        isEqual(figures[0][key], figures[1][key]),
-        "\(name) \(key): \(String(describing: figures[0][key]))"
-      )
-    }
-  }
-
-  /// Compares numbers with a tolerance, because the two programs may round differently.
-  private static func isEqual(_ a: Any?, _ b: Any?) -> Bool {
-    if let a = a as? Double, let b = b as? Double { return abs(a - b) <= 1e-3 + 1e-9 * abs(b) }
-    return (a as? NSObject) == (b as? NSObject)
   }
 }

@@ -10,7 +10,7 @@ struct CoresScenario: Scenario {
   @concurrent func run(_ setting: BenchSetting, report: @Sendable (Figure) -> Void) async throws {
     let racks = try (0..<setting.repeats).map { _ in
       try Task.checkCancellation()
-      var load = RackLoad(nodes: 40, shapes: 1)
+      var load = RackLoad(nodes: 40)
       load.run(cycles: 200)
       return load
     }

@@ -1,3 +1,5 @@
+package import ReeveSimulation
+
 /// A measurement. Add new ones to `scenarios`, too.
 package protocol Scenario: Sendable {
   /// The name on the command line, which is also the beginning of its figures' names.
@@ -11,10 +13,10 @@ package protocol Scenario: Sendable {
 
 /// All scenarios, in the order in which they run.
 package let scenarios: [any Scenario] = [
-  CoresScenario(), PackingScenario(), LatencyScenario(), ChainScenario(), ForkJoinScenario(),
+  CoresScenario(), ScaleScenario(), LatencyScenario(), ChainScenario(), ForkJoinScenario(),
   SubmitScenario(), QueueScenario(), SpawnScenario(), ThroughputScenario(), GrowthScenario(), DagScenario(),
   MixedScenario(), ChaosScenario(), RestartScenario(), FailoverScenario(), SharingScenario(),
-  OffersScenario(),
+  OffersScenario(), UsersScenario(), ShapesScenario(),
   WatchScenario(), BucketTransferScenario(),
 ]
 
@@ -35,8 +37,8 @@ package struct BenchSetting: Sendable {
   package var limits: String?
   /// The run time of tasks on virtual nodes, as for `reeve up`.
   package var runTime: String?
-  /// A folder with recorded tasks and nodes, for the scenario `packing`.
-  package var traces: String?
+  /// Recorded nodes for the scenario `shapes`. `nil`: it uses equal nodes.
+  package var inventory: [NodeBlueprint]?
   /// The S3 URL of a prefix for the scenario `s3`. `nil`: it is skipped.
   package var bucket: String?
   /// The number of repetitions of measurements that take seconds.

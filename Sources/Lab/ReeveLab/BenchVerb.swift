@@ -4,6 +4,7 @@ import ReeveCLI
 import ReeveModel
 import ReeveOutput
 import ReeveRuntime
+import ReeveSimulation
 
 /// `reeve bench`, with the scenarios in its help.
 struct BenchVerb: Verb {
@@ -34,7 +35,8 @@ extension Bench {
       cpus: cpus,
       repeats: repeats
     )
-    (setting.traces, setting.virtualNodes, setting.tasks) = (traces, virtual, tasks)
+    (setting.virtualNodes, setting.tasks) = (virtual, tasks)
+    setting.inventory = try inventory.map { try readLog($0, as: [NodeBlueprint].init(inventory:)) }
     setting.bucket = bucket
     // The first reason to end decides the exit status.
     let end = Promise<Int32>()

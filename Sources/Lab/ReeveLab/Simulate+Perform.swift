@@ -5,14 +5,14 @@ import ReeveSimulation
 
 extension Simulate: Verb {
   @concurrent package func perform() async throws -> Int32 {
-    if !trace.logs.isEmpty { return try trace.replay(nodes: nodes, racks: racks) }
+    if !workloads.chosen.isEmpty { return try compareWorkloads() }
     if let plantedBug {
       measure(PlantedBug(rawValue: plantedBug).map { [$0] } ?? PlantedBug.allCases)
       return ExitStatus.done
     }
     let clock = ContinuousClock()
     let begin = clock.now
-    let summary = isTraced ? traced() : await simulate((first...(first + (count - 1))).map(options))
+    let summary = try isTraced ? traced() : await simulate((first...(first + (count - 1))).map(options))
     for result in summary.failures {
       StandardOutput.line("seed \(result.seed):")
       for finding in result.findings.prefix(10) { StandardOutput.line("  \(finding)") }
@@ -22,15 +22,22 @@ extension Simulate: Verb {
     return summary.failures.isEmpty ? ExitStatus.done : ExitStatus.someFailed
   }
 
-  private func options(_ seed: UInt64) -> SimulationOptions {
-    SimulationOptions(seed: seed, nodes: nodes, racks: racks, jobs: jobs, trace: isTraced, hasPools: hasPools)
+  private func options(_ seed: UInt64) throws -> SimulationOptions {
+    SimulationOptions(
+      seed: seed,
+      nodes: nodes,
+      racks: try racks().first,
+      jobs: jobs,
+      trace: isTraced,
+      hasPools: hasPools
+    )
   }
 
   /// Runs the seeds one by one, so that the lines of each simulation stay together.
-  private func traced() -> SimulationSummary {
+  private func traced() throws -> SimulationSummary {
     var summary = SimulationSummary()
     for seed in first...(first + (count - 1)) {
-      let result = simulate(options(seed))
+      let result = simulate(try options(seed))
       for line in result.trace { StandardOutput.line(line) }
       summary.add(result)
     }

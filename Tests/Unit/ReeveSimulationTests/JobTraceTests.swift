@@ -1,8 +1,6 @@
-import ReeveCore
 import ReeveJobFile
 import ReeveModel
 import ReeveSimulation
-import ReeveTestSupport
 import Testing
 
 @Suite("Job logs") struct JobTraceTests {
@@ -40,8 +38,7 @@ import Testing
     let text =
       Self.line([8: "-1", 9: "-1"]) + Self.line([4: "0"]) + Self.line([9: "3"]) + Self.line([4: "-1"])
       + Self.line([5: "-1", 8: "0"]) + Self.line([4: "0", 11: "5"]) + Self.line([8: "1000"])
-    var trace = try Self.read(text)
-    trace.fit(cores: 128)
+    let trace = try LogWorkload(Self.read(text), cores: 128).trace
     #expect(trace.jobs.map(\.cores) == [2, 4, 4])
     #expect(trace.jobs.map(\.run) == [.seconds(10), .seconds(1), .seconds(10)])
     #expect(trace.jobs.map(\.limit) == [.seconds(10), .seconds(60), .seconds(10)])
@@ -75,7 +72,7 @@ import Testing
 
   /// Uses two nodes with four cores each. By the sum of their cores, all jobs would fit.
   @Test func `the parts of a job must fit on nodes, by cores and by memory`() throws {
-    func starts(_ nodes: NodeRooms?, _ jobs: (cores: Int, memory: Int64)...) -> [TimeSpan] {
+    func waits(nodes: Int, memory: Int64? = nil, _ jobs: (cores: Int, memory: Int64)...) throws -> [Int] {
       var trace = JobTrace()
       for (i, job) in jobs.enumerated() {
         trace.jobs.append(
@@ -88,24 +85,29 @@ import Testing
           )
         )
       }
-      let replay = TraceReplay(trace, cores: 8, policy: PolicySetting(), backfillMode: .never, nodes: nodes)
-      return replay.starts()
+      let workload = try LogWorkload(trace, cores: 8, nodes: nodes, memory: memory)
+      return try workload.run(racks: 1, policy: PolicySetting()).waits.map { Int($0) }
     }
-    let (pool, late) = (TimeSpan.zero, TimeSpan.seconds(10))
-    let nodes = NodeRooms(2, of: .cores(4), racks: 2)
-    #expect(starts(nil, (3, 0), (3, 0), (2, 0)) == [pool, pool, pool])
-    #expect(starts(nodes, (3, 0), (3, 0), (2, 0)) == [pool, pool, late])
-    #expect(starts(nodes, (8, 0), (1, 0)) == [pool, late])
-    #expect(starts(nodes, (6, 0), (2, 0)) == [pool, pool])
+    #expect(try waits(nodes: 1, (3, 0), (3, 0), (2, 0)) == [0, 0, 0])
+    #expect(try waits(nodes: 2, (3, 0), (3, 0), (2, 0)) == [0, 0, 10])
+    #expect(try waits(nodes: 2, (8, 0), (1, 0)) == [0, 10])
+    #expect(try waits(nodes: 2, (6, 0), (2, 0)) == [0, 0])
+    // The wide job waits until its second part has started.
+    #expect(try waits(nodes: 2, (1, 0), (8, 0)) == [0, 10])
     // Each node has memory for only three cores with 2 GiB each.
-    let small = NodeRooms(2, of: .cores(4, memory: 6), racks: 1)
-    #expect(starts(small, (4, 2 << 30), (2, 2 << 30), (1, 0)) == [pool, pool, pool])
-    #expect(starts(small, (3, 2 << 30), (3, 2 << 30), (1, 1 << 30)) == [pool, pool, late])
+    #expect(try waits(nodes: 2, memory: 6 << 30, (3, 2 << 30), (3, 2 << 30), (1, 1 << 30)) == [0, 0, 10])
+    #expect(try waits(nodes: 2, memory: 6 << 30, (8, 2 << 30), (1, 0)) == [0])
+  }
+
+  @Test(arguments: [("ff", [0, 26, 0, 4]), ("easy", [0, 9, 0, 17])])
+  func `a long job passes a wide one only without backfilling`(policy: String, waits: [Int]) throws {
     var trace = JobTrace()
-    trace.jobs = [
-      JobTrace.LoggedJob(number: 1, submit: .zero, run: .seconds(1), cores: 8, memoryPerCore: 2 << 30)
-    ]
-    trace.fit(cores: 8, nodes: small)
-    #expect(trace.jobs.isEmpty && trace.dropped == [.tooLarge: 1])
+    for (i, (run, cores)) in [(10, 2), (10, 4), (5, 2), (20, 2)].enumerated() {
+      trace.jobs.append(
+        JobTrace.LoggedJob(number: i, submit: .seconds(Int64(i)), run: .seconds(Int64(run)), cores: cores)
+      )
+    }
+    let result = try LogWorkload(trace, cores: 4).run(racks: 1, policy: PolicySetting(compared: policy))
+    #expect(result.waits.map { Int($0) } == waits)
   }
 }

@@ -24,13 +24,13 @@ package struct Bench: ParsableCommand, Sendable {
     var cpus: String?
   @Option(
     help: ArgumentHelp(
-      "Directory with recorded tasks and nodes, for packing",
-      discussion: "It contains inventory/nodes-1000.csv and traces/.",
-      valueName: "dir"
+      "CSV file with recorded nodes, for shapes",
+      discussion: "Without it, the scenario uses the equal nodes of --virtual.",
+      valueName: "file"
     ),
-    completion: .directory
+    completion: .file()
   )
-  package var traces: String?
+  package var inventory: String?
   @Option(
     help: ArgumentHelp("Prefix for a temporary object, as s3://BUCKET/PREFIX, for s3", valueName: "url")
   )
@@ -50,6 +50,9 @@ package struct Bench: ParsableCommand, Sendable {
 
   package func validate() throws {
     if let bucket { try BucketOptions.check(bucket, as: "--bucket") }
+    if inventory != nil, !scenario.isEmpty, !scenario.contains("shapes") {
+      throw UsageError("--inventory needs the scenario shapes", hint: "add shapes, or leave out the option")
+    }
     if bucket == nil, scenario.contains("s3") {
       throw UsageError("the scenario s3 needs a bucket", hint: "add --bucket s3://BUCKET/PREFIX")
     }

@@ -1,37 +1,45 @@
 package import ArgumentParser
+import ReeveModel
 
 /// The options of `reeve simulate`. `reeve-lab` runs the command.
 package struct Simulate: ParsableCommand, Sendable {
   package static let configuration = CommandConfiguration(
-    abstract: "Test simulated clusters with faults, or replay job logs",
+    abstract: "Test simulated clusters with faults, or compare policies",
     usage: """
       reeve simulate [options]
-      reeve simulate [options] <log>...
+      reeve simulate [options] <file>...
       """,
     discussion: """
       Examples:
-        reeve simulate --seeds 100             Test 100 random clusters
-        reeve simulate jobs.swf.gz --backfill  Replay a job log
+        reeve simulate --seeds 100                   Test 100 random clusters
+        reeve simulate jobs.swf.gz --policy ff,easy  Compare policies on a job log
+        reeve simulate --blocks 8000 --racks 1,4,25  Compare numbers of racks
 
       Each seed defines a cluster with its nodes, users and faults. The simulation runs the same \
       scheduling code as a real cluster. If it finds a problem, it prints the command that repeats it.
 
-      The jobs of a log run in one pool of cores, or on --nodes. They wait in the same queue as in a \
-      cluster, but a simpler scheduler starts them, and no job is killed. At each instant, jobs end first, \
-      then new ones are submitted, and then the scheduler decides.
+      With a file, --blocks or --shares, nothing fails. The workload runs once for each policy and number \
+      of racks, and a table shows the results side by side.
       """
   )
 
-  @OptionGroup package var trace: TraceOptions
+  @OptionGroup package var workloads: WorkloadOptions
 
   @Option(help: ArgumentHelp("First seed (default: 1)", valueName: "n")) package var seed: UInt64?
   @Option(help: ArgumentHelp("Number of seeds to run (default: 1)", valueName: "n")) package var seeds:
     UInt64?
   @Option(
-    help: ArgumentHelp("Number of nodes (default: by the seed, or one pool for a log)", valueName: "n")
+    help: ArgumentHelp("Number of nodes (default: by the seed or the workload)", valueName: "n")
   ) package var nodes: Int?
-  @Option(help: ArgumentHelp("Number of racks (default: by the seed, or 1 for a log)", valueName: "n"))
-  package var racks: Int?
+  @Option(
+    name: .customLong("racks"),
+    help: ArgumentHelp(
+      "Number of racks (default: by the seed, or 1 for a workload)",
+      discussion: "With a list such as 1,4,25, a workload runs once for each number.",
+      valueName: "n"
+    )
+  )
+  var rackList: String?
   @Option(help: ArgumentHelp("Number of jobs in each cluster (default: by the seed)", valueName: "n")) package
     var jobs: Int?
   @Flag(name: .customLong("pools"), help: "Add pools, whose machines come late, never or twice")
@@ -45,13 +53,16 @@ package struct Simulate: ParsableCommand, Sendable {
   package init() {}
 
   package func validate() throws {
-    let sizes = [
-      ("--nodes", nodes, VirtualOptions.most), ("--racks", racks, 1_000), ("--jobs", jobs, 100_000),
+    let racks = try racks()
+    var sizes: [(String, Int?, Int)] = [
+      ("--nodes", nodes, VirtualOptions.most), ("--jobs", jobs, 100_000),
+      ("--cores", workloads.cores, Int(Limits.cpuMillis / 1_000)), ("--max-jobs", workloads.maxJobs, .max),
+      ("--blocks", workloads.blocks, 1_000_000), ("--replicas", workloads.replicas, 10),
     ]
+    sizes += racks.map { ("--racks", $0, 1_000) }
     for case (let name, let value?, let most) in sizes {
       guard value >= 1 else { throw UsageError.outOfRange(name, value, use: "1 or more") }
-      // With a log, its cores limit the nodes and racks.
-      guard value <= most || !trace.logs.isEmpty else {
+      guard value <= most else {
         throw UsageError.outOfRange(name, value, use: "at most \(most)")
       }
     }
@@ -59,8 +70,46 @@ package struct Simulate: ParsableCommand, Sendable {
     guard !first.addingReportingOverflow(count - 1).overflow else {
       throw UsageError.outOfRange("--seeds", count, use: "fewer, so that the last seed fits into 64 bits")
     }
-    let isOfWorlds = [seed, seeds].contains { $0 != nil } || jobs != nil || isTraced || hasPools
-    try trace.check(isOfWorlds: isOfWorlds, nodes: nodes, racks: racks)
+    try rejectUnusedOptions(racks: racks)
+    if !workloads.chosen.isEmpty { try workloads.check(nodes: nodes, racks: racks) }
+  }
+
+  private func rejectUnusedOptions(racks: [Int]) throws {
+    var uses = workloads.uses
+    uses += [
+      ("--seed", seed != nil, [.faults, .pods, .blocks, .shares]), ("--seeds", seeds != nil, [.faults]),
+      ("--jobs", jobs != nil, [.faults]), ("--pools", hasPools, [.faults]), ("--trace", isTraced, [.faults]),
+      ("--planted-bug", plantedBug != nil, [.faults]),
+      ("--nodes", nodes != nil, [.faults, .log, .workflow, .blocks, .shares]),
+      ("a list in --racks", racks.count > 1, SimulationKind.workloads),
+    ]
+    for (name, isGiven, kinds) in uses where isGiven {
+      if workloads.chosen.isEmpty, !kinds.contains(.faults) {
+        throw UsageError(
+          "\(name) needs \(kinds.count == 1 ? kinds[0].rawValue : "a file, --blocks or --shares")",
+          hint: "add that, or leave out the option"
+        )
+      }
+      guard let other = workloads.chosen.first(where: { !kinds.contains($0.kind) }) else { continue }
+      let file = workloads.files.contains(other.name) ? " (\(other.name.quoted))" : ""
+      throw UsageError(
+        "\(name) can't be used with \(other.kind.rawValue)\(file)",
+        hint: "leave out one of them"
+      )
+    }
+  }
+
+  /// The numbers of racks. Empty: the option isn't given.
+  package func racks() throws -> [Int] {
+    try (rackList?.split(separator: ",", omittingEmptySubsequences: false) ?? []).map { word in
+      guard let count = Int(word) else {
+        throw UsageError(
+          "invalid number \(String(word).quoted) in --racks",
+          hint: "use a form such as 4 or 1,4,25"
+        )
+      }
+      return count
+    }
   }
 
   /// The first seed.

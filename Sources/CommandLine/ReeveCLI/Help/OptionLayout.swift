@@ -9,6 +9,7 @@ struct OptionLayout {
     switch path.names.dropFirst().first {
     case "submit", "run": tasks
     case "up", "server", "master", "rack", "agent": processes
+    case "simulate": simulations
     default: OptionLayout()
     }
   }
@@ -45,6 +46,18 @@ struct OptionLayout {
       ("Advanced: virtual nodes", "virtual run-time fail mtbf repair seed"),
     ],
     common: "nodes name join address data stop-tasks cpus memory resource attribute master token-file http"
+  )
+
+  private static let simulations = OptionLayout(
+    titles: [
+      ("Cluster", "nodes racks seed"),
+      ("Random clusters with faults", "seeds jobs pools trace"),
+      ("All workloads", "policy criteria svg json"),
+      ("Job logs", "cores memory max-jobs users starts"),
+      ("Workflows", "unknown-times"),
+      ("Pod lists", "inventory whole-gpus gpu-models"),
+      ("Blocks and shares", "blocks replicas run-time shares"),
+    ]
   )
 
   func groups(of options: [ParserParameter]) -> [CommandPage.ItemGroup] {

@@ -20,7 +20,7 @@ struct ListOptions: ParsableArguments {
 /// The option `--json`.
 package struct JSONOption: ParsableArguments, Sendable {
   @Flag(help: "Print the result and errors as JSON")
-  var json = false
+  package var json = false
 
   package init() {}
 }

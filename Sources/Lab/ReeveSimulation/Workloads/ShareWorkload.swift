@@ -40,7 +40,7 @@ package struct ShareWorkload: MeasuredWorkload {
       .init(name: "whole", cpus: 8, isFramework: true),
     ],
   ]
-  package static let mixes = competitorsByMix.keys.sorted()
+  package static let mixes: [String] = competitorsByMix.keys.sorted()
   private static let runTimes = TimeSpan.seconds(10)...TimeSpan.seconds(30)
 
   package init(mix: String) throws(Refusal) {

@@ -46,7 +46,6 @@ package struct TraceFigures: Equatable, Sendable {
 // Figures that don't depend on the schedule.
 extension JobTrace {
   package var firstSubmit: Double { jobs.map(\.submit.seconds).min() ?? 0 }
-  package var lastSubmit: Double { jobs.map(\.submit.seconds).max() ?? 0 }
   /// The CPU time of all jobs, in core-seconds.
   package var work: Double { jobs.reduce(0) { $0 + $1.run.seconds * Double($1.cores) } }
 

@@ -16,8 +16,7 @@ protocol Ranking {
 /// Schedulers" (SIGCOMM 2014, §3.2).
 ///
 /// A length would hardly distinguish a node that has used up one resource from a node that has some of each.
-/// A volume prefers to fill one node completely and leaves others free. `reeve bench packing` compares the
-/// rules.
+/// A volume prefers to fill one node completely and leaves others free.
 ///
 /// The chosen node stays the best for the next task of the same shape as long as it fits, because placement
 /// reduces only this node's leftover. The caller can therefore fill the node without asking again.

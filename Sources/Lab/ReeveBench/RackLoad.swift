@@ -17,26 +17,10 @@ struct RackLoad {
   private var lastBatch: UInt64 = 0
   private var lastTask: UInt64 = 0
   private let nodes: Int
-  private let templates: [TaskTemplate]
-  private var chance = SeededRandom(1)
+  private let template = TaskTemplate(command: ["true"])
 
-  /// - Parameters:
-  ///   - nodes: the number of nodes in the rack.
-  ///   - shapes: the number of task shapes, which occur in random order.
-  init(nodes: Int, shapes: Int) {
+  init(nodes: Int) {
     self.nodes = nodes
-    templates = (0..<shapes).map { i in
-      var template = TaskTemplate(command: ["true"])
-      // Several shapes need 0.3 to 1.5 cores each. A single shape has the default resources.
-      if shapes > 1 {
-        template.resources = Resources(
-          cpuMillis: 300 + Int64(i) * 1_200 / Int64(shapes),
-          memory: Int64(1 + i * 7 % 64) << 27,
-          disk: Int64(i % 5) << 30
-        )
-      }
-      return template
-    }
     let generation = Generation(term: Term(1), number: 1)
     let expected = (1...UInt32(nodes)).map { RegisteredNode(number: NodeNumber($0), name: "n-\($0)") }
     let assignment = RackAssignment(
@@ -88,11 +72,10 @@ struct RackLoad {
     lastBatch += 1
     commands.batch = lastBatch
     if lastBatch == 1 {
-      commands.shapes = [NumberedShape(number: ShapeNumber(0), shape: templates[0].shape)]
-      for (i, template) in templates.enumerated() {
-        let number = TemplateNumber(UInt32(i))
-        commands.launches.carry(NumberedTemplate(number: number, job: JobID("job"), template: template))
-      }
+      commands.shapes = [NumberedShape(number: ShapeNumber(0), shape: template.shape)]
+      commands.launches.carry(
+        NumberedTemplate(number: TemplateNumber(0), job: JobID("job"), template: template)
+      )
     }
     for _ in 0..<Self.batch {
       lastTask += 1
@@ -100,7 +83,7 @@ struct RackLoad {
         LaunchBatch.Launch(
           attempt: AttemptID(term: Term(1), number: lastTask),
           task: TaskNumber(lastTask),
-          template: TemplateNumber(UInt32(Int.random(in: templates.indices, using: &chance)))
+          template: TemplateNumber(0)
         )
       )
       commands.launches.names.append("t-\(lastTask)")

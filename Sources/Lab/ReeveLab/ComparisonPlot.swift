@@ -1,0 +1,108 @@
+import Glibc
+import ReeveModel
+import ReeveSimulation
+
+/// One run of a workload.
+struct ComparedRun {
+  let policy: String
+  let racks: Int
+  let result: WorkloadResult
+}
+
+/// Draws the use over time and the distribution of waits, with one line per run.
+struct ComparisonPlot {
+  let runs: [ComparedRun]
+
+  /// Points per line. A run then adds less than 2 kB.
+  private static let steps = 100
+  private static let (width, height) = (320.0, 180.0)
+  /// The palette of Okabe and Ito, which suits colour-blind readers. Further lines are dashed.
+  private static let colours = ["#0072b2", "#d55e00", "#009e73", "#cc79a7", "#e69f00", "#56b4e9"]
+  private static let units: [(name: String, seconds: Double)] = [
+    ("s", 1), ("min", 60), ("h", 3_600), ("d", 86_400),
+  ]
+
+  var svg: String {
+    let bottom = 250 + 18 * ((runs.count + 3) / 4)
+    let legend = runs.enumerated().map { i, run in
+      let (x, y) = (50 + i % 4 * 180, 254 + i / 4 * 18)
+      return #"<path d="M\#(x) \#(y - 4)h20" \#(Self.stroke(i))/><text x="\#(x + 26)" y="\#(y)">"#
+        + "\(run.policy), \(run.racks) \(run.racks == 1 ? "rack" : "racks")</text>"
+    }
+    return """
+      <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 790 \(bottom)" font-family="sans-serif" font-size="12">
+      <rect width="790" height="\(bottom)" fill="#fff"/>
+      \((usePanel + waitPanel + legend).joined(separator: "\n"))
+      </svg>
+
+      """
+  }
+
+  private var usePanel: [String] {
+    let longest = max(1, runs.map(\.result.duration.seconds).max() ?? 0)
+    let unit = Self.units.last { 4 * $0.seconds <= longest } ?? Self.units[0]
+    let count = longest / unit.seconds
+    let ticks = stride(from: 0, through: count, by: (count / 5).rounded(.up)).map {
+      ($0 / count, "\(Int($0)) \(unit.name)")
+    }
+    let lines = runs.map { run in
+      let step = run.result.duration.seconds / longest / Double(Self.steps)
+      return run.result.use(steps: Self.steps).enumerated().map { ((Double($0) + 0.5) * step, $1) }
+    }
+    let resource = runs.contains(where: \.result.countsGPUs) ? "GPUs" : "CPUs"
+    return Self.panel("\(resource) in use over time", left: 50, ticks: ticks, lines: lines)
+  }
+
+  /// The axis is logarithmic, because waits range from nothing to weeks.
+  private var waitPanel: [String] {
+    let longest = max(1, runs.compactMap { $0.result.waits.max() }.max() ?? 0)
+    func position(_ wait: Double) -> Double { log1p(max(0, wait)) / log1p(longest) }
+    var ticks = [(0.0, "0")]
+    for unit in Self.units {
+      for count in [1.0, 10] where count * unit.seconds <= longest {
+        let x = position(count * unit.seconds)
+        if x > ticks[ticks.count - 1].0 + 0.11 { ticks.append((x, "\(Int(count)) \(unit.name)")) }
+      }
+    }
+    let lines = runs.map { run -> [(Double, Double)] in
+      let waits = run.result.waits.sorted()
+      guard !waits.isEmpty else { return [] }
+      return (0...Self.steps).map { step in
+        let index = min(waits.count - 1, step * waits.count / Self.steps)
+        return (position(waits[index]), Double(step) / Double(Self.steps))
+      }
+    }
+    return Self.panel("Started after at most this wait", left: 440, ticks: ticks, lines: lines)
+  }
+
+  /// Draws a chart whose coordinates range from 0 to 1.
+  private static func panel(
+    _ title: String,
+    left: Int,
+    ticks: [(Double, String)],
+    lines: [[(Double, Double)]]
+  ) -> [String] {
+    var parts = [#"<g transform="translate(\#(left) 32)"><text y="-12" font-weight="bold">\#(title)</text>"#]
+    for percent in stride(from: 0, through: 100, by: 25) {
+      let y = Int(height) * (100 - percent) / 100
+      parts.append(#"<path d="M0 \#(y)h\#(Int(width))" stroke="silver"/>"#)
+      parts.append(#"<text x="-6" y="\#(y + 4)" text-anchor="end">\#(percent) %</text>"#)
+    }
+    for (x, label) in ticks {
+      parts.append(
+        #"<text x="\#(Int(x * width))" y="\#(Int(height) + 17)" text-anchor="middle">\#(label)</text>"#
+      )
+    }
+    for (i, line) in lines.enumerated() {
+      let points = line.map { "\(Int($0 * width)),\(Int((1 - $1) * height))" }.joined(separator: " ")
+      parts.append(#"<polyline points="\#(points)" fill="none" \#(stroke(i))/>"#)
+    }
+    return parts + ["</g>"]
+  }
+
+  private static func stroke(_ index: Int) -> String {
+    let (dash, colour) = index.quotientAndRemainder(dividingBy: colours.count)
+    return #"stroke="\#(colours[colour])" stroke-width="1.5""#
+      + (dash > 0 ? #" stroke-dasharray="\#(3 * dash)""# : "")
+  }
+}

@@ -1,0 +1,105 @@
+import Glibc
+import ReeveCLI
+import ReeveJobFile
+import ReeveModel
+import ReeveOutput
+import ReeveSimulation
+
+// Runs each workload once per policy and number of racks.
+extension Simulate {
+  func compareWorkloads() throws -> Int32 {
+    let policies = try workloads.policyNames.map { (name: $0, setting: try policy(named: $0)) }
+    let rackCounts = try racks()
+    for (kind, name) in workloads.chosen {
+      let workload = try workload(kind, name)
+      var comparison = RunComparison(name: name, log: workload as? LogWorkload)
+      for policy in policies {
+        for racks in rackCounts.isEmpty ? [1] : rackCounts {
+          let result = try workload.run(racks: racks, policy: policy.setting)
+          comparison.runs.append(ComparedRun(policy: policy.name, racks: racks, result: result))
+        }
+      }
+      for line in workloads.output.json ? comparison.jsonLines : comparison.tableLines {
+        StandardOutput.line(line)
+      }
+      StandardOutput.flush()
+      if let file = workloads.starts { try write(comparison.startsCSV, to: file) }
+      if let file = workloads.svg { try write(ComparisonPlot(runs: comparison.runs).svg, to: file) }
+    }
+    return ExitStatus.done
+  }
+
+  private func policy(named name: String) throws -> PolicySetting {
+    var policy: PolicySetting
+    do { policy = try PolicySetting(compared: name) } catch {
+      throw UsageError(error.message, hint: error.hint)
+    }
+    guard let file = workloads.criteria else { return policy }
+    guard policy.order == .priority || policy.order == .fair else {
+      throw UsageError(
+        "--criteria has no effect under the policy \(name)",
+        hint: "leave it out, or use the policy default or fair"
+      )
+    }
+    policy.criteria = try readLog(file) { bytes throws(Refusal) in try readCriteria(bytes) }
+    return policy
+  }
+
+  private func workload(_ kind: SimulationKind, _ name: String) throws -> any MeasuredWorkload {
+    switch kind {
+    case .faults: preconditionFailure("random clusters are no workload")
+    case .log: return try logWorkload(name)
+    case .workflow:
+      var workflow = WorkflowWorkload(try readLog(name, as: readWorkflow))
+      (workflow.nodes, workflow.areTimesKnown) = (nodes ?? workflow.nodes, !workloads.unknownTimes)
+      return workflow
+    case .pods:
+      guard let inventory = workloads.inventory else {
+        throw UsageError(
+          "the pod list \(name.quoted) needs nodes",
+          hint: "add --inventory with a CSV file of nodes"
+        )
+      }
+      var pods = PodWorkload(
+        try readLog(name, as: [TaskTemplate].init(pods:)),
+        on: try readLog(inventory, as: [NodeBlueprint].init(inventory:))
+      )
+      (pods.usesWholeGPUs, pods.hasConstraints, pods.seed) = (workloads.wholeGpus, workloads.gpuModels, first)
+      return pods
+    case .blocks:
+      var blocks = BlockWorkload(blocks: workloads.blocks ?? 1)
+      (blocks.nodes, blocks.replicas) = (nodes ?? blocks.nodes, workloads.replicas ?? blocks.replicas)
+      (blocks.runTimes, blocks.seed) = (workloads.runTime ?? blocks.runTimes, first)
+      return blocks
+    case .shares:
+      var shares = try ShareWorkload(mix: name)
+      (shares.nodes, shares.seed) = (nodes ?? shares.nodes, first)
+      return shares
+    }
+  }
+
+  private func logWorkload(_ file: String) throws -> LogWorkload {
+    let trace = try readLog(file) { bytes throws(Refusal) in
+      try JobTrace(swf: bytes, linesMax: workloads.maxJobs ?? .max)
+    }
+    guard let cores = workloads.cores ?? trace.cores, cores <= Limits.cpuMillis / 1_000 else {
+      throw Refusal(
+        .invalid,
+        field: "cores",
+        "the header of \(file.quoted) has no number of processors from 1 to \(Limits.cpuMillis / 1_000)",
+        hint: "give it, such as --cores 128"
+      )
+    }
+    var log = try LogWorkload(trace, cores: cores, nodes: nodes ?? 1, memory: workloads.memory)
+    log.hasUsers = workloads.users
+    return log
+  }
+
+  private func write(_ text: String, to file: String) throws {
+    if let stream = fopen(file, "we") {
+      let isWritten = fputs(text, stream) >= 0
+      if fclose(stream) == 0, isWritten { return }
+    }
+    throw UsageError("can't write \(file.quoted): \(String(cString: strerror(errno)))")
+  }
+}
