@@ -39,7 +39,7 @@ struct ShapesScenario: Scenario {
 
   @concurrent func run(_ setting: BenchSetting, report: @escaping @Sendable (Figure) -> Void) async throws {
     var base = setting.virtual(nodes: setting.inventory?.count)
-    // `reeve up` starts only equal nodes, at least one per rack. They are drained before the recorded ones join.
+    // `reeve up` starts only equal nodes, at least one per rack. They are drained below.
     if setting.inventory != nil { base.nodes = base.racks }
     try await BenchCluster.audited(base, name, report) { [racks = base.racks] cluster in
       let pipe = try ParentDeathPipe()

@@ -30,7 +30,8 @@ struct ComparisonPlot {
         + "\(run.policy), \(run.racks) \(run.racks == 1 ? "rack" : "racks")</text>"
     }
     return """
-      <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 790 \(bottom)" font-family="sans-serif" font-size="12">
+      <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 790 \(bottom)" \
+      font-family="sans-serif" font-size="12">
       <rect width="790" height="\(bottom)" fill="#fff"/>
       \((usePanel + waitPanel + legend).joined(separator: "\n"))
       </svg>

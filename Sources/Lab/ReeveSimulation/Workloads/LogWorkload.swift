@@ -4,7 +4,7 @@ package import ReeveModel
 
 /// The jobs of a log, on one large node or on equal nodes.
 ///
-/// A job that is wider than a node becomes tasks that fill a node each, and one task for the rest. These tasks
+/// A job that is wider than a node becomes tasks that fill a node each, and one task for the rest. They
 /// start independently. The job waits until its last task has started.
 package struct LogWorkload: MeasuredWorkload {
   /// The log without the jobs that are larger than the machine.

@@ -27,7 +27,7 @@ package struct ShareWorkload: MeasuredWorkload {
     }
   }
 
-  /// Each framework has its own role. All users share one role, so a mix with frameworks has at most one user.
+  /// Each framework has its own role. Users share one role, so a mix with frameworks has at most one user.
   private static let competitorsByMix: [String: [ShareCompetitor]] = [
     "sizes": [.init(name: "small"), .init(name: "whole", cpus: 8)],
     "memory": [.init(name: "cpu", cpus: 2), .init(name: "memory", memoryGiB: 8)],
