@@ -23,7 +23,6 @@ package struct HoardedCluster {
   private var requests: UInt64 = 0
   private var accepts = 0
   private var ids: [SessionNumber: JobID] = [:]
-  private var asked = [[NumberedShape]](repeating: [], count: Self.racks)
   private var batches = [UInt64](repeating: 0, count: Self.racks)
   private var running = [[Running]](repeating: [], count: Self.racks)
   private var open: [(SessionNumber, FrameworkOffer)] = []
@@ -90,10 +89,8 @@ package struct HoardedCluster {
       TaskEnd(attempt: $0.attempt, task: $0.task, node: NodeNumber(UInt32(rack) + 1))
     }
     let free = Self.rack - core.state.registry.racks[rack].assigned + Self.slot * over.count
-    let fits = asked[rack].map {
-      RackOffer.ShapeFit(shape: $0.number, fits: $0.shape.resources.count(in: free), waiting: 0)
-    }
-    report.offer = RackOffer(total: Self.rack, free: free, fits: fits, largest: [Self.rack])
+    let profile = NodeProfile(name: "node-\(rack)", total: Self.rack)
+    report.offer = RackOffer(nodes: [NodeOffer(node: NodeNumber(UInt32(rack) + 1), free: free, profile: profile)])
     turn(.rackReported(Self.session(rack), report))
     while let (session, offer) = open.popLast() { accept(offer, on: session) }
   }
@@ -119,7 +116,6 @@ package struct HoardedCluster {
       switch effect {
       case .order(let session, let commands):
         let rack = Int(session.rawValue) - 1
-        if let shapes = commands.shapes { asked[rack] = shapes }
         if commands.batch > 0 { batches[rack] = commands.batch }
         running[rack] += commands.launches.launches.map {
           Running(

@@ -92,9 +92,7 @@ extension RackReport {
     if !returned.isEmpty { parts.append("returned \(returned.map(\.attempt))") }
     if !lost.isEmpty { parts.append("lost \(lost.map(\.name.attempt))") }
     if let offer {
-      parts.append(
-        "offer of \(offer.free.cpuMillis)m, \(offer.fits.map { "\($0.shape):\($0.fits)+\($0.waiting)" })"
-      )
+      parts.append("offer of \(offer.nodes.map { "\($0.node) \($0.availability) \($0.free.cpuMillis)m" })")
     }
     if !nodes.isEmpty { parts.append("nodes \(nodes.map { "\($0.number) \($0.state)" })") }
     return parts.joined(separator: ", ")
@@ -108,7 +106,8 @@ extension RackCommands {
     if !kills.isEmpty { parts.append("kills \(kills.map(\.attempt))") }
     if !acknowledged.isEmpty { parts.append("acknowledged \(acknowledged)") }
     if !recalls.isEmpty { parts.append("recalls \(recalls.map { "\($0.count) of \($0.shape)" })") }
-    if let shapes { parts.append("shapes \(shapes.map(\.number))") }
+    if let reservedNodes { parts.append("reserved \(reservedNodes)") }
+    if !shapes.isEmpty { parts.append("shapes \(shapes.map(\.number))") }
     if !messages.isEmpty { parts.append("messages to \(messages.all.map(\.attempt))") }
     return parts.joined(separator: ", ")
   }
