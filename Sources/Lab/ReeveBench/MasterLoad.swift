@@ -111,7 +111,7 @@ private struct FakeRack {
   var isIdle: Bool { waiting.isEmpty && running.isEmpty }
 
   mutating func apply(_ commands: RackCommands) {
-    shapes = commands.shapes ?? shapes
+    shapes += commands.shapes
     countedIn = max(countedIn, commands.batch)
     waiting += commands.launches.launches.map { TaskAttempt(attempt: $0.attempt, task: $0.task) }
   }
@@ -130,15 +130,11 @@ private struct FakeRack {
     report.started = running.map {
       TaskStart(attempt: $0.attempt, task: $0.task, node: node, started: time)
     }
-    report.offer = RackOffer(total: total, free: free, fits: fits, largest: [total])
+    let profile = countedIn == 0 ? NodeProfile(name: "node-\(node.index - 1)", total: total) : nil
+    report.offer = RackOffer(
+      nodes: [NodeOffer(node: node, free: free, occupants: running.count, profile: profile)],
+      backlog: waiting.isEmpty ? [] : shapes.map { RackOffer.ShapeBacklog(shape: $0.number, count: waiting.count) }
+    )
     return report
-  }
-
-  private var fits: [RackOffer.ShapeFit] {
-    shapes.map { shape in
-      let resources = shape.shape.resources
-      let count = resources == need ? waiting.count : 0
-      return RackOffer.ShapeFit(shape: shape.number, fits: resources.count(in: free), waiting: count)
-    }
   }
 }

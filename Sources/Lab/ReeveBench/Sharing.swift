@@ -42,8 +42,7 @@ struct SharingLoad {
   private var now: Int64 = 0
   private var requests: UInt64 = 0
   private var accepts = 0
-  /// For each rack, the requested shapes, the last batch, and the running tasks with the oldest first.
-  private var asked = [[NumberedShape]](repeating: [], count: Self.racks)
+  /// For each rack, the last batch and the running tasks with the oldest first.
   private var batches = [UInt64](repeating: 0, count: Self.racks)
   private var running = [[TaskAttempt]](repeating: [], count: Self.racks)
   private var offers: [(SessionNumber, FrameworkOffer)] = []
@@ -105,10 +104,8 @@ struct SharingLoad {
     }
     let held = core.state.registry.racks[rack].assigned - resources(of: ended)
     let free = Self.rack - held
-    let fits = asked[rack].map {
-      RackOffer.ShapeFit(shape: $0.number, fits: $0.shape.resources.count(in: free), waiting: 0)
-    }
-    report.offer = RackOffer(total: Self.rack, free: free, fits: fits, largest: [Self.rack])
+    let profile = ended.isEmpty ? NodeProfile(name: "node-\(rack)", total: Self.rack) : nil
+    report.offer = RackOffer(nodes: [NodeOffer(node: NodeNumber(UInt32(rack) + 1), free: free, profile: profile)])
     let before = offers.count
     let time = turn(.rackReported(Self.rackSession(rack), report))
     let slices = offers[before...].reduce(0) { $0 + $1.1.count }
@@ -153,7 +150,6 @@ struct SharingLoad {
       switch effect {
       case .order(let session, let commands):
         let rack = Int(session.rawValue) - 1
-        if let shapes = commands.shapes { asked[rack] = shapes }
         if commands.batch > 0 { batches[rack] = commands.batch }
         running[rack] += commands.launches.launches.map { TaskAttempt(attempt: $0.attempt, task: $0.task) }
       case .offered(let session, let made): offers += made.map { (session, $0) }

@@ -84,7 +84,7 @@ package struct MasterStory {
       }
     }
     if commands.batch > 0 { batches[session] = commands.batch }
-    if let shapes = commands.shapes { asked[session] = shapes }
+    asked[session, default: []] += commands.shapes
     kills += commands.kills
     acknowledged += commands.acknowledged
     recalls += commands.recalls
@@ -110,28 +110,20 @@ package struct MasterStory {
     turn(.rackRegistered(session, registration))
   }
 
-  /// Reports the free resources and how often each shape fits. Reports again if the master asks about new
-  /// shapes.
+  /// Offers one node, which has the number of the session. `waiting` is the backlog of each shape.
   package mutating func offer(
     _ free: Resources,
     on session: SessionNumber = SessionNumber(1),
     largest: Resources? = nil,
     waiting: Int = 0
   ) {
-    for _ in 0..<2 {
-      let known = asked[session] ?? []
-      report(on: session) { report in
-        report.offer = RackOffer(
-          total: largest ?? free,
-          free: free,
-          fits: known.map {
-            RackOffer.ShapeFit(shape: $0.number, fits: $0.shape.resources.count(in: free), waiting: waiting)
-          },
-          largest: [largest ?? free]
-        )
-      }
-      if asked[session] == known { return }
-    }
+    let node = NodeOffer(
+      node: NodeNumber(UInt32(session.rawValue)),
+      free: free,
+      profile: NodeProfile(name: "n\(session.rawValue)", total: largest ?? free)
+    )
+    let backlog = (asked[session] ?? []).map { RackOffer.ShapeBacklog(shape: $0.number, count: waiting) }
+    report(on: session) { $0.offer = RackOffer(nodes: [node], backlog: waiting > 0 ? backlog : []) }
   }
 
   package mutating func report(

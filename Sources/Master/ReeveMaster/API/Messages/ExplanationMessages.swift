@@ -62,6 +62,7 @@ extension Reeve_Api_V1_ExplanationCode {
     case .reserved: self = .reserved
     case .priority: self = .priority
     case .locatingData: self = .locatingData
+    case .localityWait: self = .localityWait
     case .notYetConsidered: self = .notYetConsidered
     case .offered: self = .offered
     case .resources: self = .resources
