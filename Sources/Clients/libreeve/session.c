@@ -13,7 +13,7 @@
 
 #include "incoming.h"
 
-#define PROTOCOL 1
+#define PROTOCOL 2
 #define FRAMEWORK_BYTES_MAX 64
 
 int fail(reeve *r, int status, const char *format, ...) {

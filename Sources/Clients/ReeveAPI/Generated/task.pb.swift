@@ -238,6 +238,9 @@ public nonisolated enum Reeve_Api_V1_ExplanationCode: SwiftProtobuf.Enum, Swift.
 
   /// No node can run the task, but a machine of a pool could.
   case awaitsMachine // = 27
+
+  /// The task waits briefly for a node that has its inputs, although other nodes are free.
+  case localityWait // = 28
   case UNRECOGNIZED(Int)
 
   public init() {
@@ -274,6 +277,7 @@ public nonisolated enum Reeve_Api_V1_ExplanationCode: SwiftProtobuf.Enum, Swift.
     case 25: self = .offered
     case 26: self = .resources
     case 27: self = .awaitsMachine
+    case 28: self = .localityWait
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -308,6 +312,7 @@ public nonisolated enum Reeve_Api_V1_ExplanationCode: SwiftProtobuf.Enum, Swift.
     case .offered: return 25
     case .resources: return 26
     case .awaitsMachine: return 27
+    case .localityWait: return 28
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -342,6 +347,7 @@ public nonisolated enum Reeve_Api_V1_ExplanationCode: SwiftProtobuf.Enum, Swift.
     .offered,
     .resources,
     .awaitsMachine,
+    .localityWait,
   ]
 
 }
@@ -954,7 +960,7 @@ nonisolated extension Reeve_Api_V1_PendingPhase: SwiftProtobuf._ProtoNameProvidi
 }
 
 nonisolated extension Reeve_Api_V1_ExplanationCode: SwiftProtobuf._ProtoNameProviding {
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0EXPLANATION_CODE_UNSPECIFIED\0\u{1}EXPLANATION_CODE_ENDED\0\u{1}EXPLANATION_CODE_AWAITS_NODE\0\u{1}EXPLANATION_CODE_RUNNING\0\u{1}EXPLANATION_CODE_WAITS_AT_RACK\0\u{1}EXPLANATION_CODE_STARTING\0\u{1}EXPLANATION_CODE_HELD\0\u{1}EXPLANATION_CODE_DEPENDENCY\0\u{1}EXPLANATION_CODE_BEGIN_TIME\0\u{1}EXPLANATION_CODE_BACK_OFF\0\u{1}EXPLANATION_CODE_ARRAY_LIMIT\0\u{1}EXPLANATION_CODE_NO_RACK\0\u{1}EXPLANATION_CODE_CONSTRAINTS\0\u{1}EXPLANATION_CODE_TOO_LARGE\0\u{1}EXPLANATION_CODE_DISK_LOW\0\u{1}EXPLANATION_CODE_DRAINED\0\u{1}EXPLANATION_CODE_UNHEALTHY\0\u{1}EXPLANATION_CODE_FAILING\0\u{1}EXPLANATION_CODE_PREEMPTING\0\u{1}EXPLANATION_CODE_GATHERING\0\u{1}EXPLANATION_CODE_LIMIT\0\u{1}EXPLANATION_CODE_RESERVED\0\u{1}EXPLANATION_CODE_PRIORITY\0\u{1}EXPLANATION_CODE_LOCATING_DATA\0\u{1}EXPLANATION_CODE_NOT_YET_CONSIDERED\0\u{1}EXPLANATION_CODE_OFFERED\0\u{1}EXPLANATION_CODE_RESOURCES\0\u{1}EXPLANATION_CODE_AWAITS_MACHINE\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0EXPLANATION_CODE_UNSPECIFIED\0\u{1}EXPLANATION_CODE_ENDED\0\u{1}EXPLANATION_CODE_AWAITS_NODE\0\u{1}EXPLANATION_CODE_RUNNING\0\u{1}EXPLANATION_CODE_WAITS_AT_RACK\0\u{1}EXPLANATION_CODE_STARTING\0\u{1}EXPLANATION_CODE_HELD\0\u{1}EXPLANATION_CODE_DEPENDENCY\0\u{1}EXPLANATION_CODE_BEGIN_TIME\0\u{1}EXPLANATION_CODE_BACK_OFF\0\u{1}EXPLANATION_CODE_ARRAY_LIMIT\0\u{1}EXPLANATION_CODE_NO_RACK\0\u{1}EXPLANATION_CODE_CONSTRAINTS\0\u{1}EXPLANATION_CODE_TOO_LARGE\0\u{1}EXPLANATION_CODE_DISK_LOW\0\u{1}EXPLANATION_CODE_DRAINED\0\u{1}EXPLANATION_CODE_UNHEALTHY\0\u{1}EXPLANATION_CODE_FAILING\0\u{1}EXPLANATION_CODE_PREEMPTING\0\u{1}EXPLANATION_CODE_GATHERING\0\u{1}EXPLANATION_CODE_LIMIT\0\u{1}EXPLANATION_CODE_RESERVED\0\u{1}EXPLANATION_CODE_PRIORITY\0\u{1}EXPLANATION_CODE_LOCATING_DATA\0\u{1}EXPLANATION_CODE_NOT_YET_CONSIDERED\0\u{1}EXPLANATION_CODE_OFFERED\0\u{1}EXPLANATION_CODE_RESOURCES\0\u{1}EXPLANATION_CODE_AWAITS_MACHINE\0\u{1}EXPLANATION_CODE_LOCALITY_WAIT\0")
 }
 
 nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
