@@ -41,7 +41,10 @@ extension MasterCore {
     let candidates = cluster.suitableNodes(for: blocked.shape).members(besides: round.binding).filter {
       !isBound(blocked, byReservationOn: $0, round) && cluster.isAllowed($0, for: blocked)
     }
-    let best = rankForReservation(candidates, blocked.shape, in: &round).prefix(missing)
+    let raisesShare = wanted < waiting && blocked.key.owner != passer.key.owner
+    let best = rankForReservation(candidates, for: blocked.key, raisesShare: raisesShare, in: &round).prefix(
+      missing
+    )
     for forecast in best {
       if allocator.plan.count >= limit, !allocator.plan.nodes[forecast.node] {
         // An earlier task takes the reservation of a later one.
@@ -117,30 +120,47 @@ extension MasterCore {
   }
 
   /// Sorts nodes by the expected start of a task. Nodes on which it may never start are left out.
+  ///
+  /// With `raisesShare`, nodes come last on which the task would only replace one of the same owner.
   private mutating func rankForReservation(
     _ nodes: [Int],
-    _ shape: ShapeNumber,
+    for request: AllocationRequest.RequestKey,
+    raisesShare: Bool,
     in round: inout AllocationRound
   ) -> [NodeForecast] {
     guard !nodes.isEmpty else { return [] }
+    let shape = request.name.shape
+    let user = request.lane.flatMap { queue.ready.run(at: $0) }.map {
+      cluster.state.jobs.user(of: $0.front.job)
+    }
     let (needs, hopeless) = (cluster.shapes.needs(of: shape), allocator.plan.hopelessNodes(for: shape))
     var found: [NodeForecast] = []
     for node in nodes where !hopeless[node] && cluster.nodes.isDependable(node) {
       round.forecastsLeft -= 1
-      guard let (wait, validUntil) = round.timeline(of: node, in: &cluster).forecast(for: needs) else {
+      let timeline = round.timeline(of: node, in: &cluster)
+      guard let (wait, validUntil) = timeline.forecast(for: needs) else {
         allocator.plan.noteHopeless(node, for: shape)
         continue
       }
+      let isOwn =
+        raisesShare
+        && timeline.hasSlot(for: needs) {
+          cluster.state.jobs[$0].framework == request.name.framework
+            && (user == nil || cluster.state.jobs.user(of: $0) == user)
+        }
       found.append(
         NodeForecast(
           node: node,
+          raisesShare: raisesShare && !isOwn,
           wait: wait,
           shortage: cluster.nodes.rooms[node].shortage(of: needs),
           validUntil: validUntil
         )
       )
     }
-    return found.sorted { ($0.wait, $0.shortage) < ($1.wait, $1.shortage) }
+    return found.sorted {
+      $0.raisesShare != $1.raisesShare ? $0.raisesShare : ($0.wait, $0.shortage) < ($1.wait, $1.shortage)
+    }
   }
 
   /// Releases reserved nodes that no longer suit their task, and moves reservations that make no progress.
@@ -161,7 +181,7 @@ extension MasterCore {
 
   private mutating func reviewReservation(on node: Int, in round: inout AllocationRound) {
     guard let row = allocator.plan[node],
-      var best = rankForReservation([node], row.request.name.shape, in: &round).first
+      var best = rankForReservation([node], for: row.request, raisesShare: row.raisesShare, in: &round).first
     else { return allocator.plan.release(node) }
     allocator.plan[node]?.validUntil = best.validUntil
     guard row.reviewAt <= round.now else { return }
@@ -171,7 +191,9 @@ extension MasterCore {
       let others = cluster.suitableNodes(for: request.shape).members(besides: allocator.plan.nodes).filter {
         cluster.isAllowed($0, for: request)
       }
-      if let other = rankForReservation(others, request.shape, in: &round).first,
+      if let other = rankForReservation(others, for: row.request, raisesShare: best.raisesShare, in: &round)
+        .first,
+        other.raisesShare == best.raisesShare,
         other.wait + other.wait < best.wait
       {
         best = other
@@ -233,6 +255,7 @@ extension MasterCore {
 /// The expected start of a blocked task on one node.
 private struct NodeForecast {
   var node: Int
+  var raisesShare: Bool
   var wait: TimeSpan
   var shortage: Double
   var validUntil: Instant?
@@ -244,6 +267,7 @@ private struct NodeForecast {
   ) -> ReservationPlan.ReservedNode {
     ReservationPlan.ReservedNode(
       request: request,
+      raisesShare: raisesShare,
       shortage: shortage,
       reviewAt: now + interval,
       reviewInterval: interval,

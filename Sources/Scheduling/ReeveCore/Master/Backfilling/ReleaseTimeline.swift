@@ -33,6 +33,15 @@ struct ReleaseTimeline: Sendable {
     return hasEndless ? nil : (start - now + Self.unknownWait, validUntil)
   }
 
+  /// Whether the end of a single attempt of some jobs frees enough for a task.
+  func hasSlot(for needs: TaskNeeds, heldBy isOwn: (JobNumber) -> Bool) -> Bool {
+    occupants.indices.contains {
+      needs.resources.fits(in: occupants[$0].needs.resources)
+        && needs.gpuMillis <= occupants[$0].needs.gpuMillis
+        && (!needs.hasOtherClaims || needs == occupants[$0].needs) && isOwn(occupants[$0].job)
+    }
+  }
+
   private static let unknownWait = TimeSpan.seconds(1)
 
   /// The limits for other tasks on the node, so that they don't delay a reserved one.

@@ -4,6 +4,8 @@ import ReeveModel
 struct ReservationPlan: Sendable {
   struct ReservedNode: Sendable {
     let request: AllocationRequest.RequestKey
+    /// Whether the node was chosen so that the owner of the task catches up with the share of another.
+    let raisesShare: Bool
     /// The rank of the task, if this is the first reservation of its user or framework.
     ///
     /// Only a better rank overrides such a reservation. Otherwise users with level shares would take each

@@ -20,7 +20,8 @@ struct RackSession: Sendable {
   /// The IDs of the queries about inputs that the rack hasn't answered.
   var openQueries: ClosedRange<UInt64>?
   /// The last offer, without its nodes. They are in `OfferedNodes`.
-  private var offer: RackOffer?
+  private var offer = RackOffer()
+  private(set) var hasOffered = false
   private var definedShapes: Set<ShapeNumber> = []
   private var carriedTemplates: Set<TemplateNumber> = []
   private var lastBatch: UInt64 = 0
@@ -47,18 +48,17 @@ struct RackSession: Sendable {
 
   init(disconnectedSince: Instant? = nil) { self.disconnectedSince = disconnectedSince }
 
-  var hasOffered: Bool { offer != nil }
-  var backlog: [RackOffer.ShapeBacklog] { offer?.backlog ?? [] }
-  var localityWait: TimeSpan? { offer?.localityWait }
+  var backlog: [RackOffer.ShapeBacklog] { offer.backlog }
+  var localityWait: TimeSpan? { offer.localityWait }
   /// The number that the next message with launches or reservations will have.
   var nextBatch: UInt64 { lastBatch + 1 }
 
-  func takesTasks(at now: Instant) -> Bool { isSynchronized && offer != nil && pausedUntil <= now }
+  func takesTasks(at now: Instant) -> Bool { isSynchronized && hasOffered && pausedUntil <= now }
 
   /// Whether the rack has attempts that could be preempted.
   func mayPreempt(_ preemption: ReservationRequest.Preemption) -> Bool {
     isSynchronized
-      && offer?.lowestPriorities.contains { preemption.allows(role: $0.role, priority: $0.priority) } ?? false
+      && offer.lowestPriorities.contains { preemption.allows(role: $0.role, priority: $0.priority) }
   }
 
   func waiting(_ shape: ShapeNumber) -> Int { backlog.first { $0.shape == shape }?.count ?? 0 }
@@ -125,7 +125,7 @@ struct RackSession: Sendable {
 
   mutating func store(_ offer: RackOffer, countedIn batch: UInt64, at now: Instant) {
     self.offer = offer
-    self.offer?.nodes = []
+    (self.offer.nodes, hasOffered) = ([], true)
     if let (sent, at) = timed, sent <= batch {
       // The estimate rises at once and falls slowly. Otherwise a single short trip would lower it too much.
       let (trip, usual) = (min((now - at).microseconds, Self.tripMax), roundTrip.microseconds)

@@ -102,7 +102,8 @@ struct NodeOccupancy: Sendable {
     var found: [NodeOccupant] = []
     found.reserveCapacity(nodes[node.index].entries.count)
     for entry in nodes[node.index].entries {
-      guard let template = state.active[entry.name.task]?.template else { continue }
+      guard let active = state.active[entry.name.task] else { continue }
+      let template = active.template
       let usual = state.runTimes[state.kind(of: template)].map { min($0, Limits.timeLimit) } ?? .zero
       let latestEnd = state.templates[template.index].timeLimit.map { entry.since + $0 }
       // An attempt about which nothing is known is expected to run as long again as it has.
@@ -110,6 +111,7 @@ struct NodeOccupancy: Sendable {
       found.append(
         NodeOccupant(
           name: entry.name,
+          job: active.job,
           needs: TaskNeeds(
             state.templates[template.index].resources,
             state.templates[template.index].placement
@@ -128,6 +130,7 @@ struct NodeOccupancy: Sendable {
 /// An attempt on a node, with the times at which it may free its resources.
 struct NodeOccupant: Sendable {
   var name: TaskAttempt
+  var job: JobNumber
   var needs: TaskNeeds
   var since: Instant
   var expectedEnd: Instant

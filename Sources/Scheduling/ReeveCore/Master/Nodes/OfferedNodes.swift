@@ -126,6 +126,15 @@ extension OfferedNodes {
     }
   }
 
+  /// Whether a task would fit on any node that is up or suspect, if that were empty.
+  func hasNode(largeEnoughFor shape: Shape) -> Bool {
+    let needs = TaskNeeds(shape.resources, shape.placement)
+    return rows.indices.contains {
+      rows[$0].offer.availability != .absent && rooms[$0].isLargeEnough(for: needs)
+        && shape.constraints.areMet(by: rows[$0].attributes)
+    }
+  }
+
   /// The total resources of each node that is up or suspect.
   var sizes: some Sequence<Resources> {
     rows.lazy.filter { $0.offer.availability != .absent }.map { $0.total.standard }

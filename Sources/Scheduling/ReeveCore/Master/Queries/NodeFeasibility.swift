@@ -14,12 +14,12 @@ struct NodeFeasibility: Sendable {
 
   /// The reason why a shape fits on no empty node. `nil`: it fits, or not all nodes have reported yet.
   mutating func neverFits(_ shape: Shape, field: String) -> Refusal? {
+    guard !offered.hasNode(largeEnoughFor: shape) else { return nil }
     if let refusal = neverHasUnits(shape, field: field) { return refusal }
     guard !shape.constraints.isEmpty else {
       // Racks that haven't reported their nodes yet may have the largest ones.
       let isUnknown = zip(registry.populations, racks.rows).contains { $0 > 0 && !$1.hasOffered }
-      guard !isUnknown, !offered.sizes.contains(where: { shape.resources.fits(in: $0) }) else { return nil }
-      return Self.neverFits(shape, Array(offered.sizes), field: field)
+      return isUnknown ? nil : Self.neverFits(shape, Array(offered.sizes), field: field)
     }
     guard isHeard else { return nil }
     if let refusal = unmet(shape.constraints, field: "\(field).constraints") { return refusal }

@@ -16,10 +16,31 @@ struct ReadyCheck {
 
   /// Whether a task is still ready, and has the shape and rank from the queue.
   func isReady(_ task: TaskNumber, _ run: ReadyTaskRange) -> Bool {
+    Self.isReady(task, run, as: shape, state, backoffs, throttle, factors, policy, suspicion)
+  }
+
+  /// The check of a single task. It borrows its values, because copying the state costs more than the check.
+  @inline(__always) fileprivate static func isReady(
+    _ task: TaskNumber,
+    _ run: ReadyTaskRange,
+    as shape: @autoclosure () -> Shape,
+    _ state: ClusterState,
+    _ backoffs: BackoffQueue,
+    _ throttle: ArrayThrottle,
+    _ factors: RankFactors,
+    _ policy: any QueuePolicy,
+    _ suspicion: Suspicion
+  ) -> Bool {
     let place = state.jobs[run.job].place(task)
     guard state.jobs[run.job].states[place] == .queued, !state.jobs[run.job].states.isHeld(place),
-      !backoffs.contains(task), asksForTheSame(task, place, run.job)
+      !backoffs.contains(task)
     else { return false }
+    // Tasks that ran out of memory, or lost several nodes, get a new shape.
+    if !state.jobs[run.job].memorySteps.isEmpty || suspicion.isRaised,
+      state.shape(of: state.launchTemplate(of: task, at: place, in: run.job, suspicion)) != shape()
+    {
+      return false
+    }
     if !throttle.isEmpty, let key = state.arrayKey(of: task, run.job), !throttle.isOut(task, of: key) {
       return false
     }
@@ -29,13 +50,6 @@ struct ReadyCheck {
       return true
     }
     return policy.rank(of: state.candidate(task, in: run.job, factors)) == run.rank
-  }
-
-  /// Whether a task still has the recorded shape. Tasks that ran out of memory, or lost several nodes, get a
-  /// new one.
-  private func asksForTheSame(_ task: TaskNumber, _ place: Int, _ job: JobNumber) -> Bool {
-    guard !state.jobs[job].memorySteps.isEmpty || suspicion.isRaised else { return true }
-    return state.shape(of: state.launchTemplate(of: task, at: place, in: job, suspicion)) == shape
   }
 }
 
@@ -64,13 +78,29 @@ extension SchedulingQueue {
   /// Drops the first tasks of a run that are no longer ready, or have moved in the queue.
   /// - Returns: Whether there were any. The run is then outdated.
   mutating func dropStale(_ run: ReadyQueue.LaneRun, in cluster: Cluster) -> Bool {
-    let readiness = readiness(as: run.shape, in: cluster)
-    let first = run.front.first.rawValue
-    let stale = (first..<first + UInt64(run.front.count)).prefix {
-      !readiness.isReady(TaskNumber($0), run.front)
-    }
-    guard !stale.isEmpty else { return false }
-    ready.dropFirst(stale.count, of: run)
+    let count = staleCount(of: run, in: cluster)
+    guard count > 0 else { return false }
+    ready.dropFirst(count, of: run)
     return true
+  }
+
+  @inline(never) private func staleCount(of run: ReadyQueue.LaneRun, in cluster: Cluster) -> Int {
+    for offset in 0..<UInt64(run.front.count) {
+      let task = TaskNumber(run.front.first.rawValue + offset)
+      if ReadyCheck.isReady(
+        task,
+        run.front,
+        as: cluster.shapes[run.shape],
+        cluster.state,
+        backoffs,
+        throttle,
+        factors,
+        ready.policy,
+        suspicion
+      ) {
+        return Int(offset)
+      }
+    }
+    return Int(run.front.count)
   }
 }
