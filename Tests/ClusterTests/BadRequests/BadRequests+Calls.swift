@@ -1,6 +1,7 @@
 import Foundation
 import GRPCCore
 import ReeveModel
+import ReeveRuntime
 import ReeveWire
 import SwiftProtobuf
 import Testing
@@ -313,7 +314,7 @@ extension BadRequest {
   /// The hello of a standby rack scheduler, which leaves no trace.
   private static func hello(_ change: (inout Reeve_V1_RackHello) -> Void = { _ in }) -> Reeve_V1_RackUp {
     .with {
-      $0.hello.protocol = 1
+      $0.hello.protocol = protocolVersion
       $0.hello.claim = UInt32(RackHello.Claim.standby.rawValue)
       $0.hello.address = "127.0.0.1:1"
       change(&$0.hello)
@@ -354,7 +355,7 @@ extension BadRequest {
     BadRequest(description: description, status: status(of: code), code: code, field: field, says: says) {
       api in
       var up = Reeve_V1_NodeUp()
-      up.statement.protocol = 1
+      up.statement.protocol = protocolVersion
       up.statement.cluster = api.cluster
       up.statement.node = 99
       up.statement.name = "stranger"

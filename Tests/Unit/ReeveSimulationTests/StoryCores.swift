@@ -161,7 +161,7 @@ extension MasterCore: Narrated {
     }
   }
 
-  /// A report that offers free cores. The first shape fits once per core.
+  /// A report that offers the cores of node 1.
   private static func report(_ line: StoryLine) -> RackReport {
     var report = RackReport()
     report.waiting = line.attempts("waiting")
@@ -169,8 +169,8 @@ extension MasterCore: Narrated {
     report.ends = line.ends(on: 1)
     report.returned = line.attempts("returned")
     report.lost = line.attempts("lost").map { LostAttempt($0, on: NodeNumber(1)) }
-    report.offer = RackOffer(total: line.cores, free: line.cores, largest: [line.cores])
-    report.offer?.fits = [RackOffer.ShapeFit(shape: 0, fits: line.count("cpus"), waiting: 0)]
+    let profile = NodeProfile(name: "n1", total: line.cores)
+    report.offer = RackOffer(nodes: [NodeOffer(node: 1, free: line.cores, profile: profile)])
     return report
   }
 

@@ -119,8 +119,15 @@ extension RandomValues {
     var exchange = DataExchange()
     exchange.sought = list { $0.dataName() }
     exchange.located = list { $0.location() }
-    exchange.sets = list { $0.name() }
-    exchange.held = list { HeldSet($0.name(), bytes: $0.amount()) }
+    exchange.queries = list { random in
+      let image = DataName(image: "registry:5000/" + random.name(), driver: random.name())
+      return InputQuery(
+        id: random.bits(62),
+        names: random.bool() ? random.list(1...4) { $0.dataName() } : [image]
+      )
+    }
+    exchange.holders = list { InputHolder(query: $0.bits(62), node: $0.node(), bytes: $0.amount()) }
+    exchange.lastAnswered = bits(62)
     return exchange
   }
 }

@@ -63,4 +63,30 @@ extension RandomValues {
       _ = $0.add($1)
     }
   }
+
+  mutating func nodeOffer() -> NodeOffer {
+    var claimed = ClaimedResources()
+    if bool() {
+      claimed.wholeGPUs = Int64(u32())
+      claimed.sharedGPUs = list { .init(device: Int($0.i32()), usedMillis: Int64($0.u32())) }
+      claimed.units = nodeUnits()
+      claimed.groups = list { $0.word() }
+      claimed.exclusiveCount = Int(u32())
+    }
+    return NodeOffer(
+      node: node(),
+      availability: one(of: NodeOffer.Availability.allCases),
+      free: free(),
+      occupants: Int(u32()),
+      claimed: claimed,
+      profile: some {
+        NodeProfile(
+          name: $0.word(),
+          total: $0.nodeResources(),
+          units: $0.nodeUnits(),
+          attributes: $0.attributes()
+        )
+      }
+    )
+  }
 }

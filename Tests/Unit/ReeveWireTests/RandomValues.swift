@@ -317,26 +317,12 @@ extension RandomValues {
   }
 
   mutating func rackOffer() -> RackOffer {
-    var offer = RackOffer(
-      total: resources(),
-      free: free(),
-      fits: list {
-        .init(
-          shape: $0.shape(),
-          fits: Int($0.u32()),
-          fills: Int($0.u32()),
-          waiting: Int($0.u32()),
-          mayFit: $0.bool()
-        )
-      },
-      largest: list { $0.nodeResources() },
-      fillsWithin: span(),
-      uses: list {
-        PriorityUse(role: RoleNumber($0.u32()), priority: $0.i32(), resources: $0.resources())
-      }
+    RackOffer(
+      nodes: list { $0.nodeOffer() },
+      backlog: list { .init(shape: $0.shape(), count: Int($0.u32())) },
+      lowestPriorities: list { .init(role: RoleNumber($0.u32()), priority: $0.i32()) },
+      localityWait: some { $0.span() }
     )
-    offer.loads = list { .init(shape: $0.shape(), thousandths: $0.list { Int($0.u32()) }) }
-    return offer
   }
 
   mutating func rackReport() -> RackReport {
@@ -372,7 +358,7 @@ extension RandomValues {
       ReservationRequest(
         id: random.hold(),
         shape: random.shape(),
-        mayGather: random.bool(),
+        suggestedNode: random.some { NodeNumber(max(1, $0.u32())) },
         takes: random.list { ReservationRequest.Take(role: RoleNumber($0.u32()), most: $0.resources()) },
         preemption: random.some { ReservationRequest.Preemption(role: RoleNumber($0.u32()), below: $0.i32()) }
       )
@@ -385,15 +371,20 @@ extension RandomValues {
       AttemptFacts(
         attempt: random.attempt(),
         role: RoleNumber(random.u32()),
-        timeLimit: random.some { TimeSpan(microseconds: max(1, $0.amount())) },
         priority: random.i32()
       )
     }
-    orders.shapes = some {
-      $0.list { random in
-        let shape = Shape(random.resources(), random.list { $0.constraint() }, random.placement())
-        return NumberedShape(number: random.shape(), shape: shape)
-      }
+    orders.reservedNodes = some { $0.list { $0.node() } }
+    orders.suggestions = list {
+      NodeSuggestion(
+        attempt: $0.attempt(),
+        node: $0.node(),
+        cause: $0.one(of: PlacementReason.Cause.allCases)
+      )
+    }
+    orders.shapes = list { random in
+      let shape = Shape(random.resources(), random.list { $0.constraint() }, random.placement())
+      return NumberedShape(number: random.shape(), shape: shape)
     }
     return orders
   }

@@ -190,4 +190,51 @@ struct RefusalTests {
     let error = #expect(throws: WireError.self) { _ = try decode() }
     return error?.message
   }
+
+  @Test func `a malformed column of an offer is refused by name`() {
+    let faults: [(String, (inout Reeve_V1_RackOffer) -> Void)] = [
+      ("availabilities", { $0.availabilities = [] }),
+      ("availabilities", { $0.availabilities[0] = 256 }),
+      ("free_cpu_millis", { $0.freeCpuMillis = [] }),
+      ("free_memory", { $0.freeMemory = [] }),
+      ("free_memory", { $0.freeMemory[0] = .min }),
+      ("free_disk", { $0.freeDisk = [] }),
+      ("occupants", { $0.occupants = [] }),
+      ("claims", { $0.claims[0].index = 99 }),
+      ("claims[0].shared_gpu_millis", { $0.claims[0].sharedGpuMillis = [] }),
+      ("profiles", { $0.profiles[0].index = 99 }),
+      ("profiles[0].total", { $0.profiles[0].total.memory = -1 }),
+      ("backlog_counts", { $0.backlogCounts = [] }),
+      ("lowest_priorities", { $0.lowestPriorities = [] }),
+      ("locality_wait_micros", { $0.localityWaitMicros = -1 }),
+    ]
+    var random = RandomValues(seed: 1, isFull: true)
+    for (field, damage) in faults {
+      var wire = Reeve_V1_RackOffer(random.rackOffer())
+      damage(&wire)
+      let text: String? = refusal { try RackOffer(wire: wire) }
+      #expect(text?.hasPrefix(field) == true, "\(field)")
+    }
+  }
+
+  @Test func `a malformed column of suggestions, queries or holders is refused by name`() {
+    let faults: [(String, (inout Reeve_V1_RackOrders) -> Void)] = [
+      ("suggestions.nodes", { $0.suggestions.nodes = [] }),
+      ("suggestions.causes", { $0.suggestions.causes = [] }),
+      ("suggestions.causes", { $0.suggestions.causes[0] = 256 }),
+      ("data.queries.ends", { $0.data.queries.ends = [] }),
+      ("data.queries.ends", { $0.data.queries.ends[0] = 99 }),
+      ("data.queries.images", { $0.data.queries.ends[0] = 0 }),
+      ("data.holders.nodes", { $0.data.holders.nodes = [] }),
+      ("data.holders.bytes", { $0.data.holders.bytes = [] }),
+      ("data.holders.bytes", { $0.data.holders.bytes[0] = -1 }),
+    ]
+    var random = RandomValues(seed: 1, isFull: true)
+    for (field, damage) in faults {
+      var wire = Reeve_V1_RackOrders(random.rackOrders())
+      damage(&wire)
+      let text: String? = refusal { try RackCommands(wire: wire) }
+      #expect(text?.hasPrefix(field) == true, "\(field)")
+    }
+  }
 }

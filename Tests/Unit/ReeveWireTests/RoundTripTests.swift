@@ -98,9 +98,9 @@ struct RoundTripTests {
     #expect(try [TaskEnd](wire: wire) == ends)
   }
 
-  @Test func `the number of fits is limited to 32 bits`() {
-    let fit = RackOffer.ShapeFit(shape: ShapeNumber(1), fits: .max, waiting: 3)
-    #expect(RackOffer.ShapeFit(wire: Reeve_V1_ShapeFit(fit)).fits == Int(UInt32.max))
+  @Test func `the count of a backlog is limited to 32 bits`() {
+    let offer = RackOffer(backlog: [.init(shape: 1, count: .max)])
+    #expect(Reeve_V1_RackOffer(offer).backlogCounts == [UInt32.max])
   }
 
   @Test func `common fields of tasks are sent once, and empty columns are omitted`() throws {
@@ -118,11 +118,11 @@ struct RoundTripTests {
     #expect(Reeve_V1_TaskViewColumns(Array(tasks[..<50])).kindPlaces.isEmpty)
   }
 
-  @Test func `an empty list of shapes differs from an unchanged one`() throws {
+  @Test func `an empty list of reserved nodes differs from an unchanged one`() throws {
     var orders = RackCommands()
-    #expect(try RackCommands(wire: Reeve_V1_RackOrders(orders)).shapes == nil)
-    orders.shapes = []
+    #expect(try RackCommands(wire: Reeve_V1_RackOrders(orders)).reservedNodes == nil)
+    orders.reservedNodes = []
     let bytes: [UInt8] = try Reeve_V1_RackOrders(orders).serializedBytes()
-    #expect(try RackCommands(wire: Reeve_V1_RackOrders(serializedBytes: bytes)).shapes == [])
+    #expect(try RackCommands(wire: Reeve_V1_RackOrders(serializedBytes: bytes)).reservedNodes == [])
   }
 }

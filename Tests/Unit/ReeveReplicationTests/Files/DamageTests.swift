@@ -128,22 +128,22 @@ import Testing
     try files.append([payload(1)])
     let path = try files.segments()[0]
     try files.change(path) { bytes in
-      bytes[8] = 5
+      bytes[8] = 6
       let checksum = castagnoli(bytes[..<60])
       for index in 0..<4 { bytes[60 + index] = UInt8(truncatingIfNeeded: checksum >> UInt32(8 * index)) }
     }
-    try expectRefusal(.newerFormat, [path, "format 5", "reads format 4"])
+    try expectRefusal(.newerFormat, [path, "format 6", "reads format 5"])
   }
 
   @Test func `an outdated format is refused with advice`() throws {
     try files.append([payload(1)])
     let path = try files.segments()[0]
     try files.change(path) { bytes in
-      bytes[8] = 3
+      bytes[8] = 4
       let checksum = castagnoli(bytes[..<60])
       for index in 0..<4 { bytes[60 + index] = UInt8(truncatingIfNeeded: checksum >> UInt32(8 * index)) }
     }
-    try expectRefusal(.olderFormat, [path, "format 3", "new data directory"])
+    try expectRefusal(.olderFormat, [path, "format 4", "new data directory"])
   }
 
   @Test func `a payload that is damaged while the journal is open is not replayed`() throws {
