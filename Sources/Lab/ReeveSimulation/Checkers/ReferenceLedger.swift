@@ -33,6 +33,14 @@ struct ReferenceLedger: Sendable {
 
   struct LedgerTask: Sendable {
     var job: JobID
+    var part: JobNumber
+    var user: String
+    var isOfFramework: Bool
+    var templateIndex: Int
+    /// Equal for tasks of equal shapes.
+    var shapeIndex: Int
+    /// The longest chain of dependent tasks that the task begins. `nil`: unknown.
+    var chain: Float?
     /// The template, with the memory that the task requests now.
     var template: TaskTemplate
     var memorySteps: [Int64]
@@ -49,6 +57,7 @@ struct ReferenceLedger: Sendable {
     var attempt = AttemptID.none
     /// The number of nodes that were lost while the task ran.
     var losses = 0
+    var preemptions = 0
     /// The last lost attempt. `none`: there is none, or a later attempt has ended.
     var missing = AttemptID.none
     var isCancelOrdered = false
@@ -56,12 +65,16 @@ struct ReferenceLedger: Sendable {
     var wasRequeued = false
     var reason = FailureReason.none
 
+    var readsData: Bool { !template.inputs.isEmpty }
+    /// Whether the task needs a node for itself, because it has lost several.
+    var runsAlone: Bool { losses + 1 >= Limits.defaultNodeLosses }
+
     mutating func requeue() { (state, wasRequeued) = (.queued, true) }
 
     mutating func lose(_ attempt: AttemptID) {
       if state == .running { losses += 1 }
       // The task then waits for a node of its own, and others of its shape may overtake it.
-      if losses + 1 >= Limits.defaultNodeLosses { mayWait = true }
+      if runsAlone { mayWait = true }
       missing = attempt
       requeue()
     }
@@ -77,6 +90,10 @@ struct ReferenceLedger: Sendable {
   private(set) var highestTerm = Term(0)
   private(set) var highestGeneration = Generation.none
   private(set) var policy = PolicySetting()
+  private(set) var hasPlainCriteria = true
+  /// The effective priority of each task: its own, or that of the most urgent dependent.
+  private(set) var urgencies: [Int32] = []
+  private var shapeIndices: [Shape: Int] = [:]
   private(set) var racks = 0
   private(set) var nodes = 0
   /// The latest wall time that a master put into the journal.
@@ -136,9 +153,8 @@ struct ReferenceLedger: Sendable {
     tasks[number - 1].dependents + (jobs[tasks[number - 1].job]?.dependents ?? [])
   }
 
-  /// The effective priority of each task: its own, or that of the most urgent dependent.
-  func urgencies() -> [Int32] {
-    var urgencies = tasks.map(\.priority)
+  private mutating func updateUrgencies() {
+    urgencies = tasks.indices.map { tasks[$0].priority }
     var open = tasks.indices.filter { tasks[$0].state == .blocked }
     while let i = open.popLast() {
       for edge in tasks[i].edges {
@@ -150,7 +166,18 @@ struct ReferenceLedger: Sendable {
         }
       }
     }
-    return urgencies
+  }
+
+  private mutating func index(of shape: Shape) -> Int {
+    let index = shapeIndices[shape] ?? shapeIndices.count
+    shapeIndices[shape] = index
+    return index
+  }
+
+  func selector(at index: Int) -> TaskSelector? {
+    parts[tasks[index].part].map {
+      TaskSelector(job: $0.spec.id, task: $0.spec.taskName(at: index + 1 - $0.firstTask, $0.layout))
+    }
   }
 
   func isReady(_ task: LedgerTask) -> Bool { task.edges.allSatisfy(isMet) }
@@ -182,31 +209,20 @@ struct ReferenceLedger: Sendable {
         tasks[start.task.index - 1].isHeld = false
       }
     case .ended(let ends): for end in ends { finish(end.task.index, end.reason) }
-    case .retried(let ends):
-      for end in ends {
-        lastWall = max(lastWall, end.ended)
-        if end.memoryStep > 0 {
-          let asked = tasks[end.task.index - 1].memorySteps[Int(end.memoryStep) - 1]
-          tasks[end.task.index - 1].template.resources.memory = asked
-        }
-        if end.reason == .exitUnknown, tasks[end.task.index - 1].template.onNodeLoss != .fail {
-          tasks[end.task.index - 1].losses += 1
-        }
-        tasks[end.task.index - 1].state = .queued
-        tasks[end.task.index - 1].missing = .none
-        tasks[end.task.index - 1].mayWait = true
-      }
+    case .retried(let ends): for end in ends { retry(end) }
     case .calledOff(let runs, let reason, let wall):
       lastWall = max(lastWall, wall)
       for task in tasks(in: runs) { finish(task.index, reason) }
+      updateUrgencies()
     case .endOrdered(let numbers, _):
       for number in numbers { tasks[number.index - 1].isCancelOrdered = true }
     case .held(let runs): for task in tasks(in: runs) { tasks[task.index - 1].isHeld = true }
     case .released(let runs): for task in tasks(in: runs) { tasks[task.index - 1].isHeld = false }
     case .prioritySet(let runs, let priority):
       for task in tasks(in: runs) { tasks[task.index - 1].priority = priority }
+      updateUrgencies()
     case .roundBegan(let runs): beginRound(tasks(in: runs))
-    case .policySet(let policy): self.policy = policy
+    case .policySet(let policy): (self.policy, hasPlainCriteria) = (policy, policy.criteria == .plain)
     case .jobClosed(let number, let reason, let wall):
       lastWall = max(lastWall, wall)
       guard let id = parts[number]?.spec.id else { return }
@@ -230,10 +246,23 @@ struct ReferenceLedger: Sendable {
     }
   }
 
+  private mutating func retry(_ end: TaskEnd) {
+    let i = end.task.index - 1
+    lastWall = max(lastWall, end.ended)
+    if end.memoryStep > 0 {
+      tasks[i].template.resources.memory = tasks[i].memorySteps[Int(end.memoryStep) - 1]
+      tasks[i].shapeIndex = index(of: tasks[i].template.shape)
+    }
+    if end.reason == .exitUnknown, tasks[i].template.onNodeLoss != .fail { tasks[i].losses += 1 }
+    if end.reason == .preempted { tasks[i].preemptions += 1 }
+    (tasks[i].state, tasks[i].missing, tasks[i].mayWait) = (.queued, .none, true)
+  }
+
   private mutating func add(_ job: SubmittedJob) {
     lastWall = max(lastWall, job.submitted)
     let (spec, first, layout) = (job.spec, tasks.count + 1, TaskLayout(of: job.spec))
     let templates = job.templates
+    let (shapes, chains) = (templates.map { index(of: $0.shape) }, Self.chains(of: spec))
     let part = LedgerPart(spec: spec, layout: layout, firstTask: first)
     parts[job.number] = part
     jobs[spec.id, default: LedgerJob(parts: [], isOpen: spec.isOpen)].parts.append(part)
@@ -244,6 +273,12 @@ struct ReferenceLedger: Sendable {
       let array = layout.array(at: index)
       var task = LedgerTask(
         job: spec.id,
+        part: job.number,
+        user: spec.user,
+        isOfFramework: frameworkJobs.contains(spec.id),
+        templateIndex: Int(spec.taskTemplates[entry]),
+        shapeIndex: shapes[Int(spec.taskTemplates[entry])],
+        chain: chains?[entry],
         template: template,
         memorySteps: template.memorySteps,
         edges: edges,
@@ -262,6 +297,7 @@ struct ReferenceLedger: Sendable {
     }
     for i in part.tasks { queueIfReady(i) }
     unfinishedCount += layout.count
+    updateUrgencies()
   }
 
   private func edges(
@@ -324,6 +360,7 @@ struct ReferenceLedger: Sendable {
     }
     for job in reopened { jobs[job]?.rounds += 1 }
     for number in numbers { queueIfReady(number.index) }
+    updateUrgencies()
   }
 
   func count(_ state: TaskState, of job: JobID) -> Int {

@@ -127,7 +127,7 @@ extension InvariantChecks {
     case .nodeDrained: tally[.drained] += 1
     case .assigned(_, _, let tasks):
       guard ledger.policy.looksAtPriorities else { return }
-      let urgencies = ledger.urgencies()
+      let urgencies = ledger.urgencies
       tally[.inherited] += tasks.count { urgencies[$0.index - 1] > ledger.tasks[$0.index - 1].priority }
     case .termBegan, .started, .nodePlaced, .nodeMarked, .nodeResumed, .nodeKept, .nodeForgotten,
       .frameworkSubscribed,

@@ -1,0 +1,74 @@
+import ReeveModel
+
+// The order of the queue, as far as the journal determines it.
+extension ReferenceLedger {
+  /// The indices of the queued tasks that compete for nodes.
+  ///
+  /// Retried tasks may wait for their back-off, and tasks of limited arrays for each other. Both are left out.
+  var competingTasks: [Int] {
+    tasks.indices.filter {
+      tasks[$0].state == .queued && !tasks[$0].isHeld && !tasks[$0].mayWait && !tasks[$0].isOfFramework
+    }
+  }
+
+  var ordersUsers: Bool { policy.order == .priority || policy.order == .fair }
+
+  /// The smallest rank goes first. `nil`: the rank depends on the time, or on measured run times.
+  func rank(at index: Int) -> Double? {
+    switch policy.order {
+    case .fcfs, .fair: 0
+    case .priority: hasPlainCriteria ? -Double(urgencies[index]) : nil
+    case .sjf: tasks[index].template.timeLimit?.seconds
+    }
+  }
+
+  /// Whether each of two tasks can start wherever the other one can.
+  func areInterchangeable(_ a: Int, _ b: Int) -> Bool {
+    tasks[a].shapeIndex == tasks[b].shapeIndex && tasks[a].readsData == tasks[b].readsData
+      && tasks[a].runsAlone == tasks[b].runsAlone
+      && (!policy.backfills || tasks[a].template.timeLimit == tasks[b].template.timeLimit)
+  }
+
+  /// Whether a task certainly comes before another one of the same user.
+  func precedes(_ a: Int, _ b: Int) -> Bool {
+    if let first = rank(at: a), let second = rank(at: b) {
+      guard first == second else { return first < second }
+    } else if tasks[a].part != tasks[b].part || tasks[a].templateIndex != tasks[b].templateIndex {
+      return false
+    } else if policy.looksAtPriorities, urgencies[a] != urgencies[b] {
+      return urgencies[a] > urgencies[b]
+    }
+    // Tasks of equal rank pass each other to start near their inputs.
+    guard !tasks[a].readsData || !tasks[b].readsData else { return false }
+    guard tasks[a].part == tasks[b].part else { return tasks[a].part < tasks[b].part }
+    guard let first = tasks[a].chain, let second = tasks[b].chain else { return false }
+    return first == second ? a < b : first > second
+  }
+
+  /// The resources of a user's attempts.
+  func use(of user: String) -> ResourceSet {
+    tasks.indices.reduce(into: .zero) { sum, index in
+      guard tasks[index].state.hasAttempt, tasks[index].user == user else { return }
+      sum += tasks[index].template.shape.amounts
+    }
+  }
+
+  /// The longest chain of dependent tasks that each entry begins. `nil`: it depends on measured run times.
+  static func chains(of spec: JobSpec) -> [Float]? {
+    var lengths = [Float](repeating: 0, count: spec.entryCount)
+    guard !spec.dependencies.isEmpty else { return lengths }
+    let limits = spec.taskTemplates.map { spec.templates[Int($0)].timeLimit }
+    guard Set(spec.taskTemplates).count == 1 || !limits.contains(nil) else { return nil }
+    let seconds = limits.map { Float($0?.seconds ?? 1) }
+    lengths = seconds
+    var open = Array(lengths.indices)
+    while let entry = open.popLast() {
+      for target in spec.dependencies[spec.dependencyRange(entry)].map(Int.init)
+      where lengths[target] < seconds[target] + lengths[entry] {
+        lengths[target] = seconds[target] + lengths[entry]
+        open.append(target)
+      }
+    }
+    return lengths
+  }
+}
