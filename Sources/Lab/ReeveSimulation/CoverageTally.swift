@@ -32,6 +32,18 @@ package enum CoverageMark: Int, Sendable, CaseIterable {
   case doubted
   case trustedAgain
   case preempted
+  // Preemptions in settled clusters that had a choice of racks, and that started their task.
+  case victimsComparedOverRacks
+  case preemptorStarted
+  // Inspections of waiting tasks: no node fitted, or one was idle for a confirmed reason.
+  case fittedNowhere
+  case idleForReservation
+  case idleForQuota
+  case idleForDelay
+  // Tasks that started after others had passed them, without and with an endless task in their way.
+  case passedTaskStarted
+  case passedBesideEndless
+  case hundredsOfShapes
   /// Attempts that got more memory while they ran, and those that had too little.
   case resized
   case ranOutOfMemory

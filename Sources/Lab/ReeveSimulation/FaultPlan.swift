@@ -58,6 +58,10 @@ struct FaultPlan: Sendable {
   var slowMessages = 0.0
   var slowestMessage = TimeSpan.milliseconds(10)
 
+  /// The time in which processes restart and connect again.
+  static let settlingTime = TimeSpan.seconds(5)
+  var settlesAt: Instant { healsAt + Self.settlingTime }
+
   /// Draws the kinds of faults and their number, so that some simulations have only one kind.
   init(_ options: SimulationOptions, _ chance: inout Generator) {
     let length = TimeSpan.seconds(Int64(chance.within(20...90)))

@@ -91,6 +91,11 @@ extension RackReport {
     if !ends.isEmpty { parts.append("ends \(ends.map(\.attempt))") }
     if !returned.isEmpty { parts.append("returned \(returned.map(\.attempt))") }
     if !lost.isEmpty { parts.append("lost \(lost.map(\.name.attempt))") }
+    if !preempted.isEmpty {
+      parts.append("preempted \(preempted.map { "\($0.attempt) for \($0.reservation)" })")
+    }
+    if !held.isEmpty { parts.append("grants \(held.map { "\($0.id) on \($0.node)" })") }
+    if !unheld.isEmpty { parts.append("refuses \(unheld)") }
     if let offer {
       parts.append("offer of \(offer.nodes.map { "\($0.node) \($0.availability) \($0.free.cpuMillis)m" })")
     }
@@ -105,6 +110,10 @@ extension RackCommands {
     if batch > 0 { parts.append("batch \(batch) launches \(launches.launches.map(\.attempt))") }
     if !kills.isEmpty { parts.append("kills \(kills.map(\.attempt))") }
     if !acknowledged.isEmpty { parts.append("acknowledged \(acknowledged)") }
+    if !reservations.isEmpty {
+      parts.append("reservations \(reservations.map { "\($0.id) for shape \($0.shape)" })")
+    }
+    if !releases.isEmpty { parts.append("releases \(releases)") }
     if !recalls.isEmpty { parts.append("recalls \(recalls.map { "\($0.count) of \($0.shape)" })") }
     if let reservedNodes { parts.append("reserved \(reservedNodes)") }
     if !shapes.isEmpty { parts.append("shapes \(shapes.map(\.number))") }

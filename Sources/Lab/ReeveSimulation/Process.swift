@@ -63,6 +63,7 @@ struct MasterProcess: Sendable {
   var life = Life()
   var core = MasterCore()
   var disk = Disk()
+  var ledSince = Instant(microseconds: 0)
   /// Effects that wait until the journal is durable up to a position.
   var held: [(position: Int, effects: [MasterEffect])] = []
   var sessions: [(session: SessionNumber, connection: ConnectionID)] = []
@@ -102,6 +103,8 @@ struct SimulatedRackProcess: Sendable {
   var generation = Generation.none
   var master: ConnectionID?
   var masterSession: SessionNumber?
+  /// The last session in which the rack has sent its registration.
+  var registeredSession: SessionNumber?
   var nodes: [(session: SessionNumber, node: NodeNumber, connection: ConnectionID)] = []
   /// The newest stream of each node, and when the last message arrived on it.
   var newest: [NodeNumber: ConnectionID] = [:]
@@ -164,6 +167,8 @@ struct SimulatedMachine: Sendable {
   /// Results that aren't acknowledged yet.
   var ends: [TaskEnd] = []
   var nextSerial = 0
+  /// The last start or end of a process.
+  var changedAt = Instant(microseconds: 0)
   /// The files in the node's store.
   var data: [DataName: HeldData] = [:]
   /// The time until which health checks fail.

@@ -194,9 +194,11 @@ extension Workload {
   private mutating func policySetting() -> PolicySetting {
     let criteria = chance.pick([PriorityCriteria.plain, Self.criteria])
     let order = chance.pick(QueueOrder.allCases)
+    let backfills = chance.chance(0.5)
     return PolicySetting(
       order,
-      backfills: chance.chance(0.5),
+      backfills: backfills,
+      reservationsMax: backfills ? chance.pick([nil, 1, 2]) : nil,
       preempts: order == .priority && chance.chance(0.7),
       criteria: criteria,
       placement: chance.pick([nil] + PlacementRule.allCases)

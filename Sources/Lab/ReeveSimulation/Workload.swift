@@ -25,6 +25,7 @@ struct Workload: Sendable {
     let nodeCount = options.nodes ?? chance.within(rackCount...max(rackCount, 8))
     let jobCount = options.jobs ?? chance.within(4...24)
     let isLabelled = chance.chance(0.7)
+    let hasEqualRacks = chance.chance(0.5)
     racks = (0..<rackCount).map { "r\($0)" }
     nodes = []
     for i in 0..<nodeCount {
@@ -34,10 +35,11 @@ struct Workload: Sendable {
         disk: 10 << 30
       )
       let zone = TaskTemplate.Variable(name: "zone", value: chance.pick(["a", "b", "c"]))
+      let rack = hasEqualRacks || i < rackCount ? i % rackCount : chance.pick([0, 0, i % rackCount])
       nodes.append(
         WorkloadNode(
           name: "n\(i)",
-          label: isLabelled ? "r\(i % rackCount)" : nil,
+          label: isLabelled ? racks[rack] : nil,
           total: total,
           attributes: chance.chance(0.8) ? [zone] : [],
           turns: chance.chance(0.3),
@@ -62,6 +64,7 @@ struct Workload: Sendable {
     let templates = chance.within(1...3)
     for _ in 0..<templates { spec.templates.append(template(isTooLarge: isTooLarge, isEndless: isEndless)) }
     fill(&spec, isEndless: isEndless)
+    if !isTooLarge, chance.chance(0.08) { varyShapes(of: &spec) }
     // Some jobs wait for nodes that never come, and are cancelled later.
     spec.mayWaitForNodes = isTooLarge && j.isMultiple(of: 2)
     if !isEndless { makeRicher(&spec, j) }

@@ -5,6 +5,7 @@ extension World {
   /// Checks the invariants that hold when everything has ended.
   mutating func checkEnd() {
     for what in promises.ledger.unfinished { find("everything accepted ends", what) }
+    if promises.ledger.shapeIndices.count >= 200 { promises.tally[.hundredsOfShapes] += 1 }
     var replayed = MasterCore()
     for entry in master.disk.durable { replayed.replay(entry) }
     for what in master.core.violations() { find("the master's books balance", what) }

@@ -6,6 +6,7 @@ extension World {
   mutating func spawn(_ spawn: AgentEffect.Spawn, on i: Int) {
     let serial = agents[i].machine.nextSerial
     agents[i].machine.nextSerial += 1
+    agents[i].machine.changedAt = now
     let wall = wallClock(of: .agent(i))
     var process = SimulatedMachine.Process(
       serial: serial,
@@ -27,6 +28,7 @@ extension World {
     if !spawn.template.constraints.isEmpty { promises.tally[.constrained] += 1 }
     if spawn.template.placement.claims { promises.tally[.claimed] += 1 }
     see(.spawned(agent: i, spawn, under: generation, used: used, total: agents[i].total))
+    noteStart(of: spawn.task)
     checkInputs(of: spawn, on: i)
     checkInterruption(before: spawn, on: i)
     planInterruption(of: i)
@@ -47,6 +49,7 @@ extension World {
   mutating func exit(_ i: Int, _ serial: Int) {
     guard let index = agents[i].machine.running.firstIndex(where: { $0.serial == serial }) else { return }
     let process = agents[i].machine.running.remove(at: index)
+    agents[i].machine.changedAt = now
     let behaviour = Behaviour(arguments: process.spawn.arguments)
     let own = process.isSwallowed ? 127 : behaviour.status
     let status = process.kill == .none ? own : behaviour.statusWhenTold
@@ -148,4 +151,6 @@ struct Behaviour: Sendable {
 
   /// Runs until it is told to end.
   static let endless = Behaviour(milliseconds: 1_000_000_000, status: 0, statusWhenTold: 0)
+  /// Counts as endless for the master. It ends nevertheless, because it may use up the limit of its role.
+  static let nearlyEndless = Behaviour(milliseconds: 150_000, status: 0, statusWhenTold: 0)
 }

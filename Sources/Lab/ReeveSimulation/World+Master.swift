@@ -6,6 +6,7 @@ extension World {
   mutating func startMaster() {
     begin(.master)
     recover()
+    (master.ledSince, scheduling) = (now, SchedulingChecks())
     let replayed = master.core.state
     see(.replayed(replayed))
     master.held.removeAll()
@@ -64,6 +65,7 @@ extension World {
   private mutating func finishMasterTurn(_ effects: inout [MasterEffect]) {
     let time = clock(of: .master)
     master.core.decide(at: time, into: &effects)
+    noteDecisions(effects)
     var leaving: [MasterEffect] = []
     // Early effects may leave now, because all entries of earlier turns are durable.
     let early = master.held.isEmpty && master.disk.isIdle ? effects.takeEarly() : []

@@ -13,6 +13,7 @@ extension World {
     racks[i].isRefused = false
     racks[i].master = nil
     racks[i].masterSession = nil
+    racks[i].registeredSession = nil
     racks[i].nodes.removeAll()
     racks[i].newest.removeAll()
     racks[i].heardAt.removeAll()
@@ -156,9 +157,11 @@ extension World {
     switch effect {
     case .state(let session, let report):
       seeLost(report, by: i)
+      racks[i].registeredSession = session
       sendToMaster(session, .rackRegistration(report), i)
     case .report(let session, let report):
       seeLost(report, by: i)
+      noteVictims(in: report)
       sendToMaster(session, .rackReport(report), i)
     case .welcome(let session, _, let generation):
       if let known = racks[i].nodes.first(where: { $0.session == session }) {

@@ -19,6 +19,7 @@ struct World {
   var frameworks: [FrameworkProcess]
   var cloud = SimulatedCloud()
   var promises: InvariantChecks
+  var scheduling = SchedulingChecks()
   let trace: Trace
   var steps = 0
   private(set) var happenings = 0
@@ -41,6 +42,7 @@ struct World {
     case goOn(ProcessID, life: Int)
     case death(ProcessID, life: Int)
     case heal
+    case inspection
     indirect case cloud(CloudHappening)
   }
 
@@ -61,6 +63,7 @@ struct World {
     racks = (workload.racks + workload.racks + spares).map(SimulatedRackProcess.init)
     agents = workload.nodes.map { AgentProcess($0) }
     if options.hasPools { cloud = workload.addPools() }
+    workload.addContention(from: faults.settlesAt)
     clients = workload.clients.map(Client.init)
     frameworks = workload.makeFrameworks()
     promises = InvariantChecks(options)
@@ -94,6 +97,7 @@ struct World {
     if chance.chance(0.8) { snapshotNowAndThen() }
     for fault in faults.schedule { queue.schedule(.fault(fault.fault), at: fault.time) }
     queue.schedule(.heal, at: faults.healsAt)
+    queue.schedule(.inspection, at: faults.settlesAt)
     for process in everybody {
       if case .rack(let i) = process, isSecond(i) { continue }
       queue.schedule(.restart(process), at: now + chance.span(.zero, .seconds(2)))
@@ -145,6 +149,7 @@ struct World {
     case .death(let process, let life): if !faults.isHealed, lives(process, life) { die(process) }
     case .goOn(let process, let life): if lives(process, life) { goOn(process) }
     case .heal: heal()
+    case .inspection: inspect()
     case .cloud(let happening): happen(happening)
     }
   }

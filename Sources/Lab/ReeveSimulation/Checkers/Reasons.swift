@@ -34,10 +34,10 @@ struct Reasons: Checker {
   private mutating func look(at core: MasterCore, _ now: Now) -> [String] {
     var next: [TaskNumber: ImminentStart] = [:]
     var found: [String] = []
-    guard case .tasks(let waiting, _)? = ask(.queue(limit: Self.tasks), core, now) else { return [] }
+    guard case .tasks(let waiting, _)? = core.ask(.queue(limit: Self.tasks), at: now) else { return [] }
     for task in waiting {
       let what = TaskSelector(job: task.job, task: task.name)
-      guard case .explained(let why)? = ask(.explain(what), core, now), why.code == .notYetConsidered else {
+      guard let why = core.explanation(of: what, at: now), why.code == .notYetConsidered else {
         continue
       }
       var claim = claims[task.number] ?? ImminentStart(since: now.boot)
@@ -50,9 +50,16 @@ struct Reasons: Checker {
     claims = next
     return found
   }
+}
 
-  private func ask(_ query: Query, _ core: MasterCore, _ now: Now) -> Answer? {
-    var (core, effects) = (core, [MasterEffect]())
+extension MasterCore {
+  func explanation(of task: TaskSelector, at now: Now) -> Explanation? {
+    if case .explained(let why)? = ask(.explain(task), at: now) { why } else { nil }
+  }
+
+  /// Asks a copy of the core, so that checks don't change the simulation.
+  fileprivate func ask(_ query: Query, at now: Now) -> Answer? {
+    var (core, effects) = (self, [MasterEffect]())
     core.handle(.asked(RequestNumber(0), query), at: now, into: &effects)
     return effects.lazy.compactMap { if case .answered(_, let answer) = $0 { answer } else { nil } }.first
   }

@@ -68,6 +68,11 @@ struct ReferenceLedger: Sendable {
     var readsData: Bool { !template.inputs.isEmpty }
     /// Whether the task needs a node for itself, because it has lost several.
     var runsAlone: Bool { losses + 1 >= Limits.defaultNodeLosses }
+    var shape: Shape {
+      var shape = template.shape
+      if runsAlone { shape.placement.isExclusive = true }
+      return shape
+    }
 
     mutating func requeue() { (state, wasRequeued) = (.queued, true) }
 
@@ -93,7 +98,7 @@ struct ReferenceLedger: Sendable {
   private(set) var hasPlainCriteria = true
   /// The effective priority of each task: its own, or that of the most urgent dependent.
   private(set) var urgencies: [Int32] = []
-  private var shapeIndices: [Shape: Int] = [:]
+  private(set) var shapeIndices: [Shape: Int] = [:]
   private(set) var racks = 0
   private(set) var nodes = 0
   /// The latest wall time that a master put into the journal.
@@ -113,6 +118,10 @@ struct ReferenceLedger: Sendable {
   func isCurrent(_ attempt: AttemptID) -> Bool {
     guard let number = taskOf[attempt] else { return false }
     return tasks[number - 1].attempt == attempt && tasks[number - 1].state.hasAttempt
+  }
+
+  func isUnstarted(_ attempt: AttemptID) -> Bool {
+    isCurrent(attempt) && taskOf[attempt].map { tasks[$0 - 1].state } == .assigned
   }
 
   /// Whether the task has ended with this attempt.

@@ -11,6 +11,8 @@ indirect enum SimulationEvent: Sendable {
   case durable(JournalEntry)
   /// The master ended a turn.
   case decided(MasterCore, at: Now)
+  /// The master has recorded an assignment in a turn without reserved nodes.
+  case assignedWithoutReservations(first: AttemptID)
   /// A new master has replayed the journal.
   case replayed(ClusterState)
   case crashed
@@ -68,7 +70,8 @@ struct InvariantChecks: Sendable {
 
   init(_ options: SimulationOptions) {
     checkers = [
-      Attempts(), SingleEndCheck(), Dependencies(), PolicyOrder(), Cancellation(), CapacityCheck(),
+      Attempts(), SingleEndCheck(), Dependencies(), PolicyOrder(), UserOrder(), Cancellation(),
+      CapacityCheck(),
       Launches(), Matching(),
       References(),
       Claims(), RacksApart(),

@@ -65,4 +65,22 @@ package enum PlantedBug: String, Sendable, CaseIterable {
   case losesUpdates
   /// The master doesn't get the keys of submissions, so it can't recognise a repeated call.
   case losesKeys
+  /// Offers show no free CPUs on nodes that have a task.
+  case hidesFreeCPUs
+  /// Racks don't report victims whose lowest priority is even.
+  case hidesVictims
+  /// The master doesn't learn that a preemption has freed a node.
+  case dropsGrants
+  /// Offers show all nodes as on trial, so that the master reserves none.
+  case preventsReservations
+
+  /// The invariant that must find the bug. `nil`: any.
+  var invariant: String? {
+    switch self {
+    case .hidesFreeCPUs: IdleNodeCheck.invariant
+    case .hidesVictims, .dropsGrants: PreemptionCheck.invariant
+    case .preventsReservations: PassingCheck.invariant
+    default: nil
+    }
+  }
 }

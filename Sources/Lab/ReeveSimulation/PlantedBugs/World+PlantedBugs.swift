@@ -38,7 +38,19 @@ extension World {
       }
     }
     if !report.returned.isEmpty, strikes(.forgetsReturned) { report.returned.removeAll() }
+    if plants(.dropsGrants), frameworks.isEmpty, faults.isHealed { report.held = [] }
+    if options.bug != nil { report.offer = report.offer.map(planted) }
     return report
+  }
+
+  private func planted(_ offer: RackOffer) -> RackOffer {
+    var offer = offer
+    if plants(.hidesVictims) { offer.lowestPriorities.removeAll { $0.priority.isMultiple(of: 2) } }
+    offer.nodes.mutateEach { node in
+      if plants(.hidesFreeCPUs), node.occupants > 0 { node.free.cpuMillis = 0 }
+      if plants(.preventsReservations), node.availability == .open { node.availability = .onTrial }
+    }
+    return offer
   }
 
   /// Plants bugs in an effect that leaves the master.

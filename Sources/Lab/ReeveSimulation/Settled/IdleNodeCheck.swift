@@ -1,0 +1,88 @@
+import ReeveCore
+import ReeveModel
+
+/// Checks that a task waits beside a node that fits it only for a true reason, which `explain` names.
+struct IdleNodeCheck: Sendable {
+  static let invariant = "no ready task waits while a node fits it"
+  /// The longest wait without a reason. Backlogs are returned and offers are rescinded within this time.
+  private static let unexplainedMax = TimeSpan.seconds(3)
+  /// The longest wait for inputs or for the back-off of a simulated task.
+  private static let delayMax = AgentSettings().dataWait + .seconds(15)
+
+  /// A task that fits on a node, which has started nothing since.
+  private struct IdleFit: Hashable, Sendable {
+    var task: Int
+    var node: NodeNumber
+    var startCount: Int
+  }
+
+  private var fits: [IdleFit: (since: Instant, explainedAt: Instant)] = [:]
+
+  mutating func inspect(
+    _ cluster: SettledCluster,
+    _ tally: inout CoverageTally,
+    explain: (Int) -> Explanation?
+  ) -> String? {
+    let (earlier, waiting) = (fits, cluster.waitingTasks)
+    let shapes = waiting.map { cluster.ledger.tasks[$0].shape }
+    fits = [:]
+    for (task, shape) in zip(waiting, shapes) {
+      let free = cluster.suitableNodes(for: shape).filter {
+        !$0.hasLaunches && $0.fits(shape, beside: $0.processes)
+      }
+      guard let node = free.first(where: { !$0.isReserved }) ?? free.first else {
+        tally[.fittedNowhere] += 1
+        continue
+      }
+      let fit = IdleFit(task: task, node: node.number, startCount: node.startCount)
+      let (since, explainedAt) = earlier[fit] ?? (cluster.now, cluster.now)
+      fits[fit] = (since, explainedAt)
+      guard since < cluster.now, let why = explain(task) else { continue }
+      let isAwaited =
+        node.isReserved
+        && (cluster.frameworkShapes + shapes).contains {
+          node.fits($0, beside: []) && !node.fits($0, beside: node.processes)
+        }
+      if let mark = confirm(
+        why.code,
+        for: cluster.ledger.tasks[task],
+        isAwaited: isAwaited,
+        since: since,
+        in: cluster
+      ) {
+        tally[mark] += 1
+        fits[fit]?.explainedAt = cluster.now
+      } else if explainedAt + Self.unexplainedMax <= cluster.now {
+        return "task \(task + 1) has fitted on \(node.name) since \(since.seconds) s: \(why.sentence)"
+      }
+    }
+    return nil
+  }
+
+  /// Compares a reason with the truth. `isAwaited`: the node is reserved, and a task needs more of it.
+  /// - Returns: the kind of the reason. `nil`: it is false, or doesn't forbid the start.
+  private func confirm(
+    _ reason: Explanation.ReasonCode,
+    for task: ReferenceLedger.LedgerTask,
+    isAwaited: Bool,
+    since: Instant,
+    in cluster: SettledCluster
+  ) -> CoverageMark? {
+    let isRecent = cluster.now < since + Self.delayMax
+    return switch reason {
+    case .reserved where isAwaited, .gathering where isAwaited, .preempting where cluster.isPreempting:
+      .idleForReservation
+    case .limit where cluster.hasLimit, .reserved where cluster.hasLimit, .arrayLimit where task.mayWait:
+      .idleForQuota
+    case .offered where !cluster.frameworkShapes.isEmpty: .idleForReservation
+    case .backOff where task.mayWait && isRecent, .awaitsNode where task.state == .assigned: .idleForDelay
+    case .localityWait, .locatingData, .waitsAtRack, .starting:
+      task.readsData && isRecent ? .idleForDelay : nil
+    default: nil
+    }
+  }
+}
+
+extension SettledCluster {
+  fileprivate var isPreempting: Bool { nodes.contains { $0.processes.contains { $0.kill != .none } } }
+}

@@ -1,0 +1,103 @@
+import ReeveCore
+import ReeveModel
+
+/// Checks that later tasks pass the first blocked task only for a few turnovers of the cluster.
+///
+/// A turnover is complete when all processes that ran at its beginning have ended, except endless ones. A
+/// reserved node is free after one turnover. Each task becomes the first in the end, so only that one is watched.
+struct PassingCheck: Sendable {
+  static let invariant = "with backfilling, no task is passed for ever"
+  /// Backlogs have to empty first, and a reservation may move several times.
+  private static let turnoversMax = 6
+  /// The age up to which the master may wait for an endless process. It is twice the longest other run time.
+  private static let patience = TimeSpan.seconds(82)
+
+  private struct PassedTask: Sendable {
+    let index: Int
+    let since: Instant
+    var turnovers = 0
+    /// The processes that have to end in this turnover.
+    var remaining: Set<AttemptID> = []
+    var wasPassed = false
+    var isBesideEndless = false
+  }
+
+  private var watched: PassedTask?
+
+  mutating func noteCommand() { watched = nil }
+
+  mutating func noteStart(of index: Int, _ ledger: ReferenceLedger, _ tally: inout CoverageTally) {
+    guard let task = watched else { return }
+    if index == task.index, task.wasPassed || task.turnovers > 0 {
+      tally[task.isBesideEndless ? .passedBesideEndless : .passedTaskStarted] += 1
+    }
+    if isAhead(task.index, of: index, ledger) { watched?.wasPassed = true } else { watched = nil }
+  }
+
+  mutating func inspect(_ cluster: SettledCluster) -> String? {
+    // Shares and limits decide between roles.
+    guard cluster.ledger.policy.backfills, !cluster.hasLimit, cluster.frameworkShapes.isEmpty else {
+      watched = nil
+      return nil
+    }
+    if let task = watched, !canStartInTheEnd(task.index, in: cluster) { watched = nil }
+    let waiting = cluster.waitingTasks
+    for index in waiting
+    where !cluster.ledger.tasks[index].mayWait
+      && watched.map({
+        isAhead(index, of: $0.index, cluster.ledger) && !isAhead($0.index, of: index, cluster.ledger)
+      }) ?? true && canStartInTheEnd(index, in: cluster)
+    {
+      watched = PassedTask(index: index, since: cluster.now)
+    }
+    guard var task = watched, task.remaining.isDisjoint(with: cluster.running) else { return nil }
+    let processes = cluster.nodes.flatMap(\.processes)
+    let endless =
+      processes.contains(where: \.isEndless)
+      ? waiting.filter { !isAhead(task.index, of: $0, cluster.ledger) }.flatMap {
+        endlessProcesses(blocking: $0, in: cluster)
+      } : []
+    task.isBesideEndless = task.isBesideEndless || !endless.isEmpty
+    if task.wasPassed, endless.allSatisfy({ $0.startedAt + Self.patience < cluster.now }) {
+      (task.turnovers, task.wasPassed) = (task.turnovers + 1, false)
+    }
+    task.remaining = Set(processes.filter { !$0.isEndless }.map(\.spawn.attempt))
+    watched = task
+    guard task.turnovers > Self.turnoversMax else { return nil }
+    return
+      "task \(task.index + 1) has been passed since \(task.since.seconds) s, in \(task.turnovers) turnovers"
+  }
+
+  /// Whether a task certainly comes first. Among equal ranks, a user without attempts comes before others.
+  private func isAhead(_ a: Int, of b: Int, _ ledger: ReferenceLedger) -> Bool {
+    guard ledger.ordersUsers, ledger.tasks[a].user != ledger.tasks[b].user else {
+      return ledger.precedes(a, b)
+    }
+    guard let first = ledger.rank(at: a), let second = ledger.rank(at: b) else { return false }
+    return first == second ? ledger.use(of: ledger.tasks[a].user) == .zero : first < second
+  }
+
+  private func canStartInTheEnd(_ index: Int, in cluster: SettledCluster) -> Bool {
+    let shape = cluster.ledger.tasks[index].shape
+    return !cluster.ledger.tasks[index].state.isTerminal
+      && cluster.suitableNodes(for: shape).contains {
+        $0.fits(shape, beside: $0.processes.filter(\.isEndless))
+      }
+  }
+
+  private func endlessProcesses(blocking index: Int, in cluster: SettledCluster) -> [SimulatedMachine.Process]
+  {
+    let shape = cluster.ledger.tasks[index].shape
+    return cluster.suitableNodes(for: shape).flatMap { node in
+      let endless = node.processes.filter(\.isEndless)
+      return node.fits(shape, beside: endless) ? [] : endless
+    }
+  }
+}
+
+extension SimulatedMachine.Process {
+  fileprivate var isEndless: Bool {
+    spawn.template.timeLimit == nil
+      && Behaviour(arguments: spawn.arguments).milliseconds >= Behaviour.nearlyEndless.milliseconds
+  }
+}

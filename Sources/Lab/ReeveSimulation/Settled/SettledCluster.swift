@@ -1,0 +1,84 @@
+import ReeveCore
+import ReeveModel
+
+/// The true state of a cluster some time after its last fault. It shares no placement code with the cores.
+struct SettledCluster {
+  let now: Instant
+  /// The nodes that are in service.
+  let nodes: [SettledNode]
+  let ledger: ReferenceLedger
+  let registry: NodeRegistry
+  /// The attempts that have a process on any machine.
+  let running: Set<AttemptID>
+  let queueRole: Role
+  /// The shapes of the frameworks that still have work.
+  let frameworkShapes: [Shape]
+
+  var hasLimit: Bool { queueRole.limit != .unlimited }
+
+  /// The indices of the queue's ready tasks without a process. One task stands for adjacent equal ones.
+  var waitingTasks: [Int] {
+    var found: [Int] = []
+    for index in ledger.tasks.indices {
+      let state = ledger.tasks[index].state
+      guard state == .queued || state == .assigned && !running.contains(ledger.tasks[index].attempt),
+        !ledger.tasks[index].isHeld, !ledger.tasks[index].isOfFramework
+      else { continue }
+      let isRepeat = found.suffix(Self.interleavedMax).contains {
+        ledger.areInterchangeable($0, index) && ledger.tasks[$0].part == ledger.tasks[index].part
+          && ledger.tasks[$0].state == state && ledger.urgencies[$0] == ledger.urgencies[index]
+      }
+      if !isRepeat { found.append(index) }
+    }
+    return found
+  }
+
+  /// Most jobs mix at most this many shapes.
+  private static let interleavedMax = 4
+
+  /// The nodes on which a task would fit if they were empty.
+  func suitableNodes(for shape: Shape) -> [SettledNode] {
+    nodes.filter { node in
+      node.fits(shape, beside: []) && shape.constraints.areMet(by: node.attributes)
+        && shape.placement.rackAntiAffinity.flatMap { registry[node.rack].antiAffinity[$0] } == nil
+    }
+  }
+}
+
+/// A node with the processes that its machine really runs.
+struct SettledNode {
+  let number: NodeNumber
+  let rack: RackNumber
+  let attributes: NodeAttributes
+  let total: Resources
+  let units: [CustomResourceAmount]
+  let processes: [SimulatedMachine.Process]
+  let startCount: Int
+  let changedAt: Instant
+  /// Whether launches wait at the agent, for resources or for inputs.
+  let hasLaunches: Bool
+  /// Whether the master has reserved the node for a blocked task.
+  let isReserved: Bool
+
+  var name: String { attributes.node }
+
+  func fits(_ shape: Shape, beside others: [SimulatedMachine.Process]) -> Bool {
+    guard others.indices.reduce(shape.resources, { $0 + others[$1].resources }).fits(in: total) else {
+      return false
+    }
+    let (request, claims) = (shape.placement, others.map { $0.spawn.template.placement })
+    return !claims.contains { $0.isExclusive || request.isExclusive }
+      && (request.antiAffinity.isEmpty || !claims.contains { $0.antiAffinity == request.antiAffinity })
+      && request.units.allSatisfy { unit in
+        fits(unit, beside: others.compactMap { $0.spawn.units[unit.name] })
+      }
+  }
+
+  private func fits(_ unit: CustomResourceAmount, beside taken: [CustomResourceAmount]) -> Bool {
+    var loads: [String: Int64] = [:]
+    for amount in taken { for id in amount.ids { loads[id, default: 0] += amount.millisPerUnit } }
+    let used = taken.reduce(Int64(loads.count)) { $1.ids.isEmpty ? $0 + $1.count : $0 }
+    return used + unit.count <= units[unit.name]?.count ?? 0
+      || loads.values.contains { $0 + unit.millis <= 1_000 }
+  }
+}

@@ -1,0 +1,118 @@
+import ReeveCore
+import ReeveModel
+
+/// The checks of scheduling decisions, with the commands of the master that they depend on.
+struct SchedulingChecks: Sendable {
+  var idleNodes = IdleNodeCheck()
+  var preemptions = PreemptionCheck()
+  var passing = PassingCheck()
+  var shapes: [ShapeNumber: Shape] = [:]
+  var reservedNodes: [SessionNumber: [NodeNumber]] = [:]
+}
+
+// Compares the decisions of a settled cluster with the true state of its machines.
+extension World {
+  private static var inspectionInterval: TimeSpan { .seconds(1) }
+
+  mutating func inspect() {
+    queue.schedule(.inspection, at: now + Self.inspectionInterval)
+    guard let cluster = settledCluster else {
+      scheduling.idleNodes = IdleNodeCheck()
+      return noteCommand()
+    }
+    let (core, time) = (master.core, clock(of: .master))
+    let idle = scheduling.idleNodes.inspect(cluster, &promises.tally) {
+      cluster.ledger.selector(at: $0).flatMap { core.explanation(of: $0, at: time) }
+    }
+    if let idle { find(IdleNodeCheck.invariant, idle) }
+    if let wrong = scheduling.preemptions.inspect(cluster, &promises.tally) {
+      find(PreemptionCheck.invariant, wrong)
+    }
+    if let passed = scheduling.passing.inspect(cluster) { find(PassingCheck.invariant, passed) }
+  }
+
+  /// `nil`: faults may still have effects.
+  private var settledCluster: SettledCluster? {
+    guard faults.settlesAt <= now, master.life.isUp, master.ledSince + FaultPlan.settlingTime <= now,
+      racks.allSatisfy({
+        !$0.life.isUp || $0.rack == nil || $0.masterSession != nil && $0.registeredSession == $0.masterSession
+      })
+    else { return nil }
+    return SettledCluster(
+      now: now,
+      nodes: agents.indices.compactMap(settledNode),
+      ledger: promises.ledger,
+      registry: master.core.state.registry,
+      running: Set(agents.flatMap { $0.machine.running.map { $0.spawn.attempt } }),
+      queueRole: master.core.state.frameworks.role(named: Role.batchName),
+      frameworkShapes: frameworks.filter { !$0.isDone }.map { $0.template.shape }
+    )
+  }
+
+  /// `nil`: the node isn't in service, or its rack scheduler may have reasons to avoid it.
+  private func settledNode(_ i: Int) -> SettledNode? {
+    guard let location = agents[i].location, let rack = Int(location.address),
+      let session = racks[rack].master.flatMap({ connections[$0.index].server.session }),
+      racks[rack].core.distrustedNodes == 0,
+      racks[rack].nodes.contains(where: { $0.connection == agents[i].rack }),
+      let health = agents[i].core?.health, health.isWell, health.interruption == nil,
+      master.core.state.registry.has(location.node),
+      master.core.state.registry[location.node].rack == location.rack,
+      master.core.state.registry.drains[location.node] == nil
+    else { return nil }
+    return SettledNode(
+      number: location.node,
+      rack: location.rack,
+      attributes: NodeAttributes(node: agents[i].name, rack: "", own: agents[i].attributes),
+      total: agents[i].total,
+      units: agents[i].units,
+      processes: agents[i].machine.running,
+      startCount: agents[i].machine.nextSerial,
+      changedAt: agents[i].machine.changedAt,
+      hasLaunches: agents[i].launchedOn.keys.contains { promises.ledger.isUnstarted($0) },
+      isReserved: scheduling.reservedNodes[session]?.contains(location.node) ?? false
+    )
+  }
+
+  /// Notes the reservations, preemptions and commands of one turn of the master.
+  mutating func noteDecisions(_ effects: [MasterEffect]) {
+    var hasReservations = master.sessions.contains { scheduling.reservedNodes[$0.session]?.isEmpty == false }
+    for case .order(let session, let commands) in effects {
+      for defined in commands.shapes { scheduling.shapes[defined.number] = defined.shape }
+      if let nodes = commands.reservedNodes { scheduling.reservedNodes[session] = nodes }
+      if commands.reservedNodes != nil || !commands.uses.isEmpty { hasReservations = true }
+      for request in commands.reservations where faults.settlesAt <= now {
+        guard let shape = scheduling.shapes[request.shape] else { continue }
+        scheduling.preemptions.noteRequest(request, for: shape, at: now)
+      }
+    }
+    for case .record(let entry) in effects {
+      switch entry {
+      case .assigned(_, let first, _) where !hasReservations: see(.assignedWithoutReservations(first: first))
+      case .calledOff, .endOrdered, .held, .prioritySet, .policySet, .roleSet, .nodeDrained, .nodeResumed,
+        .nodePlaced, .rackGranted:
+        noteCommand()
+      case .ended(let ends) where ends.contains { $0.reason == .dataMissing }: noteCommand()
+      default: break
+      }
+    }
+  }
+
+  private mutating func noteCommand() {
+    scheduling.preemptions.noteCommand(at: now)
+    scheduling.passing.noteCommand()
+  }
+
+  mutating func noteVictims(in report: RackReport) {
+    if !report.unheld.isEmpty { scheduling.preemptions.noteRefusal(at: now) }
+    guard !report.preempted.isEmpty, let cluster = settledCluster else { return }
+    scheduling.preemptions.noteVictims(report.preempted, in: cluster, &promises.tally)
+  }
+
+  mutating func noteStart(of task: TaskNumber) {
+    guard faults.settlesAt <= now, promises.findings.isEmpty else { return }
+    let ledger = promises.ledger
+    scheduling.preemptions.noteStart(of: task.index - 1, ledger, at: now)
+    scheduling.passing.noteStart(of: task.index - 1, ledger, &promises.tally)
+  }
+}
