@@ -21,6 +21,19 @@ import Testing
     return positions
   }
 
+  @Test(arguments: [[1, 3], [3, 1], [2, 3]] as [[UInt32]])
+  func `late ranges with the same first task keep all their tasks`(counts: [UInt32]) {
+    var queue = ReadyTasks()
+    queue.push(Self.run(0, 9, 1))
+    for count in counts { queue.push(Self.run(0, 1, count)) }
+    var left: [UInt64] = []
+    while let run = queue.pop(10, before: nil) {
+      left += run.first.rawValue..<run.first.rawValue + UInt64(run.count)
+    }
+    #expect(left == counts.flatMap { 1...UInt64($0) }.sorted() + [9])
+    #expect(queue.isEmpty)
+  }
+
   @Test(arguments: 1...50 as ClosedRange<UInt64>)
   func `tasks leave in order, whatever the order in which ranges were added`(seed: UInt64) {
     var dice = SeededRandom(seed)

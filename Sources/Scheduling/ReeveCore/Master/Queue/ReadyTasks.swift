@@ -109,18 +109,18 @@ package struct ReadyTasks: Sendable {
     guard var run = frontOutsideWindow else { return nil }
     let isLate = ordered.first.map { run < $0 } ?? true
     var allowed = min(most, Int(run.count), limit.map(run.count(before:)) ?? .max)
+    guard allowed > 0 else { return nil }
+    if isLate { late.removeMin() }
     // A task can be in two ranges. Its entries must leave one after the other, so that callers notice that.
     if allowed > 1, let next = secondPosition(isFirstLate: isLate) {
       allowed = min(allowed, max(1, run.count(before: next)))
     }
-    guard allowed > 0 else { return nil }
     count -= allowed
     var rest = run
     rest.first = TaskNumber(run.first.rawValue + UInt64(allowed))
     rest.count -= UInt32(allowed)
     run.count = UInt32(allowed)
     if isLate {
-      _ = late.popMin()
       if rest.count > 0 { late.insert(rest) }
     } else if rest.count > 0, ordered.count == 1 || rest < ordered[1] {
       ordered[0] = rest
@@ -132,10 +132,8 @@ package struct ReadyTasks: Sendable {
     return run
   }
 
-  /// The position of the range after the first.
-  private mutating func secondPosition(isFirstLate: Bool) -> QueuePosition? {
-    let first = isFirstLate ? late.popMin() : nil
-    defer { if let first { late.insert(first) } }
+  /// The position of the range after the first. A late first range has already left the heap.
+  private func secondPosition(isFirstLate: Bool) -> QueuePosition? {
     let next = isFirstLate ? 0 : 1
     let position = min(
       next < ordered.count ? ordered[next].place : .last,
