@@ -25,6 +25,8 @@ package struct TaskNeeds: Hashable, Sendable {
     hasOtherClaims = !units.isEmpty || !group.isEmpty || isExclusive
   }
 
+  mutating func makeExclusive() { (isExclusive, hasOtherClaims) = (true, true) }
+
   var hasClaims: Bool { gpuMillis > 0 || hasOtherClaims }
   var sharesGPU: Bool { gpuMillis > 0 && gpuMillis < 1_000 }
 }

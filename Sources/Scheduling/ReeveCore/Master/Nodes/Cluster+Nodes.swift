@@ -73,7 +73,12 @@ extension Cluster {
   }
 
   mutating func occupants(of node: Int, at now: Instant) -> [NodeOccupant] {
-    occupancy.occupants(of: nodes.rooms[node].number, state, at: now)
+    var found = occupancy.occupants(of: nodes.rooms[node].number, state, at: now)
+    // A task that has lost several nodes runs alone, although its template doesn't say so.
+    if found.count == 1, nodes.rooms[node].occupants == 1, nodes.rooms[node].claimed.exclusiveCount > 0 {
+      found[0].needs.makeExclusive()
+    }
+    return found
   }
 
   /// Adds attempts to their nodes, after their starts were committed.
