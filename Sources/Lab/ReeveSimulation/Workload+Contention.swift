@@ -65,7 +65,7 @@ extension Workload {
     for node in pair {
       var small = part(3, of: node, priority: 4)
       small.constraints = [AttributeConstraint("node", in: [node.name])]
-      if node.name == pair[1].name, chance.chance(0.4) { filler.append(small, [.nearlyEndless]) }
+      if node.name == pair[0].name, chance.chance(0.4) { filler.append(small, [.nearlyEndless]) }
       if chance.chance(0.3) { small.timeLimit = .seconds(4) }
       filler.append(small, behaviours(60))
     }

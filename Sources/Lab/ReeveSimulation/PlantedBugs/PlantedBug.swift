@@ -78,7 +78,8 @@ package enum PlantedBug: String, Sendable, CaseIterable {
   var invariant: String? {
     switch self {
     case .hidesFreeCPUs: IdleNodeCheck.invariant
-    case .hidesVictims, .dropsGrants: PreemptionCheck.invariant
+    case .hidesVictims: PreemptionCheck.victimInvariant
+    case .dropsGrants: PreemptionCheck.startInvariant
     case .preventsReservations: PassingCheck.invariant
     default: nil
     }

@@ -3,7 +3,8 @@ import ReeveModel
 
 /// Checks that a preemption takes the lowest priority in the whole cluster, and that it starts a task.
 struct PreemptionCheck: Sendable {
-  static let invariant = "a preemption takes the lowest priority, and starts a task"
+  static let victimInvariant = "a preemption takes the lowest priority"
+  static let startInvariant = "a preemption starts a task"
   /// The time in which the master learns of a change, and in which its launches arrive.
   private static let reportTime = TimeSpan.milliseconds(200)
   /// The longest time from the end of the last victim to the start, including the transfer of inputs.
@@ -104,14 +105,16 @@ struct PreemptionCheck: Sendable {
     return node.fits(shape, beside: spared)
   }
 
-  mutating func inspect(_ cluster: SettledCluster, _ tally: inout CoverageTally) -> String? {
+  mutating func inspect(_ cluster: SettledCluster, _ tally: inout CoverageTally) -> (
+    invariant: String, sentence: String
+  )? {
     var done: Set<ReservationID> = []
     for (index, preemption) in open.enumerated() where preemption.requestedAt + Self.reportTime < cluster.now
     {
       for node in cluster.nodes
       where !node.hasLaunches && preemption.cheaper.contains(where: { $0 == (node.number, node.startCount) })
       {
-        return "\(preemption.victims) were preempted, although lower priorities suffice on \(node.name)"
+        return (Self.victimInvariant, "\(node.name) has cheaper victims than \(preemption.victims)")
       }
       open[index].cheaper = []
       if preemption.victims.contains(where: cluster.running.contains) {
@@ -122,8 +125,7 @@ struct PreemptionCheck: Sendable {
         tally[.preemptorStarted] += 1
         done.insert(preemption.request.id)
       } else if preemption.victimsRanAt + Self.startTime < cluster.now {
-        return
-          "\(preemption.victims) were preempted at \(preemption.requestedAt.seconds) s, but no task has started"
+        return (Self.startInvariant, "\(preemption.victims) were preempted for nothing")
       }
     }
     open.removeAll { done.contains($0.request.id) }

@@ -26,7 +26,7 @@ extension World {
     }
     if let idle { find(IdleNodeCheck.invariant, idle) }
     if let wrong = scheduling.preemptions.inspect(cluster, &promises.tally) {
-      find(PreemptionCheck.invariant, wrong)
+      find(wrong.invariant, wrong.sentence)
     }
     if let passed = scheduling.passing.inspect(cluster) { find(PassingCheck.invariant, passed) }
   }
