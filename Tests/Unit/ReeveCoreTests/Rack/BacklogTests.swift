@@ -34,7 +34,7 @@ import Testing
     #expect(backlog.indices == Array(1...10))
     #expect(
       (1...500).allSatisfy {
-        backlog.waiting(of: RackShape(Resources(cpuMillis: Int64($0)))) == ($0 <= 10 ? 1 : 0)
+        backlog.countsByShape[RackShape(Resources(cpuMillis: Int64($0)))] == ($0 <= 10 ? 1 : nil)
       }
     )
     #expect(backlog.violations() == [])
@@ -84,7 +84,7 @@ import Testing
     mutating func removeOne() {
       guard let i = list.indices.randomElement(using: &random) else { return }
       backlog.remove(sequence: list[i].sequence, shape: list[i].shape)
-      list.remove(at: i)
+      away.append(list.remove(at: i))
     }
 
     mutating func takeLast() {

@@ -20,24 +20,26 @@ import Testing
     var (fullOfMemory, fullOfCpu) = (
       room(1, .cores(10, memory: 10, disk: 10)), room(2, .cores(10, memory: 10, disk: 10))
     )
-    fullOfMemory.hold(.cores(0, memory: 6, disk: 6))
-    fullOfCpu.hold(.cores(7))
+    fullOfMemory.add(TaskNeeds(.cores(0, memory: 6, disk: 6)))
+    fullOfCpu.add(TaskNeeds(.cores(7)))
     #expect(bestNode(.cores(1), .pack, in: [fullOfCpu, fullOfMemory]) == 1)
     #expect(bestNode(.cores(1), .spread, in: [fullOfCpu, fullOfMemory]) == 0)
   }
 
   @Test func `packing prefers a node that it can use up`() {
     var (usedUp, even) = (room(1, .cores(10, memory: 10)), room(2, .cores(10, memory: 10)))
-    usedUp.hold(.cores(8, memory: 1))
-    even.hold(.cores(5, memory: 5))
+    usedUp.add(TaskNeeds(.cores(8, memory: 1)))
+    even.add(TaskNeeds(.cores(5, memory: 5)))
     #expect(bestNode(.cores(2), .pack, in: [even, usedUp]) == 1)
   }
 
-  @Test func `shares of a node count, not amounts`() {
+  @Test func `packing keeps large nodes free, and spreading compares shares`() {
     var large = room(1, .cores(100))
-    large.hold(.cores(90))
-    #expect(bestNode(.cores(1), .pack, in: [large, room(2, .cores(8))]) == 0)
+    #expect(bestNode(.cores(1), .pack, in: [large, room(2, .cores(8))]) == 1)
+    large.add(TaskNeeds(.cores(90)))
     #expect(bestNode(.cores(1), .spread, in: [large, room(2, .cores(8))]) == 1)
+    large.add(TaskNeeds(.cores(5)))
+    #expect(bestNode(.cores(1), .pack, in: [large, room(2, .cores(8))]) == 0)
   }
 
   @Test(arguments: PlacementRule.allCases) func `the lowest number wins among equal nodes`(
@@ -50,9 +52,9 @@ import Testing
     var rooms = CapacityIndex(world([.cores(4), .cores(4), .cores(4)], used: .zero))
     var nodes: [Int] = []
     for _ in 0..<6 {
-      guard let node = rooms.bestNode(for: .cores(1), by: .spread) else { continue }
+      guard let node = rooms.bestNode(for: TaskNeeds(.cores(1)), by: .spread) else { continue }
       nodes.append(node)
-      rooms.hold(.cores(1), on: node)
+      rooms.add(TaskNeeds(.cores(1)), to: node)
     }
     #expect(nodes == [2, 1, 0, 2, 1, 0])
   }
@@ -87,7 +89,7 @@ import Testing
       guard need != .zero, let first = bestNode(need, .pack, in: rooms) else { continue }
       for _ in 0..<need.count(in: rooms[first].free) {
         #expect(naive(need, .pack, rooms) == first)
-        rooms[first].hold(need)
+        rooms[first].add(TaskNeeds(need))
       }
     }
   }
@@ -101,7 +103,7 @@ import Testing
   /// Nodes with the resources `totals`. The first one already uses `used`, which may exceed its total.
   private func world(_ totals: [Resources], used: Resources) -> [NodeCapacity] {
     var rooms = totals.enumerated().map { room(NodeNumber(UInt32(10 - $0.offset)), $0.element) }
-    rooms[0].hold(used)
+    rooms[0].add(TaskNeeds(used))
     return rooms
   }
 
@@ -111,30 +113,25 @@ import Testing
 
   private func bestNode(_ need: Resources, _ rule: PlacementRule, in rooms: [NodeCapacity]) -> Int? {
     var rooms = CapacityIndex(rooms)
-    return rooms.bestNode(for: need, by: rule)
+    return rooms.bestNode(for: TaskNeeds(need), by: rule)
   }
 }
 
-/// Chooses a node by comparing all of them, as the rules are defined.
+/// Chooses a node by comparing all of them, as the rules are defined. Rounding errors don't decide.
 func naive(_ need: Resources, _ rule: PlacementRule, _ rooms: [NodeCapacity]) -> Int? {
-  func part(_ amount: Int64, of total: Int64) -> Double {
-    total > 0 ? Double(amount) * (1 / Double(total)) : 0
-  }
-  func parts(_ amounts: Resources, of total: Resources) -> [Double] {
-    [
-      part(amounts.cpuMillis, of: total.cpuMillis), part(amounts.memory, of: total.memory),
-      part(amounts.disk, of: total.disk),
-    ]
-  }
   func score(_ room: NodeCapacity) -> Double {
+    func share(_ used: Int64, _ total: Int64) -> Double { total > 0 ? Double(used) / Double(total) : 0 }
+    let (used, total) = (room.total - room.free + need, room.total)
+    let shares = [
+      share(used.cpuMillis, total.cpuMillis), share(used.memory, total.memory), share(used.disk, total.disk),
+    ]
     switch rule {
-    case .pack: parts(room.free - need, of: room.total).map { $0 + 1.0 / 1_024 }.reduce(1, *)
-    case .spread:
-      parts(room.total - room.free + need, of: room.total).map { $0 * $0 }.reduce(0, +)
+    case .pack: return shares.reduce(Double(total.cpuMillis)) { $0 * (1_025.0 / 1_024 - $1) }
+    case .spread: return shares.reduce(0) { $0 + $1 * $1 }
     }
   }
   return rooms.indices.filter { rooms[$0].isOpen && need.fits(in: rooms[$0].free) }
-    .min { (score(rooms[$0]), rooms[$0].number) < (score(rooms[$1]), rooms[$1].number) }
+    .map { (index: $0, rank: (Float(score(rooms[$0])), rooms[$0].number)) }.min { $0.rank < $1.rank }?.index
 }
 
 extension CapacityIndex {

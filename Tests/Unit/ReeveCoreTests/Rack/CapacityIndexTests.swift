@@ -39,19 +39,19 @@ import Testing
       switch Int.random(in: 0..<8, using: &random) {
       case 0:
         list[node].isOpen.toggle()
-        index.setOpen(node, list[node].isOpen)
+        index[node].isOpen.toggle()
       case 1:
         let total = kind()
-        list[node].resize(to: total)
-        index.resize(node, to: total)
+        list[node].resize(to: total, units: [])
+        index[node].resize(to: total, units: [])
       case 2, 3:
         let amount = amounts(upTo: list[node].total - list[node].free.orZero)
-        list[node].release(amount)
-        index.release(amount, on: node)
+        list[node].remove(TaskNeeds(amount))
+        index[node].remove(TaskNeeds(amount))
       default:
         let amount = amounts(upTo: list[node].free.orZero)
-        list[node].hold(amount)
-        index.hold(amount, on: node)
+        list[node].add(TaskNeeds(amount))
+        index.add(TaskNeeds(amount), to: node)
       }
     }
   }
@@ -64,12 +64,12 @@ import Testing
       racks.change()
       let need = racks.amounts(upTo: Resources(cpuMillis: 8_000, memory: 1 << 34, disk: 1 << 36))
       let rule: PlacementRule = racks.random.one(in: 3) ? .spread : .pack
-      let node = racks.index.bestNode(for: need, by: rule)
+      let node = racks.index.bestNode(for: TaskNeeds(need), by: rule)
       #expect(node == naive(need, rule, racks.list), "step \(step)")
       guard let node else { continue }
       found += 1
-      racks.index.hold(need, on: node)
-      racks.list[node].hold(need)
+      racks.index.add(TaskNeeds(need), to: node)
+      racks.list[node].add(TaskNeeds(need))
     }
     #expect(found > 300)
   }
@@ -85,7 +85,8 @@ import Testing
         var others = racks.list
         for node in others.indices where node % modulus != 0 { others[node].isOpen = false }
         #expect(
-          racks.index.bestNode(for: need, by: rule) { $0 % modulus == 0 } == naive(need, rule, others),
+          racks.index.bestNode(for: TaskNeeds(need), by: rule) { $0 % modulus == 0 }
+            == naive(need, rule, others),
           "step \(step)"
         )
       }

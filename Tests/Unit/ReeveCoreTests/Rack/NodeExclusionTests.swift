@@ -67,11 +67,10 @@ import Testing
   /// This node may be the only one that is large enough for some task.
   @Test mutating func `the resources for a trial are offered as free`() {
     _ = swallow(5, on: 1, from: 10)
-    story.at(90, .masterOrdered(1, .ask([.cores(1), .cores(3), .cores(5)])))
     #expect(launch(4, at: 100).count == 4)
     story.wait(until: 1_055)
     story.at(1_055)
-    #expect(story.report.offer?.free.cpuMillis == 3_000)
+    #expect(story.offered == [1: .cores(4)] && story.availability == [1: .onTrial])
   }
 
   @Test mutating func `a failed trial doubles the next pause`() {

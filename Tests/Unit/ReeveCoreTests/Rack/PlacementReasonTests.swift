@@ -29,9 +29,11 @@ import Testing
 
   @Test mutating func `a launch into a reservation has its own placement reason`() {
     story.at(1, .masterOrdered(1, .ask([.cores(8)])))
-    for (id, gathers) in [(ReservationID(1), true), (ReservationID(2), false)] {
+    for (id, preempts) in [(ReservationID(1), true), (ReservationID(2), false)] {
       var order = RackCommands()
-      order.reservations = [ReservationRequest(id: id, shape: 0, mayGather: gathers)]
+      order.reservations = [
+        ReservationRequest(id: id, shape: 0, preemption: preempts ? .init(role: 1, below: 1) : nil)
+      ]
       story.at(Int64(10 * id.rawValue), .masterOrdered(1, order))
       let node = story.report.held.first?.node ?? 0
       let template = TaskTemplate.needing(.cores(8)).numbered(8)
@@ -46,7 +48,7 @@ import Testing
         Int64(10 * id.rawValue + 6),
         .nodeReported(SessionNumber(UInt64(node.rawValue)), node, NodeReport(starts: [start]))
       )
-      #expect(reasons(story.report.started) == [PlacementReason(gathers ? .gathered : .pinned)])
+      #expect(reasons(story.report.started) == [PlacementReason(preempts ? .gathered : .pinned)])
     }
   }
 

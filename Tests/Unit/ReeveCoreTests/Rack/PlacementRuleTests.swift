@@ -71,6 +71,6 @@ import Testing
     story.at(1, .masterOrdered(1, asked))
     story.at(2, .masterOrdered(1, commands((1...24).map { AttemptID($0) }, asking: nil)))
     story.at(100, .masterOrdered(1, commands([25], asking: .spread, batch: 2)))
-    #expect(story.report.offer?.fits.map(\.waiting) == [0, 1])
+    #expect(story.report.offer?.backlog == [RackOffer.ShapeBacklog(shape: 2, count: 1)])
   }
 }

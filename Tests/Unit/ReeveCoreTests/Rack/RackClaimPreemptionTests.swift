@@ -53,7 +53,6 @@ import Testing
       ReservationRequest(
         id: ReservationID(id),
         shape: shape,
-        mayGather: true,
         preemption: preempting ? .init(role: 1, below: 1) : nil
       )
     ]
@@ -77,14 +76,19 @@ import Testing
     #expect(killed == [5, 6], "the node with least to lose")
   }
 
-  @Test mutating func `freed resources go to the preemptor, even if another request has waited longer`() {
+  @Test mutating func `freed resources go to the preemptor, and not to another request`() {
     run([1, 2, 3, 4, 5, 6, 7, 8], batch: 1)
-    hold(1, of: 2, at: 20_000, preempting: false)
-    #expect(killed == [])
-    hold(2, of: 2, at: 20_001)
-    #expect(killed == [8])
-    story.at(20_002, .nodeReported(2, 2, NodeReport(ends: [AttemptID(8).end(on: 2, .preempted)])))
-    #expect(story.report.held == [GrantedReservation(id: 2, node: 2)])
+    hold(1, of: 1, at: 20_000)
+    #expect(killed == [5, 6, 7, 8])
+    #expect(story.availability[1] == .preempting)
+    story.at(20_001, .nodeReported(1, 1, NodeReport(ends: [AttemptID(8).end(on: 1, .preempted)])))
+    hold(2, of: 2, at: 20_002, preempting: false)
+    #expect(story.report.unheld == [2])
+    story.at(
+      20_003,
+      .nodeReported(1, 1, NodeReport(ends: (5...7).map { AttemptID($0).end(on: 1, .preempted) }))
+    )
+    #expect(story.report.held == [GrantedReservation(id: 1, node: 1)])
     #expect(killed == [])
   }
 }

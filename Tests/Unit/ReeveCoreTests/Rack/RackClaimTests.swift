@@ -32,7 +32,7 @@ import Testing
 
   @Test mutating func `a launch goes to a node with free units, or waits for them`() {
     launch([1, 2, 3, 4], asking: PlacementRequest(units: [CustomResourceAmount("gpu", 1)]), batch: 1)
-    #expect(story.launched == [1: [1, 2], 2: [3]])
+    #expect(story.launched == [2: [1], 1: [2, 3]])
     launch([5], asking: .none, batch: 2)
     #expect(story.launched.count == 1)
     story.at(3, .nodeReported(1, 1, NodeReport(ends: [AttemptID(2).end(on: 1)])))
@@ -48,20 +48,20 @@ import Testing
 
   @Test mutating func `an exclusive launch gets an idle node, and no other task joins it`() {
     launch([1], asking: .none, batch: 1)
-    #expect(story.launched == [1: [1]])
+    #expect(story.launched == [3: [1]])
     launch([2], asking: PlacementRequest(isExclusive: true), batch: 2)
     #expect(story.launched == [2: [2]])
     launch((3...20).map { AttemptID($0) }, asking: .none, batch: 3)
-    #expect(story.launched[2] == nil && story.launched[1]?.count == 7 && story.launched[3]?.count == 8)
+    #expect(story.launched[2] == nil && story.launched[1]?.count == 8 && story.launched[3]?.count == 7)
     story.at(4, .nodeReported(2, 2, NodeReport(ends: [AttemptID(2).end(on: 2)])))
     #expect(story.launched == [2: [18, 19, 20]])
   }
 
   @Test mutating func `launches with anti-affinity go to different nodes, and wait if all have one`() {
     launch([1, 2, 3, 4], asking: PlacementRequest(antiAffinity: "web"), batch: 1)
-    #expect(story.launched == [1: [1], 2: [2], 3: [3]])
+    #expect(story.launched == [3: [1], 2: [2], 1: [3]])
     launch([5], asking: PlacementRequest(antiAffinity: "db"), batch: 2)
-    #expect(story.launched == [1: [5]])
+    #expect(story.launched == [3: [5]])
     story.at(3, .nodeReported(2, 2, NodeReport(ends: [AttemptID(2).end(on: 2)])))
     #expect(story.launched == [2: [4]])
   }
@@ -84,21 +84,31 @@ import Testing
     #expect(story.launched == [1: [2]])
   }
 
-  @Test mutating func `an offer counts how often a shape with custom resources fits`() {
-    var commands = RackCommands()
-    commands.shapes = [
-      NumberedShape(
-        number: 1,
-        shape: Shape(.cores(1), [], PlacementRequest(units: [CustomResourceAmount("gpu", 1)]))
-      ),
-      NumberedShape(
-        number: 2,
-        shape: Shape(.cores(1), [], PlacementRequest(units: [CustomResourceAmount("gpu", 3)]))
-      ),
-      NumberedShape(number: 3, shape: Shape(.cores(1), [], PlacementRequest(isExclusive: true))),
-    ]
-    story.at(100, .masterOrdered(1, commands))
-    #expect(story.report.offer?.fits.map(\.fits) == [3, 0, 3])
-    #expect(story.report.offer?.fits.map(\.mayFit) == [true, false, true])
+  @Test mutating func `an offer lists the custom resources of nodes and their claims`() {
+    #expect(story.registration?.offer?.nodes.first?.profile?.units == [CustomResourceAmount("gpu", 2)])
+    let request = PlacementRequest(
+      units: [CustomResourceAmount("gpu", 2)],
+      isExclusive: true,
+      antiAffinity: "web"
+    )
+    launch([1], asking: request, batch: 10)
+    var claimed = ClaimedResources()
+    (claimed.wholeGPUs, claimed.exclusiveCount, claimed.groups) = (2, 1, ["web"])
+    #expect(story.report.offer?.nodes.map(\.claimed) == [claimed])
+    story.at(20, .nodeReported(1, 1, NodeReport(ends: [AttemptID(1).end(on: 1)])))
+    #expect(story.report.offer?.nodes == [NodeOffer(node: 1, free: .cores(8))])
+  }
+
+  @Test mutating func `a fraction counts on the GPU that the agent has chosen`() {
+    let (half, whole) = (CustomResourceAmount(gpuMillis: 500), CustomResourceAmount("gpu", 1))
+    launch([1, 2, 3, 4], asking: PlacementRequest(units: [half]), batch: 1)
+    #expect(story.launched == [2: [1, 2], 1: [3, 4]])
+    var report = NodeReport()
+    report.sharedGPUs = [SharedGPUGrant(attempt: 3, device: 0), SharedGPUGrant(attempt: 4, device: 1)]
+    story.at(2, .nodeReported(1, 1, report))
+    launch([5], asking: PlacementRequest(units: [whole]), batch: 3)
+    #expect(story.launched == [:])
+    story.at(4, .nodeReported(1, 1, NodeReport(ends: [AttemptID(4).end(on: 1)])))
+    #expect(story.launched == [1: [5]])
   }
 }

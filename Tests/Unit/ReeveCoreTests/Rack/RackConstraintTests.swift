@@ -94,15 +94,12 @@ import Testing
     #expect(Set(story.report.returned) == Set([1, 2, 3].map { AttemptID($0).named }))
   }
 
-  @Test mutating func `an offer counts only matching nodes, and says whether a shape could ever fit`() {
-    launch([1], "zone=b")
-    let shapes = [
-      Shape(.cores(4)), Shape(.cores(4), ["zone=b"]), Shape(.cores(4), ["zone!=b"]),
-      Shape(.cores(4), ["zone=c"]), Shape(.cores(9), ["zone=b"]),
-    ]
-    story.at(100, .masterOrdered(1, .ask(about: shapes)))
-    #expect(story.report.offer?.fits.map(\.fits) == [5, 1, 4, 0, 0])
-    #expect(story.report.offer?.fits.map(\.mayFit) == [true, true, true, false, false])
+  @Test mutating func `an offer has the attributes of a node, also after a change`() {
+    #expect(story.registration?.offer?.nodes[1].profile?.attributes == [.init(name: "zone", value: "b")])
+    var report = NodeReport()
+    report.attributes = [.init(name: "zone", value: "c")]
+    story.at(100, .nodeReported(2, 2, report))
+    #expect(story.report.offer?.nodes.map(\.profile?.attributes) == [report.attributes])
   }
 
   @Test func `numbers of unused constraints are reused`() {

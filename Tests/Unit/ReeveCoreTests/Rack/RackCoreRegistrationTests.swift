@@ -14,7 +14,12 @@ import Testing
     story.at(2, .nodeConnected(2, .node(2, .cores(4))))
     var report = RackReport()
     report.nodes = [.node(1, .up, .cores(8)), .node(2, .up, .cores(4))]
-    report.offer = RackOffer(total: .cores(12), free: .cores(12), largest: [.cores(8)])
+    report.offer = RackOffer(
+      nodes: report.nodes.map {
+        NodeOffer(node: $0.number, free: $0.total, profile: NodeProfile(name: $0.name, total: $0.total))
+      },
+      localityWait: .seconds(3)
+    )
     #expect(story.effects == [.welcome(2, 2, 1), .state(1, report)])
   }
 

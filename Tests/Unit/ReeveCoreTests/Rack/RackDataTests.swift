@@ -55,17 +55,23 @@ import Testing
     #expect(story.report.data.located == [DataLocation(a, at: ["n-1:1"])])
   }
 
-  @Test mutating func `the rack reports the size of requested data sets, and each change`() {
+  @Test mutating func `each query is answered once, with the input bytes of each node`() {
+    let b = DataItem.file("b", 50)
     store(a, on: 1, at: 1)
+    store(a, b, on: 3, at: 1)
     var commands = RackCommands()
-    commands.data.sets = ["job", "other"]
+    commands.data.queries = [InputQuery(id: 1, names: [a.name, b.name])]
     story.at(2, .masterOrdered(1, commands))
-    #expect(story.report.data.held == [HeldSet("job", bytes: 100), HeldSet("other", bytes: 0)])
-    // Another copy doesn't change the size.
+    #expect(
+      story.report.data.holders == [
+        InputHolder(query: 1, node: 1, bytes: 100), InputHolder(query: 1, node: 3, bytes: 150),
+      ]
+    )
     store(a, on: 2, at: 3)
-    #expect(story.report.data.held == [])
-    store(.file("b", 50), on: 2, at: 4)
-    #expect(story.report.data.held == [HeldSet("job", bytes: 150)])
+    #expect(story.report.data.isEmpty)
+    commands.data.queries = [InputQuery(id: 2, names: [DataItem.file("unknown").name])]
+    story.at(4, .masterOrdered(1, commands))
+    #expect(story.report.data.holders == [] && story.report.data.lastAnswered == 2)
   }
 
   @Test mutating func `the file of a later attempt counts, and nodes with an older one must drop it`() {

@@ -15,8 +15,7 @@ import Testing
   @Test mutating func `a drained node gets no tasks and isn't offered until it is resumed`() {
     story.at(1, .masterOrdered(1, .ask([.cores(8)])))
     story.at(20, .masterOrdered(1, services(1, true)))
-    #expect(story.report.offer?.fits.map(\.fits) == [1])
-    #expect(story.report.offer?.total == .cores(8))
+    #expect(story.availability == [1: .outOfService])
     let whole = TaskTemplate.needing(.cores(8)).numbered(5)
     story.at(21, .masterOrdered(1, .launch(1, .of([11, 12], as: 5, carrying: [whole]))))
     #expect(story.launched == [2: [11]])
@@ -55,12 +54,12 @@ import Testing
   @Test mutating func `reservations on a drained node end, and no new ones are made there`() {
     story.at(1, .masterOrdered(1, .ask([.cores(8)])))
     var order = RackCommands()
-    order.reservations = [ReservationRequest(id: 1, shape: 0, mayGather: true)]
+    order.reservations = [ReservationRequest(id: 1, shape: 0)]
     story.at(2, .masterOrdered(1, order))
     let node = story.report.held.first?.node ?? 0
     story.at(20, .masterOrdered(1, services(node, true)))
     #expect(story.report.unheld == [1])
-    order.reservations = [ReservationRequest(id: 2, shape: 0, mayGather: true)]
+    order.reservations = [ReservationRequest(id: 2, shape: 0)]
     story.at(40, .masterOrdered(1, order))
     #expect(story.report.held.map(\.node) == [3 - node.rawValue].map { NodeNumber($0) })
   }

@@ -11,8 +11,7 @@ import Testing
   @Test mutating func `an unhealthy node gets no tasks and isn't offered until it is healthy`() {
     story.at(1, .masterOrdered(1, .ask([.cores(8)])))
     story.at(20, .nodeReported(1, 1, NodeReport(health: ill)))
-    #expect(story.report.offer?.fits.map(\.fits) == [1])
-    #expect(story.report.offer?.total == .cores(8))
+    #expect(story.availability == [1: .outOfService])
     #expect(story.report.nodes.map(\.health) == [ill] && story.report.nodes.map(\.state) == [.up])
     story.at(21, .masterOrdered(1, .launch(1, .of([11, 12], as: 5, carrying: [whole]))))
     #expect(story.launched == [2: [11]])
@@ -38,7 +37,7 @@ import Testing
   @Test mutating func `reservations on an unhealthy node end`() {
     story.at(1, .masterOrdered(1, .ask([.cores(8)])))
     var order = RackCommands()
-    order.reservations = [ReservationRequest(id: 1, shape: 0, mayGather: true)]
+    order.reservations = [ReservationRequest(id: 1, shape: 0)]
     story.at(2, .masterOrdered(1, order))
     let node = story.report.held.first?.node ?? 0
     let session = SessionNumber(UInt64(node.rawValue))

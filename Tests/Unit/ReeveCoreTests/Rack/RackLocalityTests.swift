@@ -160,11 +160,25 @@ import Testing
     story.at(3, .masterOrdered(1, .launch(1, .of([1, 2, 3], as: 1, carrying: [whole]))))
     story.at(4, .masterOrdered(1, .launch(2, .of([4], as: 2, carrying: [reading]))))
     story.at(5, .masterOrdered(1, .launch(3, .of([5], as: 1))))
-    #expect(story.report.offer?.fits.first?.waiting ?? 2 == 2)
+    #expect(story.report.offer?.backlog.map(\.count) == [2])
     story.at(6, .masterOrdered(1, .recall(1, of: 0)))
     #expect(story.report.returned == [AttemptID(5).named])
     story.at(7, .masterOrdered(1, .recall(1, of: 0)))
     #expect(story.report.returned == [AttemptID(4).named])
+  }
+
+  @Test(arguments: [("a", 1), ("unknown", 3)] as [(String, NodeNumber)])
+  mutating func `a suggestion is followed unless a free node has more of the input`(
+    input: String,
+    node: NodeNumber
+  ) {
+    var commands = RackCommands.launch(
+      1,
+      .of([1], as: 1, carrying: [TaskTemplate.reading(input).numbered(1)])
+    )
+    commands.suggestions = [NodeSuggestion(attempt: 1, node: 3, cause: .nearData)]
+    story.at(2, .masterOrdered(1, commands))
+    #expect(story.launched == [node: [1]])
   }
 }
 

@@ -31,7 +31,7 @@ import Testing
     )
     #expect(story.report.lost == [LostAttempt(AttemptID(2).named, on: node)])
     #expect(story.report.nodes == [])
-    #expect(story.report.offer?.total == .cores(4))
+    #expect(story.availability[node] == .absent)
     // Later reports on that stream are ignored.
     story.at(
       301,

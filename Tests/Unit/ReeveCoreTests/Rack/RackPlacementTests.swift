@@ -20,7 +20,7 @@ import Testing
     story.at(1, .masterOrdered(1, .launch(1, .of([1], as: 1, carrying: [oneCore]))))
     story.at(20)
     #expect(story.report.countedIn == 1)
-    #expect(story.report.offer?.free == .cores(15))
+    #expect(story.offered == [1: .cores(7)])
   }
 
   @Test mutating func `the fullest node that fits is used first, or the one with the lowest number`() {

@@ -38,7 +38,6 @@ import Testing
       ReservationRequest(
         id: ReservationID(id),
         shape: shape,
-        mayGather: true,
         preemption: .init(role: role, below: below)
       )
     ]
@@ -112,15 +111,20 @@ import Testing
     #expect(killed == [6])
   }
 
-  @Test mutating func `an offer lists the used resources by priority`() {
-    run([5, 0, 0, 5, 0, 0, 0, 0])
-    story.at(100)
-    story.at(1_000, .masterOrdered(1, .ask([.cores(1)])))
+  @Test mutating func `an offer lists the lowest priority of each role`() {
+    run([5, 2, 5])
+    run([7], from: 4, role: 2)
     #expect(
-      story.report.offer?.uses == [
-        PriorityUse(role: 1, priority: 0, resources: .cores(6)),
-        PriorityUse(role: 1, priority: 5, resources: .cores(2)),
-      ]
+      story.report.offer?.lowestPriorities == [.init(role: 1, priority: 2), .init(role: 2, priority: 7)]
     )
+    story.at(100, .nodeReported(1, 1, NodeReport(ends: [AttemptID(2).end(on: 1)])))
+    #expect(story.report.offer?.lowestPriorities.map(\.priority) == [5, 7])
+  }
+
+  @Test mutating func `the node with the lowest priority is chosen, even if it loses more work`() {
+    run([0, 3, 3, 3])
+    run([1, 1, 1, 1], from: 5)
+    hold(1, of: 0, below: 9, at: 20_000)
+    #expect(killed == [1])
   }
 }

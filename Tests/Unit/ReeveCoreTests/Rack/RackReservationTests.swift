@@ -6,20 +6,18 @@ import Testing
 @Suite("Rack core: reservations") struct RackReservationTests {
   var story = RackStory.rack([1, 2])
 
-  /// Runs attempts 1 and 2 with four cores on nodes 1 and 2, with these time limits. Shape 0 is one core,
-  /// shape 1 is six.
-  private mutating func fillHalf(_ limits: [TimeSpan?] = [nil, nil]) {
+  /// Runs attempts 1 and 2 with four cores on nodes 1 and 2. Shape 0 is one core, shape 1 is six.
+  private mutating func fillHalf() {
     story.at(1, .masterOrdered(1, .ask([.cores(1), .cores(6), .cores(8)])))
     for i in 1...2 as ClosedRange<UInt64> {
-      var template = TaskTemplate.needing(.cores(4))
-      template.timeLimit = limits[Int(i) - 1]
+      let template = TaskTemplate.needing(.cores(4))
       let number = TemplateNumber(UInt32(10 + i))
       var commands = RackCommands.launch(
         i,
         .of([AttemptID(i)], as: number, carrying: [template.numbered(number)])
       )
       if i == 2 {
-        story.at(2, .masterOrdered(1, .hold(99, of: 2, gather: false)))
+        story.at(2, .masterOrdered(1, .hold(99, of: 2)))
         (commands.uses, commands.releases) = ([ReservationClaim(attempt: 2, reservation: 99)], [99])
       }
       story.at(2, .masterOrdered(1, commands))
@@ -31,23 +29,23 @@ import Testing
 
   @Test mutating func `a reservation that fits is granted at once, and its resources aren't offered`() {
     story.at(1, .masterOrdered(1, .ask([.cores(6)])))
-    story.at(2, .masterOrdered(1, .hold(1, of: 0, gather: false)))
+    story.at(2, .masterOrdered(1, .hold(1, of: 0)))
     #expect(story.report.held == [GrantedReservation(id: 1, node: 1)])
-    #expect(story.report.offer?.fits.map(\.fits) == [1])
+    #expect(story.offered == [1: .cores(2)])
     story.at(20, .masterOrdered(1, .release([1])))
-    #expect(story.report.offer?.fits.map(\.fits) == [2])
+    #expect(story.offered == [1: .cores(8)])
   }
 
-  @Test mutating func `a reservation that fits nowhere is refused if it may not gather resources`() {
+  @Test mutating func `a reservation that fits nowhere is refused`() {
     fillHalf()
-    story.at(10, .masterOrdered(1, .hold(1, of: 1, gather: false)))
+    story.at(10, .masterOrdered(1, .hold(1, of: 1)))
     #expect(story.report.unheld == [1])
   }
 
   @Test mutating func `a launch uses its reservation, and the rest becomes free`() {
     story.at(1, .masterOrdered(1, .ask([.cores(6)])))
-    story.at(2, .masterOrdered(1, .hold(1, of: 0, gather: false)))
-    story.at(3, .masterOrdered(1, .hold(2, of: 0, gather: false)))
+    story.at(2, .masterOrdered(1, .hold(1, of: 0)))
+    story.at(3, .masterOrdered(1, .hold(2, of: 0)))
     #expect(story.report.held == [GrantedReservation(id: 2, node: 2)])
     var commands = RackCommands.launch(1, .of([1], as: 1, carrying: [oneCore]))
     commands.uses = [ReservationClaim(attempt: 1, reservation: 2)]
@@ -55,61 +53,24 @@ import Testing
     story.at(4, .masterOrdered(1, commands))
     #expect(story.launched == [2: [1]])
     story.at(20)
-    #expect(story.report.offer?.fits.map(\.fits) == [1])
+    #expect(story.offered == [2: .cores(7)])
   }
 
-  @Test mutating func `resources are gathered where tasks end first, and only short tasks start there`() {
-    fillHalf([.seconds(60), .seconds(20)])
-    story.at(10, .masterOrdered(1, .hold(1, of: 1, gather: true)))
-    #expect(story.report.held == [])
-    // Four more cores are free on node 1. On node 2, the reservation leaves two cores, and attempt 15 gets
-    // one of them.
-    story.at(11, .masterOrdered(1, .launch(3, .of([11, 12, 13, 14, 15], as: 1, carrying: [oneCore]))))
-    #expect(story.launched == [1: [11, 12, 13, 14], 2: [15]])
-    // A task with two cores and no time limit must wait. A task that ends in time can start.
-    let long = TaskTemplate.needing(.cores(2))
-    var short = long
-    short.timeLimit = .seconds(19)
-    story.at(12, .masterOrdered(1, .launch(4, .of([16], as: 6, carrying: [long.numbered(6)]))))
-    #expect(story.launched == [:])
-    story.at(13, .masterOrdered(1, .kill(16)))
-    story.at(14, .masterOrdered(1, .launch(5, .of([17], as: 7, carrying: [short.numbered(7)]))))
-    #expect(story.launched == [2: [17]])
-    story.report(NodeReport(ends: [AttemptID(2).end(on: 2)]), from: 2, at: 15)
-    #expect(story.report.held == [])
-    story.report(NodeReport(ends: [AttemptID(17).end(on: 2)]), from: 2, at: 16)
-    #expect(story.report.held == [GrantedReservation(id: 1, node: 2)])
-  }
-
-  @Test mutating func `an offer says how many short tasks fit beside a reservation`() {
-    fillHalf([.seconds(60), .seconds(20)])
-    story.at(10, .masterOrdered(1, .hold(1, of: 1, gather: true)))
-    let offer = story.report.offer
-    #expect(offer?.fits.map(\.fits) == [4, 0, 0])
-    #expect(offer?.fits.map(\.fills) == [4, 0, 0])
-    #expect(offer?.free == .cores(4))
-    #expect((offer?.fillsWithin ?? .zero) > .seconds(19) && (offer?.fillsWithin ?? .zero) < .seconds(20))
-  }
-
-  @Test mutating func `a lost node ends its reservations, and resources are gathered on another node`() {
+  @Test mutating func `a lost node ends its reservations`() {
     fillHalf()
-    story.at(10, .masterOrdered(1, .hold(1, of: 0, gather: false)))
+    story.at(10, .masterOrdered(1, .hold(1, of: 0)))
     #expect(story.report.held == [GrantedReservation(id: 1, node: 1)])
-    story.at(11, .masterOrdered(1, .hold(2, of: 2, gather: true)))
     story.at(12, .nodeDisconnected(1, 1))
     for second in 1...10 as ClosedRange<Int64> { story.at(20 + 1_000 * second, .nodeBeat(2, 2)) }
     #expect(story.report.unheld == [1])
-    story.report(NodeReport(ends: [AttemptID(2).end(on: 2)]), from: 2, at: 10_030)
-    #expect(story.report.held == [GrantedReservation(id: 2, node: 2)])
   }
 
   @Test mutating func `reservations end with the master's session`() {
     story.at(1, .masterOrdered(1, .ask([.cores(8)])))
-    story.at(2, .masterOrdered(1, .hold(1, of: 0, gather: false)))
+    story.at(2, .masterOrdered(1, .hold(1, of: 0)))
     story.at(3, .masterDisconnected(1))
     story.at(4, .masterConnected(2, .rack(1, nodes: [1, 2])))
-    story.at(20, .masterOrdered(2, .ask([.cores(8)])))
-    #expect(story.report.offer?.fits.map(\.fits) == [2])
+    #expect(story.registration?.offer?.nodes.map(\.free) == [.cores(8), .cores(8)])
   }
 
   @Test mutating func `the latest attempts are preempted, within the given roles and amounts`() {
@@ -125,40 +86,21 @@ import Testing
       )
     }
     story.at(2, .nodeReported(1, 1, NodeReport(starts: (1...8).map { AttemptID($0).start(on: 1) })))
-    story.at(3, .masterOrdered(1, .hold(1, of: 0, gather: true)))
+    story.at(3, .masterOrdered(1, .hold(1, of: 0)))
     #expect(story.commands[1]?.kills == nil)
     // Three cores aren't enough, so no attempt is preempted.
-    story.at(4, .masterOrdered(1, .hold(1, of: 0, gather: true, takes: [.init(role: 1, most: .cores(3))])))
+    story.at(4, .masterOrdered(1, .hold(1, of: 0, takes: [.init(role: 1, most: .cores(3))])))
     #expect(story.commands[1]?.kills == nil)
-    story.at(5, .masterOrdered(1, .hold(1, of: 0, gather: true, takes: [.init(role: 1, most: .cores(4))])))
+    story.at(5, .masterOrdered(1, .hold(1, of: 0, takes: [.init(role: 1, most: .cores(4))])))
     #expect(
       story.commands[1]?.kills
         == [2, 3, 4, 5].map { KillCommand(attempt: AttemptID($0), reason: .preempted) }.reversed()
     )
-    // The amount is a level to reach, so repeating the command changes nothing.
-    story.at(6, .masterOrdered(1, .hold(1, of: 0, gather: true, takes: [.init(role: 1, most: .cores(4))])))
+    // Repeating the command changes nothing.
+    story.at(6, .masterOrdered(1, .hold(1, of: 0, takes: [.init(role: 1, most: .cores(4))])))
     #expect(story.commands[1]?.kills == nil)
     story.at(7, .nodeReported(1, 1, NodeReport(ends: (2...5).map { AttemptID($0).end(on: 1, .preempted) })))
     #expect(story.report.held == [GrantedReservation(id: 1, node: 1)])
-  }
-
-  @Test mutating func `the master can add time limits to attempts that a node has registered`() {
-    story = RackStory(RackCore(.prompt))
-    story.at(
-      0,
-      .masterConnected(1, .rack(1, nodes: [1])),
-      .nodeConnected(1, .node(1, .cores(8), running: [AttemptID(7).held(on: 1, .cores(4))]))
-    )
-    story.at(1, .masterOrdered(1, .ask([.cores(1), .cores(8)])))
-    var commands = RackCommands.hold(1, of: 1, gather: true)
-    story.at(2, .masterOrdered(1, commands))
-    story.at(10, .masterOrdered(1, .ask([.cores(1), .cores(8)])))
-    // The time limit of attempt 7 is unknown, so no task is short enough.
-    #expect(story.report.offer?.fits.map(\.fills) == [0, 0])
-    commands.known = [AttemptFacts(attempt: 7, role: 3, timeLimit: .seconds(30))]
-    story.at(20, .masterOrdered(1, commands))
-    #expect(story.report.offer?.fits.map(\.fills) == [4, 0])
-    #expect(story.report.offer?.fillsWithin ?? .zero > .seconds(29))
   }
 
   @Test mutating func `the master can add roles to attempts that a node has registered`() {
@@ -170,7 +112,7 @@ import Testing
       .nodeConnected(1, .node(1, .cores(8), running: [held]))
     )
     story.at(1, .masterOrdered(1, .ask([.cores(8)])))
-    var commands = RackCommands.hold(1, of: 0, gather: true, takes: [.init(role: 3, most: .cores(8))])
+    var commands = RackCommands.hold(1, of: 0, takes: [.init(role: 3, most: .cores(8))])
     story.at(2, .masterOrdered(1, commands))
     #expect(story.commands[1]?.kills == nil)
     commands.known = [AttemptFacts(attempt: 7, role: 3)]
@@ -191,13 +133,12 @@ extension RackCommands {
   fileprivate static func hold(
     _ id: UInt64,
     of shape: ShapeNumber,
-    gather: Bool,
     count: UInt64 = 1,
     takes: [ReservationRequest.Take] = []
   ) -> RackCommands {
     var commands = RackCommands()
     commands.reservations = (id..<id + count).map {
-      ReservationRequest(id: ReservationID($0), shape: shape, mayGather: gather, takes: takes)
+      ReservationRequest(id: ReservationID($0), shape: shape, takes: takes)
     }
     return commands
   }

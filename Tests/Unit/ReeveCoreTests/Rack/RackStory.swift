@@ -44,6 +44,16 @@ extension Story where Subject == RackCore {
   var registration: RackReport? {
     effects.lazy.compactMap { if case .state(_, let report) = $0 { report } else { nil } }.first
   }
+
+  /// The free resources of the nodes in the offer of the last turn.
+  var offered: [NodeNumber: Resources] {
+    (report.offer?.nodes ?? []).reduce(into: [:]) { $0[$1.node] = $1.free }
+  }
+
+  /// The availability of the nodes in the offer of the last turn.
+  var availability: [NodeNumber: NodeOffer.Availability] {
+    (report.offer?.nodes ?? []).reduce(into: [:]) { $0[$1.node] = $1.availability }
+  }
 }
 
 /// The template of one core that most stories launch.

@@ -19,7 +19,7 @@ import Testing
     #expect(story.core.nextDeadline == Now.ms(3_002).boot)
     story.at(3_002)
     #expect(story.report.nodes == [.node(1, .suspect, .cores(2), free: .zero, running: 2)])
-    #expect(story.report.offer?.total == .zero)
+    #expect(story.availability == [1: .outOfService])
     story.at(3_100, .masterOrdered(1, .kill(3)))
     #expect(story.launched == [:])
   }

@@ -17,7 +17,7 @@ import Testing
       index: index,
       role: role,
       priority: priority,
-      resources: resources,
+      needs: TaskNeeds(resources),
       ranFor: ranFor,
       sequence: UInt64(index)
     )
@@ -28,12 +28,15 @@ import Testing
     _ missing: Resources,
     _ limits: VictimSelection.Limits = [:]
   ) -> [Int]? {
-    VictimSelection(among: candidates, for: missing, within: limits).map { $0.indices.sorted() }
+    var room = NodeCapacity(number: 1, total: candidates.reduce(.zero) { $0 + $1.needs.resources })
+    for candidate in candidates { room.add(candidate.needs) }
+    return VictimSelection(among: candidates, for: TaskNeeds(missing), in: room, within: limits)?.indices
+      .sorted()
   }
 
-  @Test func `the attempts that lose the least work are chosen, whatever their priorities`() {
+  @Test func `the lowest priority is chosen, even if it loses more work`() {
     let all = [one(1, ranFor: .seconds(100)), one(2, priority: 3, ranFor: .seconds(1))]
-    #expect(victims(all, .cores(1)) == [2])
+    #expect(victims(all, .cores(1)) == [1])
     #expect(victims(all, .cores(2)) == [1, 2])
     #expect(victims(all, .cores(3)) == nil)
     #expect(victims(all, .zero) == [])
@@ -66,43 +69,38 @@ import Testing
     #expect(victims(all, .cores(2), [1: .cores(1), 2: .zero]) == nil)
   }
 
-  /// The work lost if the lowest priority goes first, then the latest start. `nil`: not enough resources.
-  private func greedyWork(_ candidates: [Candidate], _ missing: Resources) -> Double? {
-    var (missing, work) = (missing, 0.0)
-    for next in candidates.sorted(by: { ($0.priority, $1.sequence) < ($1.priority, $0.sequence) }) {
-      guard missing.orZero != .zero else { break }
-      missing -= next.resources
-      work += next.work
-    }
-    return missing.orZero == .zero ? work : nil
-  }
-
-  @Test(arguments: 1...400)
-  func `the choice is sufficient, and never loses more work than the lowest priorities`(seed: Int) throws {
-    var chance = SeededRandom(UInt64(seed))
-    let candidates = (0..<Int.random(in: 0...40, using: &chance)).map { index in
-      one(
-        index,
-        .cores(.random(in: 0...4, using: &chance), memory: .random(in: 0...8, using: &chance)),
-        priority: .random(in: -3...3, using: &chance),
-        ranFor: .milliseconds(.random(in: 0...100_000, using: &chance))
+  @Test func `the victims suffice, are all needed, and have the lowest priority of any sufficient set`() {
+    var (work, leastWork) = (0.0, 0.0)
+    for seed in 1...300 as ClosedRange<UInt64> {
+      var chance = SeededRandom(seed)
+      let all = (0..<7).map { index in
+        one(
+          index,
+          .cores(.random(in: 0...4, using: &chance), memory: .random(in: 0...8, using: &chance)),
+          priority: .random(in: -1...1, using: &chance),
+          ranFor: .milliseconds(.random(in: 0...100_000, using: &chance))
+        )
+      }
+      let missing = Resources.cores(
+        .random(in: 0...12, using: &chance),
+        memory: .random(in: 0...20, using: &chance)
       )
+      func suffices(_ set: [Int]) -> Bool {
+        missing.fits(in: set.reduce(.zero) { $0 + all[$1].needs.resources })
+      }
+      func cost(_ set: [Int]) -> (priority: Int32, work: Double) {
+        (set.map { all[$0].priority }.max() ?? .min, set.reduce(0) { $0 + all[$1].work })
+      }
+      let sets = all.indices.reduce([[Int]()]) { sets, index in sets + sets.map { $0 + [index] } }
+      let best = sets.filter(suffices).map(cost).min { $0 < $1 }
+      let found = victims(all, missing)
+      #expect(found.map(cost)?.priority == best?.priority, "seed \(seed)")
+      guard let found, let best else { continue }
+      #expect(suffices(found) && Set(found).count == found.count, "seed \(seed)")
+      for index in found { #expect(!suffices(found.filter { $0 != index }), "seed \(seed)") }
+      work += cost(found).work
+      leastWork += best.work
     }
-    let missing = Resources.cores(
-      .random(in: -2...20, using: &chance),
-      memory: .random(in: -4...30, using: &chance)
-    )
-    let found = VictimSelection(among: candidates, for: missing)
-    let usual = greedyWork(candidates, missing)
-    #expect((found == nil) == (usual == nil))
-    guard let found, let usual else { return }
-    #expect(found.work <= usual)
-    let freed = found.indices.reduce(Resources.zero) { $0 + candidates[$1].resources }
-    #expect((missing - freed).orZero == .zero)
-    #expect(Set(found.indices).count == found.indices.count)
-    // Each chosen attempt is needed.
-    for index in found.indices {
-      #expect((missing - freed + candidates[index].resources).orZero != .zero)
-    }
+    #expect(work < 1.05 * leastWork)
   }
 }
