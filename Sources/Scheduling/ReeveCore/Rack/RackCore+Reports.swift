@@ -10,6 +10,7 @@ extension RackCore {
           || master.registrationDue(after: settings.registrationWait).map({ $0 <= now }) ?? false
       else { return }
       master.synchronized()
+      backlog.restartStallCheck(at: now)
       nodes.hasGrown = true  // From now on, launches that never fit can be returned.
       effects.append(.state(session, registration(at: now)))
     } else if master.isSynchronized {

@@ -108,6 +108,11 @@ package struct Backlog: Sendable {
     if nextStallCheck == nil { (nextStallCheck, lastStarted) = (now + Self.passedAfter, 0) }
   }
 
+  /// Postpones the check for stalled queues, which doesn't run while the rack has no master.
+  mutating func restartStallCheck(at now: Instant) {
+    if nextStallCheck != nil { (nextStallCheck, lastStarted) = (now + Self.passedAfter, 0) }
+  }
+
   mutating func noteStart(ofLaunch sequence: UInt64) { lastStarted = max(lastStarted, sequence) }
 
   /// The indices in `RackAttempts` of the launches in stalled queues. The caller must remove them.
