@@ -140,11 +140,12 @@ extension ClusterTests.ParallelTests {
         (report.ends.attempts, report.ends.tasks, report.ends.nodes) = ([.max], [most], [.max])
         (report.ends.reasons, report.ends.statuses) = ([0], [.min])
         (report.ends.startedMicros, report.ends.endedMicros) = ([1 << 57], [0])
-        report.offer.total = Reeve_V1_Resources()
-        report.offer.free.memory = -1 << 58
-        var fit = Reeve_V1_ShapeFit()
-        (fit.shape, fit.fits, fit.waiting) = (.max, .max, .max)
-        report.offer.fits = [fit, fit]
+        var node = NodeOffer(node: NodeNumber(.max), free: .zero, occupants: .max)
+        (node.free.memory, node.claimed.wholeGPUs) = (-1 << 58, .max)
+        node.profile = NodeProfile(name: "", total: .zero)
+        let backlog = RackOffer.ShapeBacklog(shape: ShapeNumber(.max), count: .max)
+        report.offer = Reeve_V1_RackOffer(RackOffer(nodes: [node, node], backlog: [backlog, backlog]))
+        (report.offer.roles, report.offer.lowestPriorities) = ([.max], [.min])
         var state = Reeve_V1_NodeState()
         (state.number, state.state, state.running) = (.max, "up", .max)
         report.nodes = [state, state]

@@ -228,8 +228,11 @@ extension BadRequest {
     rack("a rack's columns that disagree", .invalid, "statement.running.tasks", "1 entries") {
       [hello(), .with { $0.statement.running.tasks = [1] }]
     },
-    rack("a rack with less than nothing", .invalid, "report.offer.total.memory", "-1") {
-      [hello(), .with { $0.report.offer.total.memory = -1 }]
+    rack("a rack with less than nothing", .invalid, "report.offer.profiles[0].total.memory", "-1") {
+      let node = NodeOffer(node: NodeNumber(1), free: .zero, profile: NodeProfile(name: "n", total: .zero))
+      var offer = Reeve_V1_RackOffer(RackOffer(nodes: [node]))
+      offer.profiles[0].total.memory = -1
+      return [hello(), .with { $0.report.offer = offer }]
     },
     rack("an end for a reason that there is not", .invalid, "report.ends.reasons[0]", "99") {
       [hello(), .with { $0.report.ends = end { $0.reasons = [99] } }]

@@ -97,7 +97,7 @@ import Testing
     story.at(1_055)
     #expect(story.launched[1]?.count == 1)
     beat(from: 2_000, to: 5_000)
-    #expect(story.launched.isEmpty && story.core.distrustedNodes == 1)
+    #expect(launch(1, at: 5_500).isEmpty && story.core.distrustedNodes == 1)
     story.at(6_055, .nodeBeat(1, 1), .nodeBeat(2, 2))
     #expect(story.core.distrustedNodes == 0 && story.launched[1]?.count == 1)
   }

@@ -60,7 +60,10 @@ import Testing
     story.at(117, .nodeReported(1, 1, NodeReport(refused: [AttemptID(19).named])))
     #expect(story.launched == [:])
     there -= 1
-    for (k, i) in [17, 18, 20, 21, 22].enumerated() { end(i, at: 118 + 200 * Int64(k)) }
+    for (k, i) in [17, 18, 20, 21, 22].enumerated() {
+      story.wait(until: 118 + 200 * Int64(k))
+      end(i, at: 118 + 200 * Int64(k))
+    }
     #expect(there == 2, "the node is not stopped, but nothing waits there")
     end(23, at: 919)
     #expect(story.launched == [1: [19, 25]])

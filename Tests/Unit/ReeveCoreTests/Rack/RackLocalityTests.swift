@@ -130,16 +130,17 @@ import Testing
     // Attempt 7 may go to any node by now, but later launches may still overtake it.
     end(3, on: 2, at: 1_500)
     #expect(story.launched == [2: [8]])
-    end(4, on: 2, at: 1_510)
-    #expect(story.launched == [2: [7]])
+    // The master can find another node for the launch that was passed.
+    #expect(story.report.returned == [AttemptID(7).named])
   }
 
-  @Test mutating func `a launch can be overtaken for at most 3 s`() {
+  @Test mutating func `without a master, a launch can be overtaken for twice the locality wait`() {
     launch([1, 2], reading: "a", at: 2, batch: 1)
     launch([3, 4], reading: "b", at: 3, batch: 2)
     launch([5, 6], reading: "nowhere", at: 4, batch: 3)
     launch([7], reading: "nowhere", at: 5, batch: 4)
     launch([8, 9, 10, 11], reading: "b", at: 6, batch: 5)
+    story.at(7, .masterDisconnected(1))
     end(3, on: 2, at: 1_000)
     #expect(story.launched == [2: [8]])
     end(4, on: 2, at: 2_900)
@@ -160,9 +161,9 @@ import Testing
     story.at(3, .masterOrdered(1, .launch(1, .of([1, 2, 3], as: 1, carrying: [whole]))))
     story.at(4, .masterOrdered(1, .launch(2, .of([4], as: 2, carrying: [reading]))))
     story.at(5, .masterOrdered(1, .launch(3, .of([5], as: 1))))
-    #expect(story.report.offer?.backlog.map(\.count) == [2])
     story.at(6, .masterOrdered(1, .recall(1, of: 0)))
     #expect(story.report.returned == [AttemptID(5).named])
+    #expect(story.report.offer?.backlog.map(\.count) == [1])
     story.at(7, .masterOrdered(1, .recall(1, of: 0)))
     #expect(story.report.returned == [AttemptID(4).named])
   }

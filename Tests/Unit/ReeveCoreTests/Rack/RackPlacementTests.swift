@@ -89,10 +89,10 @@ import Testing
   @Test mutating func `launches that fit only on a lost node are returned`() {
     story = .rack([1])
     story.at(1, .nodeConnected(2, .node(2, .cores(2))))
-    story.at(2, .masterOrdered(1, .launch(1, .of([1, 2, 3], as: 4, carrying: [fourCores]))))
+    story.at(2, .masterOrdered(1, .launch(1, .of([1, 2], as: 4, carrying: [fourCores]))))
     #expect(story.launched == [1: [1, 2]])
     story.wait(until: 9_000)
-    story.at(9_000, .nodeBeat(2, 2))
+    story.at(9_000, .nodeBeat(2, 2), .masterOrdered(1, .launch(2, .of([3], as: 4))))
     #expect(story.report.returned == [])
     story.wait(until: 10_001)
     #expect(story.report.returned == [AttemptID(3).named])

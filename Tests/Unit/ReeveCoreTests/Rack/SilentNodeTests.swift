@@ -4,11 +4,11 @@ import ReeveTestSupport
 import Testing
 
 @Suite("Rack core: silent nodes") struct SilentNodeTests {
-  /// Node 1 runs attempt 1, attempt 2 is under way to it, and 3 waits. The node was last heard at 2 ms.
+  /// Node 1 runs attempt 1, and attempt 2 is under way to it. The node was last heard at 2 ms.
   var story = RackStory.rack([1], .cores(2))
 
   init() {
-    story.at(1, .masterOrdered(1, .launch(1, .of([1, 2, 3], as: 1, carrying: [oneCore]))))
+    story.at(1, .masterOrdered(1, .launch(1, .of([1, 2], as: 1, carrying: [oneCore]))))
     story.at(2, .nodeReported(1, 1, NodeReport(starts: [AttemptID(1).start(on: 1)])))
   }
 
@@ -20,12 +20,12 @@ import Testing
     story.at(3_002)
     #expect(story.report.nodes == [.node(1, .suspect, .cores(2), free: .zero, running: 2)])
     #expect(story.availability == [1: .outOfService])
-    story.at(3_100, .masterOrdered(1, .kill(3)))
+    story.at(3_100, .masterOrdered(1, .launch(2, .of([3], as: 1))))
     #expect(story.launched == [:])
   }
 
   @Test mutating func `any message ends the suspicion`() {
-    story.at(3_002)
+    story.at(3_002, .masterOrdered(1, .launch(2, .of([3], as: 1))))
     story.at(3_500, .nodeReported(1, 1, NodeReport(ends: [AttemptID(1).end(on: 1)])))
     #expect(story.report.nodes == [.node(1, .up, .cores(2), free: .zero, running: 2)])
     #expect(story.launched == [1: [3]])
@@ -35,6 +35,8 @@ import Testing
   }
 
   @Test mutating func `after 10 s, a silent node is lost once, with all its attempts`() {
+    story.wait(until: 9_000)
+    story.at(9_000, .masterOrdered(1, .launch(2, .of([3], as: 1))))
     story.wait(until: 10_002)
     #expect(story.report.lost.map(\.name) == [])
     story.at(10_002)
