@@ -15,11 +15,11 @@ struct Policy: Verb {
     discussion: """
       Examples:
         reeve policy                         Show the policy
-        reeve policy set fair                Share the cluster among users
+        reeve policy set fair                Order by the users' shares alone
         reeve policy set --placement spread  Prefer the least loaded nodes
 
       The policies:
-        priority  Highest priority first, and equal ones as under fcfs
+        priority  Highest priority first, and equal ones as under fair
         fcfs      First come, first served
         sjf       Shortest first, by time limits or the run times of similar tasks
         fair      The user with the smallest share of the cluster first
@@ -47,8 +47,8 @@ struct Policy: Verb {
 
   @Flag(
     help: ArgumentHelp(
-      "Let tasks overtake the first one only if they don't delay it",
-      discussion: "Without this option, they overtake it whenever they fit."
+      "Let tasks overtake earlier ones only if they don't delay them",
+      discussion: "Without this option, they overtake whenever they fit."
     )
   )
   var backfill = false

@@ -21,8 +21,8 @@ struct ListFrameworks: Verb {
     commandName: "list",
     abstract: "List frameworks and their shares",
     discussion: """
-      `batch` is the built-in framework, which owns the queue. A share is the largest fraction of the \
-      cluster's CPUs, memory or disk that a framework has or is offered. REASON says why a framework gets \
+      `batch` is the built-in framework, which owns the queue. A share is the largest fraction of any \
+      resource, such as CPUs or GPUs, that a framework has or is offered. REASON says why a framework gets \
       no more resources.
       """
   )
