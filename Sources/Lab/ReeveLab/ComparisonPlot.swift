@@ -16,7 +16,7 @@ struct ComparisonPlot {
   /// Points per line. A run then adds less than 2 kB.
   private static let steps = 100
   private static let (width, height) = (320.0, 180.0)
-  /// The palette of Okabe and Ito, which suits colour-blind readers. Further lines are dashed.
+  /// The palette of Okabe and Ito, which suits colour-blind readers.
   private static let colours = ["#0072b2", "#d55e00", "#009e73", "#cc79a7", "#e69f00", "#56b4e9"]
   private static let units: [(name: String, seconds: Double)] = [
     ("s", 1), ("min", 60), ("h", 3_600), ("d", 86_400),
@@ -43,7 +43,9 @@ struct ComparisonPlot {
     let longest = max(1, runs.map(\.result.duration.seconds).max() ?? 0)
     let unit = Self.units.last { 4 * $0.seconds <= longest } ?? Self.units[0]
     let count = longest / unit.seconds
-    let ticks = stride(from: 0, through: count, by: (count / 5).rounded(.up)).map {
+    let power = pow(10, max(0, log10(count / 6).rounded(.down)))
+    let spacing = [power, 2 * power, 5 * power].first { 6 * $0 >= count } ?? 10 * power
+    let ticks = stride(from: 0, through: count, by: spacing).map {
       ($0 / count, "\(Int($0)) \(unit.name)")
     }
     let lines = runs.map { run in
@@ -101,9 +103,9 @@ struct ComparisonPlot {
     return parts + ["</g>"]
   }
 
+  /// Later lines have wider gaps, so that equal runs don't hide each other.
   private static func stroke(_ index: Int) -> String {
-    let (dash, colour) = index.quotientAndRemainder(dividingBy: colours.count)
-    return #"stroke="\#(colours[colour])" stroke-width="1.5""#
-      + (dash > 0 ? #" stroke-dasharray="\#(3 * dash)""# : "")
+    #"stroke="\#(colours[index % colours.count])" stroke-width="2""#
+      + (index > 0 ? #" stroke-dasharray="\#(max(2, 12 - 4 * index)) \#(min(4 * index, 6 + index))""# : "")
   }
 }
