@@ -74,15 +74,6 @@ package struct DRFSorter: Sendable {
     return accounts[account].framework
   }
 
-  /// All frameworks with demand, in fair order.
-  package var inOrder: [FrameworkNumber] {
-    accounts.indices.filter { accounts[$0].isOpen }
-      .sorted { a, b in
-        let (first, second) = (accounts[a].role, accounts[b].role)
-        return first == second ? goesBefore(account: a, b) : goesBefore(role: first, second)
-      }.map { accounts[$0].framework }
-  }
-
   private func goesBefore(role a: Int, _ b: Int) -> Bool {
     if roles[a].isBelowGuarantee != roles[b].isBelowGuarantee { return roles[a].isBelowGuarantee }
     return (roles[a].share, a) < (roles[b].share, b)

@@ -19,8 +19,7 @@ struct InputWindow: Sendable {
     /// The nodes with most of the inputs.
     var nearNodes: [Int] { holders.compactMap { isNear($0.bytes) ? $0.node : nil } }
 
-    /// Differences of up to 5 % are ignored, because waiting costs more.
-    fileprivate func isNear(_ bytes: Int64) -> Bool { bytes >= mostBytes - mostBytes / 20 }
+    fileprivate func isNear(_ bytes: Int64) -> Bool { NearNodes.isNear(bytes, most: mostBytes) }
   }
 
   private struct HeldGroup: Comparable, Sendable {

@@ -25,11 +25,11 @@ extension RackCore {
     var full: Set<RackShape> = []
     var next: Backlog.Head? = first
     while let head = next, head.isAsUrgent(as: first) {
-      // This check comes first, because `Near` examines every node.
+      // This check comes first, because `NearNodes` examines every node.
       if head.inputs != .none, !locality.catalogue.isImage(head.inputs), !full.contains(head.shape) {
         if nodes.bestNode(for: head.shape) == nil {
           full.insert(head.shape)
-        } else if let near = Near(head.shape, head.inputs, locality.catalogue, nodes),
+        } else if let near = NearNodes(head.shape, head.inputs, locality.catalogue, nodes),
           let node = near.bestWithRoom(nodes),
           near.isNear(node)
         {
@@ -69,7 +69,7 @@ extension RackCore {
   ) -> LocalityDecision {
     guard settings.locality != .random else { return placeByChance(head, at: now, into: &effects) }
     guard settings.locality == .prefer, nodes.bestNode(for: head.shape) != nil,
-      let near = Near(head.shape, head.inputs, locality.catalogue, nodes)
+      let near = NearNodes(head.shape, head.inputs, locality.catalogue, nodes)
     else { return .anywhere }
     guard let node = near.bestWithRoom(nodes) else { return .anywhere }
     // No launch waits for a node with its image, because a pull serves all later launches, too.
@@ -91,10 +91,10 @@ extension RackCore {
   /// A node with free resources that has clearly more of a launch's input than another node. `nil`: none.
   func nodeWithMoreInput(of launch: RackAttempts.RackAttempt, than other: Int) -> Int? {
     guard settings.locality == .prefer,
-      let near = Near(launch.shape, launch.inputs, locality.catalogue, nodes),
+      let near = NearNodes(launch.shape, launch.inputs, locality.catalogue, nodes),
       !near.isNear(other), let best = near.bestWithRoom(nodes)
     else { return nil }
-    return Near.isNear(near.bytes[other], most: near.bytes[best]) ? nil : best
+    return NearNodes.isNear(near.bytes[other], most: near.bytes[best]) ? nil : best
   }
 
   /// Places a launch by a hash of its attempt ID, so that runs are reproducible.
@@ -114,7 +114,7 @@ extension RackCore {
   /// Selects the nodes that can get a launch in advance: only those with its data.
   func mayGoAhead(_ head: Backlog.Head) -> (Int) -> Bool {
     guard head.inputs != .none, settings.locality == .prefer,
-      let near = Near(head.shape, head.inputs, locality.catalogue, nodes)
+      let near = NearNodes(head.shape, head.inputs, locality.catalogue, nodes)
     else { return { _ in true } }
     return near.isNear
   }
@@ -123,7 +123,7 @@ extension RackCore {
 /// Nodes with most of a launch's input.
 ///
 /// Differences of up to 5 % are ignored, because waiting costs more.
-private struct Near {
+struct NearNodes {
   let shape: RackShape
   /// Input bytes by node index.
   let bytes: [Int64]
