@@ -123,7 +123,7 @@ public nonisolated enum Reeve_Api_V1_QueueOrder: SwiftProtobuf.Enum, Swift.CaseI
   /// Not set.
   case unspecified // = 0
 
-  /// The highest rank first (see `Policy.terms`), then by submission.
+  /// The highest rank first (see `Policy.terms`), then the user with the smallest share, then by submission.
   case priority // = 1
 
   /// First come, first served.
@@ -602,7 +602,7 @@ public nonisolated struct Reeve_Api_V1_Policy: Sendable {
   /// Required. The order in which pending tasks get resources.
   public var order: Reeve_Api_V1_QueueOrder = .unspecified
 
-  /// If true, tasks overtake the first one only if they don't delay it (EASY backfilling).
+  /// If true, tasks overtake a blocked task only if they don't delay it on its reserved node.
   /// If false, they overtake it whenever they fit.
   public var backfill: Bool = false
 
@@ -618,7 +618,7 @@ public nonisolated struct Reeve_Api_V1_Policy: Sendable {
   public var terms: [Reeve_Api_V1_PriorityTerm] = []
 
   /// The shares of users, relative to each other, from 0.000000001 to 1,000,000,000. At most 10,000 users.
-  /// All other users have the share 1. Only QUEUE_ORDER_FAIR and PRIORITY_FACTOR_FAIR_SHARE use them.
+  /// All other users have the share 1. Only QUEUE_ORDER_PRIORITY and QUEUE_ORDER_FAIR use them.
   public var userShares: Dictionary<String,Double> = [:]
 
   /// The most nodes that `backfill` reserves at a time, from 1 (EASY backfilling) to 1,000,000. Absent: no limit.

@@ -93,6 +93,13 @@ struct AllocationRound: Sendable {
     for node in nodes { bind(node) }
   }
 
+  /// Whether a blocked lane of the same user, or with a better rank, may need more reservations.
+  func hasUnreservedLane(before run: ReadyQueue.LaneRun) -> Bool {
+    unreserved.contains { index in
+      blocked[index].run.map { $0.place.queue == run.place.queue || $0.front.rank < run.front.rank } ?? false
+    }
+  }
+
   mutating func bind(_ node: Int) {
     binding[node] = true
     bindingCount += 1

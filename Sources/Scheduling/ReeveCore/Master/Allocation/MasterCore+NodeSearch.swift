@@ -29,7 +29,15 @@ extension MasterCore {
       found.removeAll { !cluster.isAllowed($0.index, for: request) }
       guard !found.isEmpty else { return nil }
     }
-    reserveNodes(before: request, in: &round)
+    if !round.unreserved.isEmpty {
+      // A request that the present reservations already stop passes no other.
+      guard
+        found.contains(where: {
+          !round.binding[$0.index] || backfillCount(of: request, on: $0.index, in: &round) > 0
+        })
+      else { return nil }
+      reserveNodes(before: request, in: &round)
+    }
     if allocator.plan.count > 0 {
       for index in found.indices { found[index].score += penalty(of: found[index].index, for: request) }
     }
@@ -111,6 +119,12 @@ extension MasterCore {
   /// Notes that a request was next and can't start. Requests that suit no node are ignored.
   mutating func block(_ request: AllocationRequest, in round: inout AllocationRound) {
     guard !cluster.suitableNodes(for: request.shape).isEmpty else { return }
+    // Keeping a reserved node passes the owner's earlier tasks and more urgent ones, so these choose first.
+    if let run = request.run, !allocator.plan.nodes(of: request.key).isEmpty,
+      round.hasUnreservedLane(before: run)
+    {
+      reserveNodes(before: request, in: &round)
+    }
     round.block(request, reserved: allocator.plan.nodes(of: request.key))
   }
 }

@@ -10,7 +10,7 @@ extension MasterCore {
 
   /// Reserves nodes for the blocked tasks that come before a request.
   mutating func reserveNodes(before passer: AllocationRequest, in round: inout AllocationRound) {
-    guard !round.unreserved.isEmpty else { return }
+    guard !round.unreserved.isEmpty, round.bindingCount < cluster.nodes.rows.count else { return }
     var unreserved: [Int] = []
     for index in round.unreserved {
       let blocked = round.blocked[index]
@@ -106,14 +106,14 @@ extension MasterCore {
     // Without backfilling, the queue's reservations only protect it against frameworks.
     guard cluster.state.policy.backfills || owner.lane == nil || request.run == nil else { return .max }
     let revision = cluster.revision(of: node)
-    if allocator.plan[node]?.window?.revision != revision {
+    if allocator.plan.windows[node]?.revision != revision {
       let limits = round.timeline(of: node, in: &cluster).backfillWindow(
         for: cluster.shapes.needs(of: owner.name.shape)
       )
-      allocator.plan[node]?.window = (limits, revision)
+      allocator.plan.windows[node] = (limits, revision)
     }
     let end = request.run?.limit.map { round.now + $0 }
-    return allocator.plan[node]?.window?.limits.admittedCount(
+    return allocator.plan.windows[node]?.limits.admittedCount(
       of: cluster.shapes.needs(of: request.shape),
       until: end
     ) ?? 0

@@ -18,14 +18,14 @@ struct ReservationPlan: Sendable {
     var reviewInterval: TimeSpan
     /// The time at which an attempt in the task's way counts as endless.
     var validUntil: Instant?
-    /// The limits for other tasks, and the revision of the node for which they hold.
-    var window: (limits: BackfillWindow, revision: UInt64)?
 
     var due: Instant { min(reviewAt, validUntil ?? reviewAt) }
   }
 
   /// By index in `OfferedNodes`.
   private var rows: [ReservedNode?] = []
+  /// The limits for other tasks on each reserved node, and the revision of the node for which they hold.
+  var windows: [(limits: BackfillWindow, revision: UInt64)?] = []
   private(set) var nodes = NodeBitset()
   private(set) var count = 0
   /// The nodes of each request, the oldest reservation first.
@@ -48,7 +48,10 @@ struct ReservationPlan: Sendable {
   /// Reserves a node. This replaces its earlier reservation.
   mutating func reserve(_ node: Int, _ row: ReservedNode) {
     release(node)
-    while rows.count <= node { rows.append(nil) }
+    while rows.count <= node {
+      rows.append(nil)
+      windows.append(nil)
+    }
     (rows[node], nodes[node]) = (row, true)
     nodesByRequest[row.request, default: []].append(node)
     changedNodes.append(node)
@@ -57,7 +60,7 @@ struct ReservationPlan: Sendable {
 
   mutating func release(_ node: Int) {
     guard let request = self[node]?.request else { return }
-    (rows[node], nodes[node]) = (nil, false)
+    (rows[node], windows[node], nodes[node]) = (nil, nil, false)
     nodesByRequest[request]?.removeAll { $0 == node }
     if nodesByRequest[request]?.isEmpty == true { nodesByRequest[request] = nil }
     changedNodes.append(node)

@@ -68,7 +68,7 @@ extension MasterCore {
     let owner =
       request.lane.map { name(of: queue.ready.run(at: $0)) }
       ?? "framework \(cluster.state.frameworks[request.name.framework].info.id.text.quoted)"
-    let isStartKnown = allocator.plan[node]?.window?.limits.start != nil
+    let isStartKnown = allocator.plan.windows[node]?.limits.start != nil
     return Explanation(
       task: view,
       code: .reserved,
