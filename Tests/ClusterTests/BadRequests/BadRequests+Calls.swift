@@ -229,7 +229,11 @@ extension BadRequest {
       [hello(), .with { $0.statement.running.tasks = [1] }]
     },
     rack("a rack with less than nothing", .invalid, "report.offer.profiles[0].total.memory", "-1") {
-      let node = NodeOffer(node: NodeNumber(1), free: .zero, profile: NodeProfile(name: "n", total: .zero))
+      let node = NodeOffer(
+        node: NodeNumber(UInt32(1)),
+        free: .zero,
+        profile: NodeProfile(name: "n", total: .zero)
+      )
       var offer = Reeve_V1_RackOffer(RackOffer(nodes: [node]))
       offer.profiles[0].total.memory = -1
       return [hello(), .with { $0.report.offer = offer }]

@@ -46,6 +46,7 @@ import Testing
     #expect(story.report.nodes == [lost])
     #expect(story.report.returned == [AttemptID(3).named])
     #expect(story.effects.contains { if case .refuse(1, 1, _) = $0 { true } else { false } })
+    story.at(10_250)
     #expect(story.core.nextDeadline == nil)
     story.at(60_000, .nodeBeat(1, 1))
     #expect(story.effects == [])
