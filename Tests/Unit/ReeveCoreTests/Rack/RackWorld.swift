@@ -49,8 +49,8 @@ struct RackWorld {
   private(set) var master: FakeMaster
   /// All attempts that were ever spawned. Each must be spawned only once.
   private var spawned: Set<AttemptID> = []
-  /// A hash of all effects, to compare runs with the same seed.
-  private(set) var trace = Hasher()
+  /// All effects, to compare runs with the same seed.
+  private(set) var trace: [Any] = []
   private(set) var steps = 0
 
   init(seed: UInt64, nodes: Int, tasks: Int) {
@@ -211,7 +211,7 @@ struct RackWorld {
   }
 
   private mutating func perform(_ effect: RackEffect) {
-    trace.combine("\(effect)")
+    trace.append(effect)
     switch effect {
     case .state(let session, let report):
       if session == masterSession { toMaster.append((true, report)) }
@@ -243,7 +243,7 @@ struct RackWorld {
   }
 
   private mutating func perform(_ effect: AgentEffect, of agent: Int) {
-    trace.combine("\(effect)")
+    trace.append(effect)
     switch effect {
     case .state(let session, let registration): send(.state(registration), on: session)
     case .report(let session, let report): send(.report(report), on: session)

@@ -33,7 +33,8 @@ import Testing
   @Test func `the same seed gives the same effects`() {
     var worlds = (0..<2).map { _ in RackWorld(seed: 81_423, nodes: 5, tasks: 100) }
     for i in worlds.indices { worlds[i].run(faultsFor: 300, atMost: 3_000) }
-    #expect(worlds[0].trace.finalize() == worlds[1].trace.finalize())
+    let hashes = worlds.map { "\($0.trace)".hashValue }
+    #expect(hashes[0] == hashes[1])
     #expect(worlds[0].steps == worlds[1].steps)
   }
 }
