@@ -21,7 +21,10 @@ package struct MasterStory {
   package private(set) var commands: [MasterEffect] = []
   /// Milliseconds since boot.
   package var time: Int64 = 1_000
-  package private(set) var asked: [SessionNumber: [NumberedShape]] = [:]
+  /// The shapes that the master has defined in each session.
+  package private(set) var definedShapes: [SessionNumber: [NumberedShape]] = [:]
+  /// The nodes that each session was last told to reserve.
+  package private(set) var reservedNodes: [SessionNumber: [NodeNumber]] = [:]
   private var batches: [SessionNumber: UInt64] = [:]
   private var requests: UInt64 = 0
 
@@ -84,7 +87,8 @@ package struct MasterStory {
       }
     }
     if commands.batch > 0 { batches[session] = commands.batch }
-    asked[session, default: []] += commands.shapes
+    definedShapes[session, default: []] += commands.shapes
+    if let nodes = commands.reservedNodes { reservedNodes[session] = nodes }
     kills += commands.kills
     acknowledged += commands.acknowledged
     recalls += commands.recalls
@@ -104,7 +108,7 @@ package struct MasterStory {
     incarnation: UInt64 = 7,
     registering registration: RackReport = RackReport()
   ) {
-    asked[session] = []
+    definedShapes[session] = []
     batches[session] = 0
     turn(.rackConnected(session, RackHello(rack: name, address: name, incarnation: incarnation)))
     turn(.rackRegistered(session, registration))
@@ -117,13 +121,11 @@ package struct MasterStory {
     largest: Resources? = nil,
     waiting: Int = 0
   ) {
-    let node = NodeOffer(
-      node: NodeNumber(UInt32(session.rawValue)),
-      free: free,
-      profile: NodeProfile(name: "n\(session.rawValue)", total: largest ?? free)
-    )
-    let backlog = (asked[session] ?? []).map { RackOffer.ShapeBacklog(shape: $0.number, count: waiting) }
-    report(on: session) { $0.offer = RackOffer(nodes: [node], backlog: waiting > 0 ? backlog : []) }
+    var offer = RackOffer(node: NodeNumber(UInt32(session.rawValue)), free: free, total: largest ?? free)
+    for shape in definedShapes[session] ?? [] where waiting > 0 {
+      offer.backlog.append(RackOffer.ShapeBacklog(shape: shape.number, count: waiting))
+    }
+    report(on: session) { $0.offer = offer }
   }
 
   package mutating func report(
@@ -222,6 +224,14 @@ package struct MasterStory {
     var core = MasterCore()
     for entry in entries { core.replay(entry) }
     return core.state
+  }
+}
+
+extension RackOffer {
+  /// Offers a single node. Node 1 has the name `n1`.
+  package init(node: NodeNumber, free: Resources, total: Resources, attributes: [String: String] = [:]) {
+    let profile = NodeProfile(name: "n\(node.rawValue)", total: total, attributes: .named(attributes))
+    self.init(nodes: [NodeOffer(node: node, free: free, profile: profile)])
   }
 }
 

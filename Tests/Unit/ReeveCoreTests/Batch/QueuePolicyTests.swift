@@ -121,7 +121,7 @@ import Testing
         count: 1_000,
         job: JobNumber(1)
       )
-      queue.add(run, shape: shapes.number(of: Shape(resources)), resources, of: user, limit: nil)
+      queue.add(run, shape: shapes.number(of: Shape(resources)), ResourceSet(resources), of: user, limit: nil)
     }
     queue.weigh(in: ResourceSet(total)) { UserAccount(due: dues[$0] ?? 1) }
     var free = total

@@ -23,7 +23,7 @@ import Testing
         first: TaskNumber(number),
         job: job
       )
-      queue.add(run, shape: shape, resources, of: user, limit: nil)
+      queue.add(run, shape: shape, ResourceSet(resources), of: user, limit: nil)
       added.append((run.place, shape))
     }
     return added.sorted { $0.position < $1.position }
@@ -44,27 +44,26 @@ import Testing
   }
 
   @Test(arguments: 1...30 as ClosedRange<UInt64>)
-  func `the demand lists shapes in the order of their first tasks`(seed: UInt64) {
+  func `shapes that were passed over return in the next round`(seed: UInt64) {
     var dice = SeededRandom(seed)
     var queue = ReadyQueue()
     var left = Self.fill(&queue, shapes: 20, &dice)
-    while !left.isEmpty {
-      var expected: [ShapeNumber] = []
-      for (_, shape) in left where !expected.contains(shape) { expected.append(shape) }
-      let most = Int.random(in: 1...25, using: &dice)
-      #expect(queue.demand(most) == Array(expected.prefix(most)))
-      for shape in expected { #expect(queue.readyCount(shape) == left.count { $0.shape == shape }) }
-      // Some shapes don't fit. The tasks of the others leave in order.
-      var wanted = expected.filter { _ in Bool.random(using: &dice) }
-      while let run = queue.nextRun(among: wanted) {
+    for _ in 0..<200 where !left.isEmpty {
+      queue.beginRound()
+      var open = Set(left.map(\.shape))
+      for shape in open { #expect(queue.readyCount(shape) == left.count { $0.shape == shape }) }
+      while let run = queue.first {
         let tasks = queue.accept(run, count: 2) { _, _ in true }
-        let next = left.filter { wanted.contains($0.shape) }.prefix(tasks.count).map(\.position.task)
+        let next = left.filter { open.contains($0.shape) }.prefix(tasks.count).map(\.position.task)
         #expect(tasks == Array(next))
         left.removeAll { tasks.contains($0.position.task) }
-        if Bool.random(using: &dice) { wanted.removeAll { $0 == run.shape } }
+        if Bool.random(using: &dice), let blocked = queue.first {
+          queue.passOver(blocked)
+          open.remove(blocked.shape)
+        }
       }
     }
-    #expect(queue.demand(1).isEmpty && queue.first == nil)
+    #expect(left.isEmpty && queue.runs.isEmpty)
   }
 
   @Test func `a task that isn't ready any more is skipped`() {
@@ -73,7 +72,7 @@ import Testing
     queue.add(
       ReadyTaskRange(rank: 0, first: TaskNumber(1), count: 5, job: Self.job),
       shape: shape,
-      .cores(1),
+      ResourceSet(.cores(1)),
       of: Self.user,
       limit: nil
     )
@@ -89,14 +88,14 @@ import Testing
       queue.add(
         ReadyTaskRange(rank: 0, first: TaskNumber(first), count: count, job: Self.job),
         shape: ShapeNumber(shape),
-        .cores(1),
+        ResourceSet(.cores(1)),
         of: Self.user,
         limit: nil
       )
     }
     queue.remove([TaskRange(first: TaskNumber(2), count: 2), TaskRange(first: TaskNumber(6), count: 1)])
     #expect([0, 1].map { queue.readyCount(ShapeNumber($0)) } == [3, 0])
-    #expect(queue.demand(9) == [ShapeNumber(0)])
+    #expect(queue.runs.map(\.shape) == [ShapeNumber(0)])
     let run = queue.first
     let tasks = run.map { queue.accept($0, count: 9) { _, _ in true } }
     #expect(tasks?.map(\.rawValue) == [1, 4, 5])
@@ -108,7 +107,7 @@ import Testing
     let shapes = [ShapeNumber(0), ShapeNumber(1)]
     for shape in shapes {
       let run = ReadyTaskRange(rank: 0, first: TaskNumber(1), count: 2, job: Self.job)
-      queue.add(run, shape: shape, .cores(shape.index + 1), of: Self.user, limit: nil)
+      queue.add(run, shape: shape, ResourceSet(.cores(shape.index + 1)), of: Self.user, limit: nil)
     }
     var taken: [UInt64] = []
     for _ in 0..<4 {

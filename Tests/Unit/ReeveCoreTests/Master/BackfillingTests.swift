@@ -66,12 +66,8 @@ import Testing
     _ = master.place("n")
     master.submit(sand("j", 100))
     master.offer(.cores(4))
-    for _ in 0..<20 { master.turn() }
     master.time += 5_000
     master.offer(.zero, largest: .cores(4))
-    let commands = master.commands.compactMap {
-      if case .order(_, let commands) = $0 { commands } else { nil }
-    }
-    #expect(commands.flatMap(\.reservations) == [])
+    #expect(master.launches.count == 4 && master.reservedNodes.isEmpty)
   }
 }

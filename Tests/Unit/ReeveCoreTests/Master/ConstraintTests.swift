@@ -36,6 +36,13 @@ import Testing
     }
   }
 
+  private mutating func offer(zones: String...) {
+    let nodes = zip([1, 2], zones).flatMap {
+      RackOffer(node: $0, free: .cores(4), total: .cores(4), attributes: ["zone": $1]).nodes
+    }
+    master.report { $0.offer = RackOffer(nodes: nodes) }
+  }
+
   private func spec(_ constraints: AttributeConstraint..., id: String = "j", cores: Int = 1) -> JobSpec {
     var spec = JobSpec.of(1, id: id, cores: cores)
     spec.templates[0].constraints = constraints.normalised
@@ -115,22 +122,18 @@ import Testing
     for (id, zone) in [("j", "zone=a"), ("k", "zone=b")] as [(String, AttributeConstraint)] {
       master.submit(spec(zone, id: id))
     }
-    master.offer(.cores(8, memory: 64))
-    #expect(master.asked[1]?.map(\.shape.constraints) == [["zone=a"], ["zone=b"]])
+    offer(zones: "a", "b")
+    #expect(master.definedShapes[1]?.map(\.shape.constraints) == [["zone=a"], ["zone=b"]])
     #expect(master.launches.map(\.task) == [1, 2])
   }
 
   @Test mutating func `no task goes to the backlog of a rack without a matching node`() {
+    master.submit(.of(4, id: "short"))
+    offer(zones: "a")
+    master.report { [ends = (1...4).map { master.end($0) }] in $0.ends = ends }
     master.submit(spec("zone=b"))
-    master.report { [asked = master.asked[1] ?? []] report in
-      report.offer = RackOffer(
-        total: .cores(12),
-        free: .cores(12),
-        fits: asked.map { .init(shape: $0.number, fits: 0, waiting: 0, mayFit: false) },
-        largest: [.cores(8)]
-      )
-    }
-    #expect(master.launches == [])
+    master.submit(spec("zone=a", id: "k"))
+    #expect(master.launches.map(\.task) == [1, 2, 3, 4, 6])
   }
 
   // MARK: Frameworks
@@ -143,7 +146,7 @@ import Testing
   @Test mutating func `tasks that are accepted for a demand get its constraints`() {
     master.subscribe("f", on: one)
     demand("zone=b")
-    master.offer(.cores(8, memory: 64))
+    offer(zones: "a", "b")
     let offers = master.offered(on: one)
     #expect(offers.map(\.count) == [2])
     var own = JobSpec.of(1, id: "f")
@@ -159,7 +162,7 @@ import Testing
     #expect(master.reply == .success(2) && master.launches.count == 2)
     // A returned task keeps its constraints.
     master.report { [back = TaskAttempt(attempt: master.attempt(1), task: 1)] in $0.returned = [back] }
-    master.offer(.cores(8, memory: 64))
+    offer(zones: "a", "b")
     #expect(master.launches.map(\.task) == [1, 2, 1])
     let after = MasterStory(after: master.entries)
     #expect(after.core.state.templates == master.core.state.templates)
@@ -177,7 +180,7 @@ import Testing
       ShapeDemand(key: UInt32(i), resources: .cores(1), constraints: [zone], count: 1)
     }
     master.say(.demand(shapes), on: one)
-    master.offer(.cores(8, memory: 64))
+    offer(zones: "a", "b")
     let offers = master.offered(on: one)
     #expect(offers.count == 2)
     master.accept(offers.map(\.id), 2, of: "f", on: one)

@@ -12,7 +12,8 @@ private func cores(_ n: Int64) -> Resources { Resources(cpuMillis: n * 1_000) }
 
   mutating func submit(_ spec: JobSpec) { master.turn(.submitted(master.request(), spec)) }
 
-  @Test mutating func `a large task at the head doesn't block a small one that fits`() {
+  @Test mutating func `without backfilling, a large task at the head doesn't block a small one`() {
+    master.order(.policy(PolicySetting(.priority)))
     master.connect()
     submit(.of(1, id: "large", cores: 8))
     submit(.of(2, id: "small"))
@@ -59,8 +60,7 @@ private func cores(_ n: Int64) -> Resources { Resources(cpuMillis: n * 1_000) }
     submit(.of(10, id: "k"))
     master.report { report in
       report.countedIn = 1
-      let fits = [RackOffer.ShapeFit(shape: ShapeNumber(0), fits: 60, waiting: 0)]
-      report.offer = RackOffer(total: cores(102), free: cores(60), fits: fits, largest: [cores(102)])
+      report.offer = RackOffer(node: 1, free: cores(60), total: cores(102))
     }
     #expect(master.launches.count == 102)
   }
@@ -127,21 +127,16 @@ private func cores(_ n: Int64) -> Resources { Resources(cpuMillis: n * 1_000) }
     #expect(master.recalls == [])
   }
 
-  @Test mutating func `backlog is recalled once for a task with higher priority`() {
-    master.order(.policy(PolicySetting(.priority)))
-    master.connect("a", on: first)
+  @Test mutating func `tasks with inputs form no backlog that would delay a higher priority`() {
+    master.connect()
     var readers = JobSpec.of(10, id: "readers")
     readers.templates[0].inputs = ["a"]
     submit(readers)
-    master.offer(cores(4), on: first)
-    master.offer(.zero, on: first, largest: cores(4))
-    #expect(master.launches.count == 10)
+    master.offer(cores(4))
+    master.offer(.zero, largest: cores(4))
     submit(.of(1, id: "urgent", cores: 4, priority: 10))
-    master.offer(.zero, on: first, largest: cores(4), waiting: 6)
-    #expect(master.recalls.map(\.shape) == [ShapeNumber(0)])
-    master.time = 2_000
-    master.turn()
-    #expect(master.recalls == [] && master.launches.count == 10)
+    master.offer(cores(4))
+    #expect(master.launches.map(\.task) == [1, 2, 3, 4, 11])
   }
 
   @Test mutating func `resources of ended tasks are added to the free ones`() {

@@ -47,7 +47,7 @@ import Testing
     var spec = JobSpec.of(1)
     spec.templates[0].placement.rule = .spread
     master.submit(spec)
-    #expect(master.asked[1]?.map(\.shape.placement) == [PlacementRequest(rule: .spread)])
+    #expect(master.definedShapes[1]?.map(\.shape.placement) == [PlacementRequest(rule: .spread)])
     master.turn(.asked(master.request(), .tasks(Query.TaskFilter(what: TaskSelector(job: spec.id)))))
     let views = master.sent.compactMap { effect -> [TaskView]? in
       if case .answered(_, .tasks(let views, _)) = effect { views } else { nil }

@@ -165,7 +165,8 @@ import Testing
     wait(120)
     #expect(phases == [.running])
     // This launch leaves before the master has noticed that its rack knows of the drain.
-    master.report { [attempt = master.named(1)] in ($0.returned, $0.offer) = ([attempt], RackOffer()) }
+    let closed = RackOffer(nodes: [NodeOffer(node: 1, availability: .outOfService, free: .zero)])
+    master.report { [attempt = master.named(1)] in ($0.returned, $0.offer) = ([attempt], closed) }
     for _ in 0..<120 where phases == [.running] { wait() }
     master.offer(.cores(4, memory: 16))
     wait(120)

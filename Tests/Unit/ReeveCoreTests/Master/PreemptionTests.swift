@@ -21,7 +21,6 @@ import Testing
   private mutating func fill(_ priority: Int32 = 0) {
     master.offer(.cores(4))
     master.submit(.of(4, id: "low", priority: priority))
-    master.offer(.cores(4))
     full(priority)
     let starts = (1...4).map { master.start($0) }
     master.report {
@@ -32,18 +31,10 @@ import Testing
 
   /// Reports that all cores are used by tasks with this priority.
   private mutating func full(_ priority: Int32 = 0) {
-    for _ in 0..<2 {
-      let known = master.asked[1] ?? []
-      master.report { report in
-        report.offer = RackOffer(
-          total: .cores(4),
-          free: .zero,
-          fits: known.map { RackOffer.ShapeFit(shape: $0.number, fits: 0, waiting: 0) },
-          largest: [.cores(4)],
-          uses: [PriorityUse(role: 1, priority: priority, resources: .cores(4))]
-        )
-      }
-    }
+    var offer = RackOffer(node: 1, free: .zero, total: .cores(4))
+    offer.nodes[0].occupants = 4
+    offer.lowestPriorities = [RackOffer.RolePriority(role: 1, priority: priority)]
+    master.report { $0.offer = offer }
   }
 
   private mutating func wait(_ ms: Int64) {
@@ -58,7 +49,7 @@ import Testing
     #expect(reservations == [])
     wait(20)
     #expect(reservations.map(\.preemption) == [ReservationRequest.Preemption(role: 1, below: 5)])
-    #expect(reservations.map(\.mayGather) == [true])
+    #expect(reservations.map(\.suggestedNode) == [1])
     wait(20)
     #expect(reservations == [], "once is enough")
     #expect(explained("high/t0")?.code == .preempting)

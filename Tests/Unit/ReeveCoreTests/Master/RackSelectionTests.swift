@@ -19,63 +19,90 @@ import Testing
   }
 
   private mutating func offer(_ cores: Int) {
-    for rack in racks { master.offer(.cores(cores), on: rack) }
+    for rack in racks {
+      var offer = RackOffer(node: node(of: rack), free: .cores(cores), total: .cores(cores))
+      offer.localityWait = .seconds(3)
+      master.report(on: rack) { $0.offer = offer }
+    }
   }
 
-  private mutating func tell(_ set: String, _ bytes: Int64, on rack: SessionNumber) {
-    master.report(on: rack) { $0.data.held = [HeldSet(set, bytes: bytes)] }
+  private func node(of rack: SessionNumber) -> NodeNumber { NodeNumber(UInt32(rack.rawValue)) }
+
+  /// Answers the queries from ID 1 on, with the bytes that the rack's node has for each.
+  private mutating func answer(_ bytes: Int64..., on rack: SessionNumber) {
+    let holders = zip(1..., bytes).map { InputHolder(query: $0, node: node(of: rack), bytes: $1) }
+    master.report(on: rack) { report in
+      report.data.holders = holders.filter { $0.bytes > 0 }
+      report.data.lastAnswered = UInt64(bytes.count)
+    }
   }
 
-  private var setsAsked: [[String]] {
-    master.commands.compactMap { if case .order(_, let commands) = $0 { commands.data.sets } else { nil } }
+  /// The names in the last turn's queries, for each rack.
+  private var queriedNames: [[DataName]] {
+    master.commands.compactMap {
+      if case .order(_, let commands) = $0 { commands.data.queries.flatMap(\.names) } else { nil }
+    }
   }
 
   private func launches(on rack: SessionNumber) -> [Int] {
     master.launches.filter { $0.session == rack }.map(\.task)
   }
 
-  @Test mutating func `tasks go to the rack with most of their input, as long as it has resources`() {
-    master.submit(spec(5, .reading("genomes:human", "genomes:mouse")))
-    #expect(setsAsked == [["genomes"], ["genomes"]])
+  @Test mutating func `tasks go to the node with most of their input, and elsewhere after the wait`() {
     offer(3)
-    // The racks will soon report where the data is.
-    tell("genomes", 100, on: 2)
+    master.submit(spec(5, .reading("genomes:human", "genomes:mouse")))
+    answer(100, on: 2)
     #expect(master.launches.isEmpty)
-    tell("genomes", 1, on: 1)
-    #expect(launches(on: 2) == [1, 2, 3] && launches(on: 1) == [4, 5])
+    answer(1, on: 1)
+    #expect(launches(on: 2) == [1, 2, 3] && launches(on: 1) == [])
+    master.time += 3_000
+    master.turn()
+    #expect(launches(on: 1) == [4, 5])
+  }
+
+  @Test mutating func `each task goes to the rack of its own file in the job's data set`() throws {
+    offer(3)
+    var job = spec(2, .reading("a"))
+    job.templates.append(.reading("b"))
+    job.taskTemplates[1] = 1
+    master.submit(job)
+    let names = try ["a", "b"].map { try DataName(set: "j", path: $0) }
+    #expect(queriedNames == [names, names])
+    answer(0, 100, on: 1)
+    answer(100, 0, on: 2)
+    #expect(launches(on: 1) == [2] && launches(on: 2) == [1])
   }
 
   @Test mutating func `tasks go to the rack with their image first`() {
+    offer(3)
     var template = TaskTemplate.needing(.cores(1))
     template.container = ContainerSpec(image: "python:3.13")
     master.submit(spec(4, template))
-    let set = DataName(image: "python:3.13", driver: nil).set
-    #expect(setsAsked == [[set], [set]])
-    tell(set, 0, on: 1)
-    offer(3)
-    tell(set, 100, on: 2)
+    let image = DataName(image: "python:3.13", driver: nil)
+    #expect(queriedNames == [[image], [image]])
+    answer(0, on: 1)
+    answer(100, on: 2)
     #expect(launches(on: 2) == [1, 2, 3] && launches(on: 1) == [4])
   }
 
   @Test mutating func `a rack that doesn't report its data delays tasks by at most 500 ms`() {
-    master.submit(spec(2, .reading("genomes:human")))
     offer(3)
-    tell("genomes", 0, on: 1)
+    master.submit(spec(2, .reading("genomes:human")))
+    answer(0, on: 1)
     #expect(master.launches.isEmpty && master.core.nextDeadline == Instant(microseconds: 1_500_000))
     master.time += 500
     master.turn()
     #expect(master.launches.count == 2)
   }
 
-  @Test
-  mutating func `racks are asked about the job's own data set, again in each new session`() {
-    var flow = spec(2, .reading("part"))
-    flow.templates.append(TaskTemplate(command: ["write"], resources: .cores(1)))
-    flow.taskTemplates[0] = 1
-    master.submit(flow)
-    #expect(setsAsked == [["j"], ["j"]])
-    master.connect("b", on: 3, incarnation: 8)
-    #expect(setsAsked == [["j"]])
+  @Test mutating func `a rack's new session is asked about the inputs of waiting tasks`() throws {
+    offer(1)
+    master.submit(.of(2, id: "busy"))
+    master.submit(spec(1, .reading("part")))
+    answer(0, on: 1)
+    master.connect("b", on: 3)
+    master.offer(.zero, on: 3, largest: .cores(1))
+    #expect(queriedNames.last == [try DataName(set: "j", path: "part")])
   }
 
   @Test mutating func `with anti-affinity over racks, each rack gets one task and the next one waits`() {

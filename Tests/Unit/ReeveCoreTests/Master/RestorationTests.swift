@@ -70,7 +70,7 @@ import Testing
     var restored = MasterCore(settings: .prompt, restoring: try restore(replaying.state.parts()))
     let hello = RackHello(rack: "new", address: "a", incarnation: 1)
     var offer = RackReport()
-    offer.offer = RackOffer(total: .cores(64), free: .cores(64), fits: [], largest: [.cores(64)])
+    offer.offer = RackOffer(node: 1, free: .cores(64), total: .cores(64))
     let events: [MasterEvent] = [
       .leading(Term(replaying.state.term.rawValue + 1)), .rackConnected(SessionNumber(9), hello),
       .rackRegistered(SessionNumber(9), offer),

@@ -268,12 +268,7 @@ import Testing
     let first = master.attempt(1)
     master.report { [master] in
       $0.returned = [master.named(1)]
-      $0.offer = RackOffer(
-        total: .cores(8),
-        free: .cores(8),
-        fits: [.init(shape: ShapeNumber(0), fits: 8, waiting: 0)],
-        largest: [.cores(8)]
-      )
+      $0.offer = RackOffer(node: 1, free: .cores(8), total: .cores(8))
     }
     #expect(master.attempt(1) != first)
     #expect(master.state(1) == .assigned)

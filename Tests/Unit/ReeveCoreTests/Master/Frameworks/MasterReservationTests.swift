@@ -24,7 +24,6 @@ import Testing
     master.subscribe("f", on: one)
     master.offer(.cores(8))
     master.say(.demand([ShapeDemand(key: 3, resources: shape, count: count, isPinned: true)]), on: one)
-    master.offer(.cores(8))
   }
 
   /// Reports that the rack has granted the reservations `ids` on `nodes`.
@@ -35,7 +34,7 @@ import Testing
   @Test mutating func `pinned slices are reserved on the rack first, and offered with their node`() {
     pinned(3)
     #expect(reservations.map(\.id) == [1, 2, 3])
-    #expect(!reservations.contains { $0.mayGather || !$0.takes.isEmpty })
+    #expect(!reservations.contains { $0.preemption != nil || !$0.takes.isEmpty })
     #expect(master.offered(on: one) == [])
     hold(on: [1, 2, 1], [1, 2, 3])
     #expect(master.offered(on: one).map(\.node) == ["n1", "n2"])
@@ -107,7 +106,6 @@ import Testing
     master.subscribe("f", on: one)
     master.offer(.cores(8))
     master.demand(2, of: .cores(2), on: one)
-    master.offer(.cores(8))
     let pooled = master.offered(on: one).map(\.id)
     #expect(pooled.count == 1)
     master.say(.demand([ShapeDemand(key: 1, resources: .cores(2), count: 2, isPinned: true)]), on: one)
@@ -164,68 +162,59 @@ import Testing
     master.subscribe("small", on: two)
     master.offer(.cores(8))
     master.demand(8, of: .cores(1), on: two)
-    master.offer(.cores(8))
     let eight = master.offered(on: two)
     #expect(eight.map(\.count) == [8])
     master.accept(eight.map(\.id), 8, of: "small", on: two)
     master.demand(9, of: .cores(1), on: two)
     master.demand(1, of: .cores(6), on: one)
     master.offer(.cores(0), largest: .cores(8))
-    #expect(reservations == [])
     // A single core is free. The small framework gets it, because six cores don't fit.
     master.offer(.cores(1), largest: .cores(8))
-    #expect(master.offered(on: two).map(\.count) == [1])
-    #expect(reservations == [])
+    #expect(master.offered(on: two).map(\.count) == [1] && master.reservedNodes.isEmpty)
+    master.accept(master.offered(on: two).map(\.id), 1, of: "small", named: "b", on: two)
     master.time += 1_001
-    master.turn()
-    #expect(reservations.map(\.mayGather) == [true])
+    master.offer(.cores(1), largest: .cores(8))
+    #expect(master.offered(on: two) == [] && master.reservedNodes[1] == [1])
+    master.offer(.cores(6), largest: .cores(8))
+    #expect(reservations.map(\.suggestedNode) == [1])
     #expect(master.core.violations() == [])
     hold(on: [1], reservations.map(\.id))
     #expect(master.offered(on: one).map(\.resources) == [.cores(6)])
     #expect(master.offered(on: one).map(\.node) == ["n1"])
   }
 
-  @Test mutating func `with backfilling, the head of the queue gets a reservation at once`() {
+  /// Runs task 1 on half of a node for at most 30 s. Task 2 waits for the whole node.
+  private mutating func blockLargeTask() {
     master.order(.policy(PolicySetting(.fcfs, backfills: true)))
-    master.offer(.cores(8), largest: .cores(8))
+    master.offer(.cores(8))
+    submit("half", cores: 4, limit: .seconds(30))
+    master.report { [start = master.start(1)] in $0.started = [start] }
     master.submit(.of(1, id: "large", cores: 8))
-    master.offer(.cores(4), largest: .cores(8))
-    #expect(reservations == [], "no other task could overtake it")
-    // The small task overtakes it. On the reserved node, the rack admits only tasks that don't delay the
-    // large one.
+  }
+
+  private mutating func submit(_ id: String, cores: Int = 1, limit: TimeSpan) {
+    var spec = JobSpec.of(1, id: id, cores: cores)
+    spec.templates[0].timeLimit = limit
+    master.submit(spec)
+  }
+
+  @Test mutating func `with backfilling, a node is reserved as soon as a later task could pass`() {
+    blockLargeTask()
+    #expect(master.reservedNodes.isEmpty)
     master.submit(.of(1, id: "small"))
-    #expect(reservations.map(\.mayGather) == [true])
-    let id = reservations.first?.id ?? 0
-    master.offer(.cores(4), largest: .cores(8))
-    #expect(master.launches.map(\.task) == [2])
-    hold(on: [2], [id])
-    #expect(master.launches.map(\.task) == [2, 1])
-    #expect(ordered.first?.uses == [ReservationClaim(attempt: master.attempt(1), reservation: id)])
-    #expect(ordered.first?.releases == [id])
+    #expect(master.reservedNodes[1] == [1] && master.launches.map(\.task) == [1])
+    master.offer(.cores(8))
+    #expect(master.reservedNodes[1] == [] && master.launches.map(\.task) == [1, 2])
+    #expect(ordered.flatMap(\.suggestions).map(\.attempt) == [master.attempt(2)])
     #expect(master.core.violations() == [])
   }
 
-  @Test mutating func `a short task uses resources that are being gathered`() {
-    master.order(.policy(PolicySetting(.fcfs, backfills: true)))
-    master.offer(.cores(0), largest: .cores(8))
-    master.submit(.of(1, id: "large", cores: 8))
-    for (i, limit) in [TimeSpan.seconds(60), .seconds(10)].enumerated() {
-      var spec = JobSpec.of(1, id: "j\(i)")
-      spec.templates[0].timeLimit = limit
-      master.submit(spec)
-    }
-    master.report { [asked = master.asked[1] ?? []] report in
-      report.offer = RackOffer(
-        total: .cores(8),
-        free: .zero,
-        fits: asked.map {
-          .init(shape: $0.number, fits: 0, fills: $0.shape.resources == .cores(1) ? 3 : 0, waiting: 0)
-        },
-        largest: [.cores(8)],
-        fillsWithin: .seconds(30)
-      )
-    }
-    #expect(master.launches.map(\.task) == [3])
+  @Test mutating func `only a task that ends in time starts on a reserved node`() {
+    blockLargeTask()
+    submit("long", limit: .seconds(60))
+    submit("short", limit: .seconds(10))
+    #expect(master.launches.map(\.task) == [1, 4])
+    #expect(ordered.flatMap(\.suggestions).map(\.attempt) == [master.attempt(4)])
   }
 
   @Test mutating func `a role below its guarantee reclaims resources from roles above their share`() {
@@ -243,11 +232,11 @@ import Testing
     master.demand(6, of: .cores(1), on: one)
     master.time += 1_001
     master.turn()
-    // The guarantee is four cores.
-    #expect(reservations.map(\.mayGather) == [true, true, true, true])
-    #expect(!reservations.contains { !$0.takes.isEmpty })
+    #expect(reservations == [])
     master.time += 5_001
     master.turn()
+    // The guarantee is four cores.
+    #expect(reservations.count == 4)
     #expect(Set(reservations.map(\.takes)) == [[ReservationRequest.Take(role: 1, most: .cores(4))]])
     // Preempted tasks are queued again and use no retry.
     let ends = (5...8).map { master.end($0, .preempted) }
@@ -267,18 +256,15 @@ import Testing
     #expect(master.state(1) == .cancelled)
   }
 
-  @Test mutating func `a new rack scheduler learns the roles and time limits of running attempts`() {
+  @Test mutating func `a new rack scheduler learns the roles of running attempts`() {
     master.offer(.cores(8))
-    var spec = JobSpec.of(1)
-    spec.templates[0].timeLimit = .seconds(60)
-    master.submit(spec)
-    master.offer(.cores(8))
+    master.submit(.of(1))
     let start = master.start(1)
     master.report { $0.started = [start] }
     var registration = RackReport()
     registration.started = [start]
     master.connect(on: 2, registering: registration)
-    let known = AttemptFacts(attempt: master.attempt(1), role: 1, timeLimit: .seconds(60))
+    let known = AttemptFacts(attempt: master.attempt(1), role: 1)
     #expect(ordered.flatMap(\.known) == [known])
   }
 }

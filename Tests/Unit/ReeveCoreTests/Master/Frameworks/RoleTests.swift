@@ -144,12 +144,7 @@ import Testing
       master.time += 10
       master.report { [master] report in
         report.ends = (1...200).filter { master.state($0) == .assigned }.prefix(4).map { master.end($0) }
-        report.offer = RackOffer(
-          total: .cores(4),
-          free: .zero,
-          fits: [.init(shape: ShapeNumber(0), fits: 0, waiting: 0)],
-          largest: [.cores(4)]
-        )
+        report.offer = RackOffer(node: 1, free: .zero, total: .cores(4))
       }
       if turn == 20 {
         #expect(master.core.state.registry.racks[0].waitingCount > 4)

@@ -78,12 +78,7 @@ struct SharedCluster {
     for i in 0..<racks {
       let session = SessionNumber(UInt64(i) + 1)
       let free = rack - story.core.state.registry.racks[i].assigned
-      let fits = (story.asked[session] ?? []).map {
-        RackOffer.ShapeFit(shape: $0.number, fits: $0.shape.resources.count(in: free), waiting: 0)
-      }
-      story.report(on: session) { [rack] in
-        $0.offer = RackOffer(total: rack, free: free, fits: fits, largest: [rack])
-      }
+      story.offer(free, on: session, largest: rack)
       answer()
     }
   }
