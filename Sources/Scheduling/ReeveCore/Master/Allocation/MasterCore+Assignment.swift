@@ -69,7 +69,11 @@ extension MasterCore {
         on: rack
       )
       rest = rest.dropFirst(count)
-      if !rest.isEmpty { sendCommands(to: rack, at: now, into: &effects) }
+      guard !rest.isEmpty else { break }
+      let batch = cluster.racks[rack].nextBatch
+      sendCommands(to: rack, at: now, into: &effects)
+      // The charges include the rest, so they must last until the rack has counted that, too.
+      cluster.nodes.moveCharges(of: rack, from: .batch(batch), to: .batch(cluster.racks[rack].nextBatch))
     }
   }
 

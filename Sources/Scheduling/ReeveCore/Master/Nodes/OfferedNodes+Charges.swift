@@ -28,6 +28,18 @@ extension OfferedNodes {
     if rows[node].offer.availability == .onTrial { rooms[node].isOpen = false }
   }
 
+  mutating func moveCharges(
+    of rack: RackNumber,
+    from old: NodeCharge.ChargeOwner,
+    to new: NodeCharge.ChargeOwner
+  ) {
+    guard rack.index <= racks.count else { return }
+    for index in racks[rack.index - 1].charges.indices where racks[rack.index - 1].charges[index].owner == old
+    {
+      racks[rack.index - 1].charges[index].owner = new
+    }
+  }
+
   /// Removes and returns charges. Their resources are free after the next `applyCharges`.
   @discardableResult
   mutating func removeCharges(of rack: RackNumber, where isOver: (NodeCharge.ChargeOwner) -> Bool)
