@@ -44,7 +44,7 @@ private func cores(_ n: Int64) -> Resources { Resources(cpuMillis: n * 1_000) }
     #expect(records.count <= 8)
   }
 
-  @Test mutating func `long command lines are sent in several messages, which are counted separately`() {
+  @Test mutating func `long command lines are sent in several messages, and charged until the last`() {
     master.connect()
     var spec = JobSpec.of(0)
     let word = String(repeating: "x", count: 100_000)
@@ -56,12 +56,14 @@ private func cores(_ n: Int64) -> Resources { Resources(cpuMillis: n * 1_000) }
     #expect(sent.map(\.launches.count) == [42, 42, 16])
     #expect(sent.map(\.launches.newTemplates.count) == [1, 0, 0])
     #expect(master.launches.map(\.task) == Array(1...100))
-    // The rack's offer includes the first message. The other two messages and two more tasks fit.
+    // The rack's offer includes only the first message.
     submit(.of(10, id: "k"))
     master.report { report in
       report.countedIn = 1
       report.offer = RackOffer(node: 1, free: cores(60), total: cores(102))
     }
+    #expect(master.launches.count == 100)
+    master.offer(cores(2), largest: cores(102))
     #expect(master.launches.count == 102)
   }
 
@@ -90,13 +92,10 @@ private func cores(_ n: Int64) -> Resources { Resources(cpuMillis: n * 1_000) }
   @Test mutating func `all tasks are assigned if two racks have resources for them`() {
     master.connect("a", on: first)
     master.connect("b", on: second)
-    submit(.of(8, id: "probe", cores: 90))
-    master.offer(cores(8), on: first, largest: cores(90))
-    master.offer(cores(8), on: second, largest: cores(90))
+    master.offer(cores(4), on: first)
+    master.offer(cores(4), on: second)
     submit(.of(8))
-    master.offer(cores(8), on: first, largest: cores(90))
-    master.offer(cores(8), on: second, largest: cores(90))
-    #expect(master.launches.count == 8)
+    #expect(master.launches.map(\.session) == [1, 1, 1, 1, 2, 2, 2, 2])
   }
 
   @Test mutating func `backlog is recalled if another rack has resources, at most every 100 ms`() {
@@ -139,14 +138,13 @@ private func cores(_ n: Int64) -> Resources { Resources(cpuMillis: n * 1_000) }
     #expect(master.launches.map(\.task) == [1, 2, 3, 4, 11])
   }
 
-  @Test mutating func `resources of ended tasks are added to the free ones`() {
+  @Test mutating func `a task joins a backlog although the ended tasks had less memory`() {
     master.connect("a", on: first)
     submit(.of(4, id: "lean"))
     let room = Resources(cpuMillis: 4_000, memory: 8 << 30)
     master.offer(room, on: first)
     #expect(master.launches.count == 4)
     let ends = (1...4).map { master.end($0) }
-    // This task also needs memory, which the ended tasks didn't have.
     var other = JobSpec.of(1, id: "other")
     other.templates[0].resources.memory = 1 << 20
     submit(other)

@@ -65,7 +65,7 @@ import Testing
 
   @Test mutating func `retries with more memory have their own template, which racks receive`() {
     begin(2)
-    end(1)
+    master.report { [end = master.end(1, .outOfMemory)] in $0.ends = [end] }
     let sent = master.commands.flatMap { effect -> [NumberedTemplate] in
       if case .order(_, let commands) = effect { commands.launches.newTemplates } else { [] }
     }
@@ -91,6 +91,8 @@ import Testing
     begin()
     var end = master.end(1, .outOfMemory)
     end.usage.memoryPeak = 1 << 30
+    // After a short attempt, the task would wait in the rack's backlog.
+    (end.started, end.ended) = (.ms(0), .ms(5_000))
     master.offer(.zero, largest: .cores(100, memory: 64))
     master.report { $0.ends = [end] }
     master.turn(.asked(master.request(), .explain(TaskSelector(job: "j", task: "t0"))))

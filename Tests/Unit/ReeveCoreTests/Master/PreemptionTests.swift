@@ -89,8 +89,8 @@ import Testing
     master.order(.priority(9), "high")
     wait(20)
     #expect(reservations == [])
-    // The task has already waited long enough.
     master.order(.policy(PolicySetting(.priority, preempts: true)))
+    wait(20)
     #expect(reservations.map(\.preemption) == [ReservationRequest.Preemption(role: 1, below: 9)])
   }
 

@@ -18,9 +18,14 @@ import Testing
     return spec
   }
 
-  private mutating func offer(_ cores: Int) {
+  private mutating func offer(_ cores: Int, attributes: [String: String] = [:]) {
     for rack in racks {
-      var offer = RackOffer(node: node(of: rack), free: .cores(cores), total: .cores(cores))
+      var offer = RackOffer(
+        node: node(of: rack),
+        free: .cores(cores),
+        total: .cores(cores),
+        attributes: attributes
+      )
       offer.localityWait = .seconds(3)
       master.report(on: rack) { $0.offer = offer }
     }
@@ -74,7 +79,7 @@ import Testing
   }
 
   @Test mutating func `tasks go to the rack with their image first`() {
-    offer(3)
+    offer(3, attributes: [ContainerSpec.imagesAttribute: ImageKind(of: "python:3.13").rawValue])
     var template = TaskTemplate.needing(.cores(1))
     template.container = ContainerSpec(image: "python:3.13")
     master.submit(spec(4, template))
@@ -101,8 +106,8 @@ import Testing
     master.submit(spec(1, .reading("part")))
     answer(0, on: 1)
     master.connect("b", on: 3)
-    master.offer(.zero, on: 3, largest: .cores(1))
-    #expect(queriedNames.last == [try DataName(set: "j", path: "part")])
+    let name = try DataName(set: "j", path: "part")
+    #expect(queriedNames == [[name], [name]])
   }
 
   @Test mutating func `with anti-affinity over racks, each rack gets one task and the next one waits`() {

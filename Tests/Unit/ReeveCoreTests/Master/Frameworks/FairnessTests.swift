@@ -44,7 +44,6 @@ import Testing
 
   @Test mutating func `a role below its fair share shows the smallest shape that it waits for`() {
     master.submit(.of(8))
-    master.offer(.cores(8))
     master.subscribe("f", on: one, role: "other")
     master.say(
       .demand([

@@ -19,7 +19,6 @@ import Testing
     master.offer(.cores(8))
     #expect(master.offered(on: one) == [])
     master.demand(3, of: .cores(2), on: one)
-    master.offer(.cores(8))
     let offers = master.offered(on: one)
     #expect(offers.map(\.count) == [3])
     #expect(offers.map(\.key) == [1])

@@ -68,7 +68,6 @@ import Testing
       ]),
       on: one
     )
-    master.offer(.cores(4))
     let newer = master.offered(on: one).map(\.id)
     #expect(older.count == 1 && newer.count == 1)
     let limit = Resources(cpuMillis: 2_000, memory: .max, disk: .max)
