@@ -15,7 +15,7 @@ import Testing
     var positions: [QueuePosition] = []
     while let run = queue.pop(most, before: nil) {
       for i in 0..<UInt64(run.count) {
-        positions.append(QueuePosition(rank: run.rank, task: TaskNumber(run.first.rawValue + i)))
+        positions.append(Self.run(run.rank, run.first.rawValue + i).place)
       }
     }
     return positions
@@ -50,7 +50,7 @@ import Testing
     for run in runs {
       queue.push(run)
       for i in 0..<UInt64(run.count) {
-        expected.append(QueuePosition(rank: run.rank, task: TaskNumber(run.first.rawValue + i)))
+        expected.append(Self.run(run.rank, run.first.rawValue + i).place)
       }
     }
     #expect(queue.count == expected.count)
@@ -72,7 +72,7 @@ import Testing
       let run = Self.run(rank, first, UInt32.random(in: 1...9, using: &dice))
       queue.push(run)
       for i in 0..<UInt64(run.count) {
-        expected.append(QueuePosition(rank: rank, task: TaskNumber(first + i)))
+        expected.append(Self.run(rank, first + i).place)
       }
     }
     var gone: [TaskRange] = []
@@ -101,7 +101,7 @@ import Testing
         )
         queue.push(run)
         for i in 0..<8 as Range<UInt64> {
-          expected.append(QueuePosition(rank: run.rank, task: TaskNumber(run.first.rawValue + i)))
+          expected.append(Self.run(run.rank, run.first.rawValue + i).place)
         }
         expected.sort()
       } else if let run = queue.pop(1, before: nil) {
@@ -115,7 +115,7 @@ import Testing
   @Test func `only tasks before the limit are taken, and a range is split there`() {
     var queue = ReadyTasks()
     queue.push(Self.run(0, 10, 10))
-    let limit = QueuePosition(rank: 0, task: TaskNumber(13))
+    let limit = Self.run(0, 13).place
     #expect(queue.pop(100, before: limit) == Self.run(0, 10, 3))
     #expect(queue.pop(100, before: limit) == nil)
     #expect(queue.pop(2, before: nil) == Self.run(0, 13, 2))
