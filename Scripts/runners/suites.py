@@ -24,6 +24,7 @@ OPTIONAL = {
     "arm": "a compiler and an emulator for ARM",
     "go": "Go",
     "packages": "debootstrap, systemd-nspawn and root",
+    "quality": "an idle machine for five minutes",
 }
 
 # Each Swift test belongs to the first lane whose pattern matches its ID.
@@ -92,9 +93,9 @@ def shell(name, script):
 def stages(mode):
     """Stages run one after the other. The tracks of a stage run at the same time, and each runs its lanes in order."""
 
-    def pytest(name, jobs=4):
+    def pytest(name, *more, jobs=4):
         marker = f"{name} and not long" if mode == "default" else name
-        options = ["-m", marker, f"--jobs={jobs}", f"--junitxml={report_path(name)}"]
+        options = ["-m", marker, f"--jobs={jobs}", f"--junitxml={report_path(name)}", *more]
         return Lane(name, [".build/integration-tools/bin/pytest", "Tests/Integration", *options], read_junit)
 
     chaos, long_chaos = [swift("chaos", width=None)], []
@@ -134,6 +135,8 @@ def stages(mode):
         long_chaos,
         # These tests measure times, so they run one at a time.
         [[*(swift(name, width=None) for name in ("browser", "manual-timed", "cluster-timed")), pytest("aws")]],
+        # With -rA, the log has the measurements of passed tests, too.
+        [[pytest("quality", "-rA")]],
         [
             [swift("arm", "Scripts/runners/on-arm", pattern=ARM_PATTERN)],
             [shell("packages", "Scripts/package && Tests/PackageTests/run .build/packages")],

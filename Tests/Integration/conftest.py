@@ -25,7 +25,7 @@ shutil.rmtree(Path(__file__).with_name("__pycache__"), ignore_errors=True)
 import support
 from storage import weed
 
-SUITES = "api bubblewrap pools scripts docker podman apptainer charliecloud kubernetes slurm s3 aws go".split()
+SUITES = "api bubblewrap pools scripts docker podman apptainer charliecloud kubernetes slurm s3 aws go quality".split()
 # This includes the fixtures of a test. A failing wait ends earlier, with a better message.
 TEST_SECONDS_MAX = 600
 
