@@ -133,7 +133,8 @@ private struct FakeRack {
     let profile = countedIn == 0 ? NodeProfile(name: "node-\(node.index - 1)", total: total) : nil
     report.offer = RackOffer(
       nodes: [NodeOffer(node: node, free: free, occupants: running.count, profile: profile)],
-      backlog: waiting.isEmpty ? [] : shapes.map { RackOffer.ShapeBacklog(shape: $0.number, count: waiting.count) }
+      backlog: waiting.isEmpty
+        ? [] : shapes.map { RackOffer.ShapeBacklog(shape: $0.number, count: waiting.count) }
     )
     return report
   }

@@ -41,7 +41,13 @@ struct QueueScenario: Scenario {
           job: JobNumber(1)
         )
         let shape = shapes.number(of: Shape(resources))
-        queue.add(run, shape: shape, ResourceSet(resources), of: UserNumber(UInt32(number % 10) + 1), limit: nil)
+        queue.add(
+          run,
+          shape: shape,
+          ResourceSet(resources),
+          of: UserNumber(UInt32(number % 10) + 1),
+          limit: nil
+        )
       }
       queue.weigh(in: ResourceSet(Resources(cpuMillis: 1 << 40))) { _ in UserAccount() }
       var taken = 0

@@ -105,7 +105,9 @@ struct SharingLoad {
     let held = core.state.registry.racks[rack].assigned - resources(of: ended)
     let free = Self.rack - held
     let profile = ended.isEmpty ? NodeProfile(name: "node-\(rack)", total: Self.rack) : nil
-    report.offer = RackOffer(nodes: [NodeOffer(node: NodeNumber(UInt32(rack) + 1), free: free, profile: profile)])
+    report.offer = RackOffer(nodes: [
+      NodeOffer(node: NodeNumber(UInt32(rack) + 1), free: free, profile: profile)
+    ])
     let before = offers.count
     let time = turn(.rackReported(Self.rackSession(rack), report))
     let slices = offers[before...].reduce(0) { $0 + $1.1.count }

@@ -90,7 +90,9 @@ package struct HoardedCluster {
     }
     let free = Self.rack - core.state.registry.racks[rack].assigned + Self.slot * over.count
     let profile = NodeProfile(name: "node-\(rack)", total: Self.rack)
-    report.offer = RackOffer(nodes: [NodeOffer(node: NodeNumber(UInt32(rack) + 1), free: free, profile: profile)])
+    report.offer = RackOffer(nodes: [
+      NodeOffer(node: NodeNumber(UInt32(rack) + 1), free: free, profile: profile)
+    ])
     turn(.rackReported(Self.session(rack), report))
     while let (session, offer) = open.popLast() { accept(offer, on: session) }
   }

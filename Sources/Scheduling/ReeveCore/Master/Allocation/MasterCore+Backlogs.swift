@@ -16,6 +16,7 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) -> Bool {
     guard round.blockedDemands.isEmpty, var choice = rackWithBacklog(for: run, in: &round),
+      allocator.contenders.allSatisfy({ $0 == .batch }),
       allocator.plan.nodes(of: request.key).count < waitingCount(of: request), preemption(for: run) == nil
     else { return false }
     if !round.unreserved.isEmpty {

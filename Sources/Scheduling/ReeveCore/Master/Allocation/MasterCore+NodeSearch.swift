@@ -33,7 +33,8 @@ extension MasterCore {
       // A request that the present reservations already stop passes no other.
       guard
         found.contains(where: {
-          !round.binding[$0.index] || backfillCount(of: request, on: $0.index, in: &round) > 0
+          !isBound(request, byReservationOn: $0.index, round)
+            || backfillCount(of: request, on: $0.index, in: &round) > 0
         })
       else { return nil }
       reserveNodes(before: request, in: &round)
