@@ -58,6 +58,7 @@ struct ReferenceLedger: Sendable {
     /// The number of nodes that were lost while the task ran.
     var losses = 0
     var preemptions = 0
+    var retries = 0
     /// The last lost attempt. `none`: there is none, or a later attempt has ended.
     var missing = AttemptID.none
     var isCancelOrdered = false
@@ -263,6 +264,7 @@ struct ReferenceLedger: Sendable {
       tasks[i].shapeIndex = index(of: tasks[i].template.shape)
     }
     if end.reason == .exitUnknown, tasks[i].template.onNodeLoss != .fail { tasks[i].losses += 1 }
+    tasks[i].retries += 1
     if end.reason == .preempted { tasks[i].preemptions += 1 }
     (tasks[i].state, tasks[i].missing, tasks[i].mayWait) = (.queued, .none, true)
   }

@@ -12,6 +12,7 @@ struct IdleNodeCheck: Sendable {
   /// A task that fits on a node, which has started nothing since.
   private struct IdleFit: Hashable, Sendable {
     var task: Int
+    var retries: Int
     var node: NodeNumber
     var startCount: Int
   }
@@ -34,7 +35,12 @@ struct IdleNodeCheck: Sendable {
         tally[.fittedNowhere] += 1
         continue
       }
-      let fit = IdleFit(task: task, node: node.number, startCount: node.startCount)
+      let fit = IdleFit(
+        task: task,
+        retries: cluster.ledger.tasks[task].retries,
+        node: node.number,
+        startCount: node.startCount
+      )
       let (since, explainedAt) = earlier[fit] ?? (cluster.now, cluster.now)
       fits[fit] = (since, explainedAt)
       guard since < cluster.now, let why = explain(task) else { continue }

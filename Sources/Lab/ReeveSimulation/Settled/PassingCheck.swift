@@ -50,7 +50,9 @@ struct PassingCheck: Sendable {
     {
       watched = PassedTask(index: index, since: cluster.now)
     }
-    guard var task = watched, task.remaining.isDisjoint(with: cluster.running) else { return nil }
+    guard var task = watched, task.remaining.isDisjoint(with: cluster.running), !cluster.awaitsInputs else {
+      return nil
+    }
     let processes = cluster.nodes.flatMap(\.processes)
     let endless =
       processes.contains(where: \.isEndless)

@@ -124,7 +124,7 @@ struct PreemptionCheck: Sendable {
       } else if takeStart(for: preemption) {
         tally[.preemptorStarted] += 1
         done.insert(preemption.request.id)
-      } else if preemption.victimsRanAt + Self.startTime < cluster.now {
+      } else if preemption.victimsRanAt + Self.startTime < cluster.now, !cluster.awaitsInputs {
         return (Self.startInvariant, "\(preemption.victims) were preempted for nothing")
       }
     }

@@ -16,6 +16,11 @@ struct SettledCluster {
 
   var hasLimit: Bool { queueRole.limit != .unlimited }
 
+  /// Whether a launch may hold resources without a process, because it waits for lost inputs.
+  var awaitsInputs: Bool {
+    ledger.tasks.indices.contains { ledger.tasks[$0].state == .assigned && ledger.tasks[$0].readsData }
+  }
+
   /// The indices of the queue's ready tasks without a process. One task stands for adjacent equal ones.
   var waitingTasks: [Int] {
     var found: [Int] = []
