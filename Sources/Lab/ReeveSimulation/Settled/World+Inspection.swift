@@ -34,9 +34,7 @@ extension World {
   /// `nil`: faults may still have effects.
   private var settledCluster: SettledCluster? {
     guard faults.settlesAt <= now, master.life.isUp, master.ledSince + FaultPlan.settlingTime <= now,
-      racks.allSatisfy({
-        !$0.life.isUp || $0.rack == nil || $0.masterSession != nil && $0.registeredSession == $0.masterSession
-      })
+      areRacksRegistered
     else { return nil }
     return SettledCluster(
       now: now,
@@ -47,6 +45,15 @@ extension World {
       queueRole: master.core.state.frameworks.role(named: Role.batchName),
       frameworkShapes: frameworks.filter { !$0.isDone }.map { $0.template.shape }
     )
+  }
+
+  private var areRacksRegistered: Bool {
+    let registry = master.core.state.registry
+    return registry.rackList.filter { registry[$0].isInUse }.allSatisfy { rack in
+      racks.contains {
+        $0.life.isUp && $0.rack == rack && $0.masterSession != nil && $0.registeredSession == $0.masterSession
+      }
+    }
   }
 
   /// `nil`: the node isn't in service, or its rack scheduler may have reasons to avoid it.
