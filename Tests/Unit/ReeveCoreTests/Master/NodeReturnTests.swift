@@ -126,6 +126,27 @@ import Testing
     #expect(master.core.state == master.replayed)
   }
 
+  @Test mutating func `a task that runs alone can be preempted`() {
+    run()
+    for _ in 0..<2 {
+      loseNode()
+      runAgain()
+    }
+    master.order(.policy(PolicySetting(.priority, preempts: true)))
+    var node = NodeOffer(node: 1, free: .zero, occupants: 1)
+    node.claimed.exclusiveCount = 1
+    master.report {
+      $0.offer = RackOffer(nodes: [node], lowestPriorities: [RackOffer.RolePriority(role: 1, priority: 0)])
+    }
+    master.submit(.of(1, id: "high", priority: 5))
+    master.time += 20
+    master.turn()
+    let requests = master.commands.flatMap { effect -> [ReservationRequest] in
+      if case .order(_, let commands) = effect { commands.reservations } else { [] }
+    }
+    #expect(requests.map(\.preemption) == [ReservationRequest.Preemption(role: 1, below: 5)])
+  }
+
   @Test mutating func `the number of losses is a setting`() {
     var settings = MasterCore.Settings.prompt
     settings.lossesMax = 1
