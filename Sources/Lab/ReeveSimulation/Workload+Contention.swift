@@ -54,7 +54,7 @@ extension Workload {
     return (filler, urgent)
   }
 
-  /// A stream of small tasks on two nodes, and a task that needs a whole one. An endless task may block one node.
+  /// A stream of small tasks on two nodes, and a task that needs a whole one. An endless task may block one.
   private mutating func passingJobs() -> (filler: JobSpec, blocked: [JobSpec]) {
     let first = chance.below(nodes.count - 1)
     let pair = nodes[first...first + 1].sorted { $0.total.cpuMillis < $1.total.cpuMillis }

@@ -4,7 +4,7 @@ import ReeveModel
 extension ReferenceLedger {
   /// The indices of the queued tasks that compete for nodes.
   ///
-  /// Retried tasks may wait for their back-off, and tasks of limited arrays for each other. Both are left out.
+  /// Retried tasks and those of limited arrays are left out, because they may wait for other reasons.
   var competingTasks: [Int] {
     tasks.indices.filter {
       tasks[$0].state == .queued && !tasks[$0].isHeld && !tasks[$0].mayWait && !tasks[$0].isOfFramework
