@@ -1,3 +1,5 @@
+import ReeveModel
+
 /// An option of `TaskOptions` that describes a single task.
 struct TaskOption {
   let name: String
@@ -48,6 +50,11 @@ extension TaskOptions {
     // Both choose where the command starts.
     if directory != nil { other.sandbox = false }
     if sandbox { other.directory = nil }
+    // A task can name a resource only once.
+    var named = Set(units.map { String($0.prefix { $0 != "=" }) })
+    if gpus != nil { named.insert(CustomResourceAmount.gpuName) }
+    other.units.removeAll { named.contains(String($0.prefix { $0 != "=" })) }
+    if named.contains(CustomResourceAmount.gpuName) { other.gpus = nil }
     for option in Self.ofTask { option.fill(&self, other) }
     name = name ?? other.name
     id = id ?? other.id

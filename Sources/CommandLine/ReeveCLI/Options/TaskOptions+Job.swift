@@ -133,6 +133,11 @@ extension TaskOptions {
     return String(cString: entry.pointee.pw_name)
   }
 
+  /// The number of devices that the task sees. `nil`: no option names GPUs.
+  func requestedGPUCount() throws -> Int64? {
+    try requestedUnits()[CustomResourceAmount.gpuName]?.count ?? (gpus == nil ? nil : 0)
+  }
+
   /// The custom resources of `--resource` and `--gpus`.
   private func requestedUnits() throws -> [CustomResourceAmount] {
     var requested = try UnitOptions.units(units, isRequest: true)

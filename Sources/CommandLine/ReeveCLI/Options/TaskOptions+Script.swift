@@ -47,8 +47,10 @@ extension SubmitOptions {
       many.fill(from: said.many)
     }
     let ownCPUs = task.cpus
+    var allocation = directives.allocation
+    allocation.gpuOverride = try task.requestedGPUCount()
     if directives.isForSlurm {
-      task.fill(from: try TaskOptions.slurm(directives, besides: task))
+      task.fill(from: try TaskOptions.slurm(directives, allocation, besides: task))
       if many.given.isEmpty { many.array = directives.array?.value }
       task.fillOutputFiles(from: directives, jobName: task.name ?? name, isArray: !many.given.isEmpty)
     }
@@ -70,7 +72,7 @@ extension SubmitOptions {
       named.user = TaskOptions.localUser
       let told = slurmVariables(
         of: named,
-        directives.allocation,
+        allocation,
         cpuMillis: ownCPUs,
         directory: files.upload == nil ? try TaskOptions.currentDirectory() : nil
       )
@@ -98,11 +100,12 @@ extension TaskOptions {
   /// Converts `#SBATCH` directives to options. `own` has the options that take precedence.
   fileprivate static func slurm(
     _ directives: ScriptDirectives,
+    _ allocation: SlurmAllocation,
     besides own: TaskOptions
   ) throws -> TaskOptions {
     var options = try parse([])
     options.name = directives.name?.value
-    options.fill(from: directives.allocation, besides: own)
+    options.fill(from: allocation, besides: own)
     options.disk = directives.disk?.value
     options.time = directives.time?.value
     options.begin = directives.begin?.value
@@ -123,10 +126,7 @@ extension TaskOptions {
     )
     exclusive = allocation.needsWholeNode
     constraints = allocation.constraints.map(\.text)
-    // A task can name a resource only once.
-    var named = Set(own.units.map { String($0.prefix { $0 != "=" }) })
-    if own.gpus != nil { named.insert(CustomResourceAmount.gpuName) }
-    units = allocation.units.filter { !named.contains($0.key) }.map { "\($0.key)=\($0.value)" }.sorted()
+    units = allocation.units.map { "\($0.key)=\($0.value)" }.sorted()
   }
 
   /// Takes the files of `#SBATCH` lines, unless the command line has others.

@@ -10,6 +10,8 @@ package struct SlurmAllocation: Sendable {
   package private(set) var tasksPerNode: Int64?
   package private(set) var cpusPerTask: Int64?
   package private(set) var isExclusive = false
+  /// The number of devices that replaces the script's GPUs. `nil`: the script's number counts.
+  package var gpuOverride: Int64?
   private var nodes: Int64?
   private var cpusPerGPU: Int64?
   private var memory: MemoryShare?
@@ -102,7 +104,8 @@ extension SlurmAllocation {
     }
   }
 
-  package var gpus: Int64 { units["gpu"] ?? 0 }
+  /// The number of devices that the script sees.
+  package var gpus: Int64 { gpuOverride ?? units["gpu"] ?? 0 }
 
   /// The number of each custom resource.
   package var units: [String: Int64] {
