@@ -17,7 +17,7 @@ struct OptionLayout {
   private static let tasks = OptionLayout(
     titles: [
       ("Job", "file name id label wait dry-run keep open job"),
-      ("Resources", "cpus memory time memory-max disk resource exclusive"),
+      ("Resources", "cpus memory gpus time memory-max disk resource exclusive"),
       ("Arrays", "array each-line from-json max-failures"),
       ("Environment", "directory sandbox env env-all stdin no-stdin"),
       ("Container", "image driver mount network pull"),
@@ -29,7 +29,8 @@ struct OptionLayout {
       ("Connection", "cluster connect-timeout"),
     ],
     common:
-      "file name id wait cpus memory time resource array each-line directory env image after retries upload quiet"
+      "file name id wait cpus memory gpus time resource array each-line directory env image after retries "
+      + "upload quiet"
   )
 
   private static let processes = OptionLayout(
