@@ -30,6 +30,7 @@ struct ClusterMetrics: Sendable {
     let (total, free) = (overview.total, overview.free)
     for (metric, total, free) in [
       (Metric.cpus, Double(total.cpuMillis) / 1_000, Double(free.cpuMillis) / 1_000),
+      (.gpus, Double(overview.gpuMillis) / 1_000, Double(overview.freeGPUMillis) / 1_000),
       (.memory, Double(total.memory), Double(free.memory)), (.disk, Double(total.disk), Double(free.disk)),
     ] {
       text.add(metric, by: "state", [("used", total - free), ("free", free)])

@@ -142,6 +142,7 @@ function drawDetails(holder, task) {
         'Requested',
         `${count(task.cpus, 'CPU')}, ${size(task.memory)} of memory`,
         task.disk > 0 && `, ${size(task.disk)} of disk`,
+        task.resources.gpu > 0 && `, ${count(task.resources.gpu, 'GPU')}`,
         task.time && `, time limit ${span(task.time)}`,
       ),
       task.started && fact(

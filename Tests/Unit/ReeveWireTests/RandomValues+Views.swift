@@ -74,6 +74,7 @@ extension RandomValues {
     overview.racksConnected = Int(u32())
     overview.frameworks = Int(u32())
     (overview.total, overview.free) = (resources(), free())
+    (overview.gpuMillis, overview.freeGPUMillis) = (amount(), amount())
     overview.jobs = Int(bits(40))
     overview.openJobs = Int(bits(40))
     for state in TaskState.allCases { overview.tasks[state] = Int(bits(40)) }

@@ -309,6 +309,7 @@ extension RandomValues {
       units: list { $0.units() },
       unitsFree: list { $0.units() }
     )
+    status.gpuRemainders = list { Int64($0.u32()) }
     status.data = some { $0.dataFigures() } ?? DataFigures()
     status.use = some { $0.nodeUse() }
     status.images = some { $0.list { $0.nodeImage() } }

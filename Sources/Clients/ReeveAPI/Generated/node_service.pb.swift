@@ -276,6 +276,12 @@ public nonisolated struct Reeve_Api_V1_Node: @unchecked Sendable {
     set {_uniqueStorage()._freeCustomResources = newValue}
   }
 
+  /// The unused GPUs plus the free parts of shared ones, such as 1.75.
+  public var freeGpus: Double {
+    get {_storage._freeGpus}
+    set {_uniqueStorage()._freeGpus = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -774,7 +780,7 @@ nonisolated extension Reeve_Api_V1_RackState: SwiftProtobuf._ProtoNameProviding 
 
 nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Node"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}rack\0\u{1}state\0\u{1}problem\0\u{1}drained\0\u{3}drain_deadline_time\0\u{3}running_task_count\0\u{1}total\0\u{1}free\0\u{1}attributes\0\u{1}address\0\u{1}usage\0\u{1}data\0\u{3}custom_resources\0\u{3}free_custom_resources\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}rack\0\u{1}state\0\u{1}problem\0\u{1}drained\0\u{3}drain_deadline_time\0\u{3}running_task_count\0\u{1}total\0\u{1}free\0\u{1}attributes\0\u{1}address\0\u{1}usage\0\u{1}data\0\u{3}custom_resources\0\u{3}free_custom_resources\0\u{3}free_gpus\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -792,6 +798,7 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
     var _data: Reeve_Api_V1_NodeDataStats? = nil
     var _customResources: Dictionary<String,Int64> = [:]
     var _freeCustomResources: Dictionary<String,Int64> = [:]
+    var _freeGpus: Double = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -817,6 +824,7 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
       _data = source._data
       _customResources = source._customResources
       _freeCustomResources = source._freeCustomResources
+      _freeGpus = source._freeGpus
     }
   }
 
@@ -850,6 +858,7 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
         case 13: try { try decoder.decodeSingularMessageField(value: &_storage._data) }()
         case 14: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufInt64>.self, value: &_storage._customResources) }()
         case 15: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufInt64>.self, value: &_storage._freeCustomResources) }()
+        case 16: try { try decoder.decodeSingularDoubleField(value: &_storage._freeGpus) }()
         default: break
         }
       }
@@ -907,6 +916,9 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
       if !_storage._freeCustomResources.isEmpty {
         try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufInt64>.self, value: _storage._freeCustomResources, fieldNumber: 15)
       }
+      if _storage._freeGpus.bitPattern != 0 {
+        try visitor.visitSingularDoubleField(value: _storage._freeGpus, fieldNumber: 16)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -931,6 +943,7 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._data != rhs_storage._data {return false}
         if _storage._customResources != rhs_storage._customResources {return false}
         if _storage._freeCustomResources != rhs_storage._freeCustomResources {return false}
+        if _storage._freeGpus != rhs_storage._freeGpus {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -169,6 +169,8 @@ package struct NodeStatus: Hashable, Sendable {
   /// Custom resources in total and free. Sorted by name, without repeats.
   package var units: [CustomResourceAmount]
   package var unitsFree: [CustomResourceAmount]
+  /// The free thousandths of each GPU that fractions use. `unitsFree` doesn't count these GPUs.
+  package var gpuRemainders: [Int64] = []
 
   package init(
     number: NodeNumber,
@@ -196,6 +198,23 @@ package struct NodeStatus: Hashable, Sendable {
     self.doubt = doubt
     self.units = units
     self.unitsFree = unitsFree
+  }
+
+  /// All GPUs, in thousandths.
+  package var gpuMillis: Int64 { units[CustomResourceAmount.gpuName]?.millis ?? 0 }
+
+  /// The unused GPUs and the free parts of shared ones, in thousandths.
+  package var freeGPUMillis: Int64 { freeMillis(of: CustomResourceAmount.gpuName) }
+
+  /// The largest request for GPUs that fits, in thousandths.
+  package var largestGPURequest: Int64 {
+    gpuRemainders.reduce(unitsFree[CustomResourceAmount.gpuName]?.millis ?? 0, max)
+  }
+
+  /// The free amount of a custom resource, in thousandths.
+  package func freeMillis(of name: String) -> Int64 {
+    let unused = unitsFree[name]?.millis ?? 0
+    return name == CustomResourceAmount.gpuName ? unused.saturatingAdd(gpuRemainders.reduce(0, +)) : unused
   }
 }
 

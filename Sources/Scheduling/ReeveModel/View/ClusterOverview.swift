@@ -11,6 +11,9 @@ package struct ClusterOverview: Hashable, Sendable {
   /// Sum over the nodes that accept tasks.
   package var total = Resources.zero
   package var free = Resources.zero
+  /// The GPUs of the same nodes, in thousandths.
+  package var gpuMillis: Int64 = 0
+  package var freeGPUMillis: Int64 = 0
   package var jobs = 0
   /// Jobs that haven't ended.
   package var openJobs = 0

@@ -30,11 +30,15 @@ package struct NodeRow: Row {
       Field("running", .integer(node.status.running)),
     ] + CapacityFields.fields(total: node.status.total, free: node.status.free) + [
       Field("resources", .counts(node.status.units)),
-      Field("resourcesFree", .counts(node.status.unitsFree)),
+      Field("resourcesFree", .object(freeUnits)),
       Field("attributes", .variables(node.status.attributes.joinedByName)),
       Field("address", .word(node.status.address)),
       Field("problem", .word(problem)),
     ] + use + data
+  }
+
+  private var freeUnits: [Field] {
+    node.status.unitsFree.map { Field($0.name, .thousandths(node.status.freeMillis(of: $0.name))) }
   }
 
   private var use: [Field] {
@@ -86,11 +90,16 @@ package struct NodeRow: Row {
     [
       node.status.use.map { Amounts.cpus($0.cpuMillis) } ?? "-",
       node.status.use.map { Amounts.size($0.memory) } ?? "-",
-      Cell.words(
-        node.status.units.map { "\(node.status.unitsFree[$0.name]?.count ?? 0)/\($0.count) \($0.name)" }
-      ),
+      Cell.words(node.status.units.map { "\(freeOfTotal($0)) \($0.name)" }),
       Cell.words(node.status.attributes.map { "\($0.name)=\($0.value)" }), Cell.word(node.status.address),
     ]
+  }
+
+  package static var optionalColumn: String { "GPUS FREE" }
+  package var optionalCell: String { node.status.units[CustomResourceAmount.gpuName].map(freeOfTotal) ?? "" }
+
+  private func freeOfTotal(_ unit: CustomResourceAmount) -> String {
+    "\(Quantity.text(unitMillis: node.status.freeMillis(of: unit.name)))/\(unit.count)"
   }
 }
 

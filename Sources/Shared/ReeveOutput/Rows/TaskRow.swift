@@ -165,7 +165,10 @@ package struct TaskRow: Row {
   }
 
   package func wideCells(at now: WallTime) -> [String] {
-    let request = "\(Amounts.cpuCount(task.resources.cpuMillis)), \(Amounts.size(task.resources.memory))"
+    var request = "\(Amounts.cpuCount(task.resources.cpuMillis)), \(Amounts.size(task.resources.memory))"
+    if let millis = task.placement.units[CustomResourceAmount.gpuName]?.millis {
+      request += ", \(Quantity.text(unitMillis: millis)) GPU\(millis == 1_000 ? "" : "s")"
+    }
     return [
       phase, Cell.word(task.rack), "\(task.attempts)", request, Cell.time(task.submitted),
       Cell.time(task.started), Cell.time(task.ended),

@@ -11,6 +11,7 @@ extension Reeve_V1_ClusterOverview {
     frameworks = UInt32(clamping: overview.frameworks)
     total = Reeve_V1_Resources(overview.total)
     free = Reeve_V1_Resources(overview.free)
+    (gpuMillis, freeGpuMillis) = (overview.gpuMillis, overview.freeGPUMillis)
     jobs = UInt64(clamping: overview.jobs)
     openJobs = UInt64(clamping: overview.openJobs)
     tasks = Reeve_V1_JobProgress(JobProgress(id: JobID(""), counts: overview.tasks))
@@ -34,6 +35,7 @@ extension ClusterOverview {
     frameworks = Int(wire.frameworks)
     total = try Resources("total", wire: wire.total, in: Limits.amounts)
     free = try Resources("free", wire: wire.free, in: Limits.freeAmounts)
+    (gpuMillis, freeGPUMillis) = (wire.gpuMillis, wire.freeGpuMillis)
     jobs = try check("jobs", count: wire.jobs)
     openJobs = try check("open_jobs", count: wire.openJobs)
     tasks = try part("tasks") { () throws(WireError) in try TaskCounts(wire: wire.tasks) }

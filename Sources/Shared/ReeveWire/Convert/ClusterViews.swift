@@ -16,6 +16,7 @@ extension Reeve_V1_NodeView {
     doubt = node.status.doubt
     units = node.status.units.map { Reeve_V1_Units($0) }
     unitsFree = node.status.unitsFree.map { Reeve_V1_Units($0) }
+    gpuRemainders = node.status.gpuRemainders.map { UInt32(clamping: $0) }
     if let drain = node.drain { self.drain = Reeve_V1_Drain(drain) }
     if node.status.data != DataFigures() { data = Reeve_V1_DataFigures(node.status.data) }
     if let all = node.status.images { images = Reeve_V1_NodeImages(all) }
@@ -39,6 +40,7 @@ extension NodeView {
       units: try parts("units", wire.units, CustomResourceAmount.init(wire:)),
       unitsFree: try parts("units_free", wire.unitsFree, CustomResourceAmount.init(wire:))
     )
+    status.gpuRemainders = wire.gpuRemainders.map { Int64($0) }
     if wire.hasData { status.data = try DataFigures("data", wire: wire.data) }
     if wire.hasImages { status.images = try [NodeImage]("images", wire: wire.images) }
     if wire.hasUse { status.use = NodeUse(wire: wire.use) }

@@ -63,6 +63,7 @@ extension Reeve_V1_NodeState {
     awaitingDriver = status.awaitingDriver.map(\.rawValue)
     units = status.units.map { Reeve_V1_Units($0) }
     unitsFree = status.unitsFree.map { Reeve_V1_Units($0) }
+    gpuRemainders = status.gpuRemainders.map { UInt32(clamping: $0) }
   }
 }
 
@@ -82,6 +83,7 @@ extension NodeStatus {
       units: try parts("units", wire.units, CustomResourceAmount.init(wire:)),
       unitsFree: try parts("units_free", wire.unitsFree, CustomResourceAmount.init(wire:))
     )
+    gpuRemainders = wire.gpuRemainders.map { Int64($0) }
     awaitingDriver = wire.awaitingDriver.map { AttemptID($0) }
     if wire.hasData { data = try DataFigures("data", wire: wire.data) }
     if wire.hasImages { images = try [NodeImage]("images", wire: wire.images) }

@@ -561,6 +561,12 @@ package nonisolated struct Reeve_V1_NodeState: @unchecked Sendable {
     set {_uniqueStorage()._unitsFree = newValue}
   }
 
+  /// the free thousandths of each GPU that fractions use
+  package var gpuRemainders: [UInt32] {
+    get {_storage._gpuRemainders}
+    set {_uniqueStorage()._gpuRemainders = newValue}
+  }
+
   package var data: Reeve_V1_DataFigures {
     get {_storage._data ?? Reeve_V1_DataFigures()}
     set {_uniqueStorage()._data = newValue}
@@ -1835,7 +1841,7 @@ nonisolated extension Reeve_V1_NodeProfile: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeState"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}name\0\u{1}state\0\u{1}total\0\u{1}free\0\u{1}running\0\u{1}address\0\u{1}attributes\0\u{1}units\0\u{3}units_free\0\u{2}\u{a}data\0\u{2}\u{b}images\0\u{2}\u{9}problem\0\u{1}doubt\0\u{1}use\0\u{3}awaiting_driver\0\u{1}interruption\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}name\0\u{1}state\0\u{1}total\0\u{1}free\0\u{1}running\0\u{1}address\0\u{1}attributes\0\u{1}units\0\u{3}units_free\0\u{3}gpu_remainders\0\u{2}\u{9}data\0\u{2}\u{b}images\0\u{2}\u{9}problem\0\u{1}doubt\0\u{1}use\0\u{3}awaiting_driver\0\u{1}interruption\0")
 
   fileprivate class _StorageClass {
     var _number: UInt32 = 0
@@ -1848,6 +1854,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
     var _attributes: [Reeve_V1_Variable] = []
     var _units: [Reeve_V1_Units] = []
     var _unitsFree: [Reeve_V1_Units] = []
+    var _gpuRemainders: [UInt32] = []
     var _data: Reeve_V1_DataFigures? = nil
     var _problem: String = String()
     var _interruption: String = String()
@@ -1875,6 +1882,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
       _attributes = source._attributes
       _units = source._units
       _unitsFree = source._unitsFree
+      _gpuRemainders = source._gpuRemainders
       _data = source._data
       _problem = source._problem
       _interruption = source._interruption
@@ -1910,6 +1918,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
         case 8: try { try decoder.decodeRepeatedMessageField(value: &_storage._attributes) }()
         case 9: try { try decoder.decodeRepeatedMessageField(value: &_storage._units) }()
         case 10: try { try decoder.decodeRepeatedMessageField(value: &_storage._unitsFree) }()
+        case 11: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._gpuRemainders) }()
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._data) }()
         case 31: try { try decoder.decodeSingularMessageField(value: &_storage._images) }()
         case 40: try { try decoder.decodeSingularStringField(value: &_storage._problem) }()
@@ -1959,6 +1968,9 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
       if !_storage._unitsFree.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._unitsFree, fieldNumber: 10)
       }
+      if !_storage._gpuRemainders.isEmpty {
+        try visitor.visitPackedUInt32Field(value: _storage._gpuRemainders, fieldNumber: 11)
+      }
       try { if let v = _storage._data {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
       } }()
@@ -1999,6 +2011,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._attributes != rhs_storage._attributes {return false}
         if _storage._units != rhs_storage._units {return false}
         if _storage._unitsFree != rhs_storage._unitsFree {return false}
+        if _storage._gpuRemainders != rhs_storage._gpuRemainders {return false}
         if _storage._data != rhs_storage._data {return false}
         if _storage._problem != rhs_storage._problem {return false}
         if _storage._interruption != rhs_storage._interruption {return false}

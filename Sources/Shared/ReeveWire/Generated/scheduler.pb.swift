@@ -1458,6 +1458,17 @@ package nonisolated struct Reeve_V1_ClusterOverview: @unchecked Sendable {
   /// Clears the value of `locality`. Subsequent reads from it will return its default value.
   package mutating func clearLocality() {_uniqueStorage()._locality = nil}
 
+  /// Thousandths of GPUs, of the nodes that take tasks.
+  package var gpuMillis: Int64 {
+    get {_storage._gpuMillis}
+    set {_uniqueStorage()._gpuMillis = newValue}
+  }
+
+  package var freeGpuMillis: Int64 {
+    get {_storage._freeGpuMillis}
+    set {_uniqueStorage()._freeGpuMillis = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2573,6 +2584,12 @@ package nonisolated struct Reeve_V1_NodeView: @unchecked Sendable {
   package var unitsFree: [Reeve_V1_Units] {
     get {_storage._unitsFree}
     set {_uniqueStorage()._unitsFree = newValue}
+  }
+
+  /// the free thousandths of each GPU that fractions use
+  package var gpuRemainders: [UInt32] {
+    get {_storage._gpuRemainders}
+    set {_uniqueStorage()._gpuRemainders = newValue}
   }
 
   package var data: Reeve_V1_DataFigures {
@@ -5391,7 +5408,7 @@ nonisolated extension Reeve_V1_FileNeeds: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_V1_ClusterOverview: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ClusterOverview"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}at_micros\0\u{1}nodes\0\u{3}nodes_up\0\u{1}racks\0\u{3}racks_connected\0\u{1}frameworks\0\u{1}total\0\u{1}free\0\u{1}jobs\0\u{3}open_jobs\0\u{1}tasks\0\u{1}policy\0\u{1}assigned\0\u{1}started\0\u{1}ended\0\u{1}retried\0\u{1}locality\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}at_micros\0\u{1}nodes\0\u{3}nodes_up\0\u{1}racks\0\u{3}racks_connected\0\u{1}frameworks\0\u{1}total\0\u{1}free\0\u{1}jobs\0\u{3}open_jobs\0\u{1}tasks\0\u{1}policy\0\u{1}assigned\0\u{1}started\0\u{1}ended\0\u{1}retried\0\u{1}locality\0\u{3}gpu_millis\0\u{3}free_gpu_millis\0")
 
   fileprivate class _StorageClass {
     var _atMicros: Int64 = 0
@@ -5411,6 +5428,8 @@ nonisolated extension Reeve_V1_ClusterOverview: SwiftProtobuf.Message, SwiftProt
     var _ended: [Reeve_V1_ReasonCount] = []
     var _retried: [Reeve_V1_ReasonCount] = []
     var _locality: Reeve_V1_LocalityCounts? = nil
+    var _gpuMillis: Int64 = 0
+    var _freeGpuMillis: Int64 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -5438,6 +5457,8 @@ nonisolated extension Reeve_V1_ClusterOverview: SwiftProtobuf.Message, SwiftProt
       _ended = source._ended
       _retried = source._retried
       _locality = source._locality
+      _gpuMillis = source._gpuMillis
+      _freeGpuMillis = source._freeGpuMillis
     }
   }
 
@@ -5473,6 +5494,8 @@ nonisolated extension Reeve_V1_ClusterOverview: SwiftProtobuf.Message, SwiftProt
         case 15: try { try decoder.decodeRepeatedMessageField(value: &_storage._ended) }()
         case 16: try { try decoder.decodeRepeatedMessageField(value: &_storage._retried) }()
         case 17: try { try decoder.decodeSingularMessageField(value: &_storage._locality) }()
+        case 18: try { try decoder.decodeSingularInt64Field(value: &_storage._gpuMillis) }()
+        case 19: try { try decoder.decodeSingularInt64Field(value: &_storage._freeGpuMillis) }()
         default: break
         }
       }
@@ -5536,6 +5559,12 @@ nonisolated extension Reeve_V1_ClusterOverview: SwiftProtobuf.Message, SwiftProt
       try { if let v = _storage._locality {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
       } }()
+      if _storage._gpuMillis != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._gpuMillis, fieldNumber: 18)
+      }
+      if _storage._freeGpuMillis != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._freeGpuMillis, fieldNumber: 19)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -5562,6 +5591,8 @@ nonisolated extension Reeve_V1_ClusterOverview: SwiftProtobuf.Message, SwiftProt
         if _storage._ended != rhs_storage._ended {return false}
         if _storage._retried != rhs_storage._retried {return false}
         if _storage._locality != rhs_storage._locality {return false}
+        if _storage._gpuMillis != rhs_storage._gpuMillis {return false}
+        if _storage._freeGpuMillis != rhs_storage._freeGpuMillis {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -7279,7 +7310,7 @@ nonisolated extension Reeve_V1_AttemptView: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_NodeView: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeView"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}name\0\u{1}rack\0\u{1}state\0\u{1}total\0\u{1}free\0\u{1}running\0\u{1}address\0\u{1}attributes\0\u{1}drain\0\u{1}units\0\u{3}units_free\0\u{2}\u{8}data\0\u{2}\u{b}images\0\u{2}\u{9}problem\0\u{1}doubt\0\u{1}use\0\u{2}\u{2}interruption\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}name\0\u{1}rack\0\u{1}state\0\u{1}total\0\u{1}free\0\u{1}running\0\u{1}address\0\u{1}attributes\0\u{1}drain\0\u{1}units\0\u{3}units_free\0\u{3}gpu_remainders\0\u{2}\u{7}data\0\u{2}\u{b}images\0\u{2}\u{9}problem\0\u{1}doubt\0\u{1}use\0\u{2}\u{2}interruption\0")
 
   fileprivate class _StorageClass {
     var _number: UInt32 = 0
@@ -7294,6 +7325,7 @@ nonisolated extension Reeve_V1_NodeView: SwiftProtobuf.Message, SwiftProtobuf._M
     var _drain: Reeve_V1_Drain? = nil
     var _units: [Reeve_V1_Units] = []
     var _unitsFree: [Reeve_V1_Units] = []
+    var _gpuRemainders: [UInt32] = []
     var _data: Reeve_V1_DataFigures? = nil
     var _problem: String = String()
     var _interruption: String = String()
@@ -7322,6 +7354,7 @@ nonisolated extension Reeve_V1_NodeView: SwiftProtobuf.Message, SwiftProtobuf._M
       _drain = source._drain
       _units = source._units
       _unitsFree = source._unitsFree
+      _gpuRemainders = source._gpuRemainders
       _data = source._data
       _problem = source._problem
       _interruption = source._interruption
@@ -7358,6 +7391,7 @@ nonisolated extension Reeve_V1_NodeView: SwiftProtobuf.Message, SwiftProtobuf._M
         case 10: try { try decoder.decodeSingularMessageField(value: &_storage._drain) }()
         case 11: try { try decoder.decodeRepeatedMessageField(value: &_storage._units) }()
         case 12: try { try decoder.decodeRepeatedMessageField(value: &_storage._unitsFree) }()
+        case 13: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._gpuRemainders) }()
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._data) }()
         case 31: try { try decoder.decodeSingularMessageField(value: &_storage._images) }()
         case 40: try { try decoder.decodeSingularStringField(value: &_storage._problem) }()
@@ -7412,6 +7446,9 @@ nonisolated extension Reeve_V1_NodeView: SwiftProtobuf.Message, SwiftProtobuf._M
       if !_storage._unitsFree.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._unitsFree, fieldNumber: 12)
       }
+      if !_storage._gpuRemainders.isEmpty {
+        try visitor.visitPackedUInt32Field(value: _storage._gpuRemainders, fieldNumber: 13)
+      }
       try { if let v = _storage._data {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
       } }()
@@ -7451,6 +7488,7 @@ nonisolated extension Reeve_V1_NodeView: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._drain != rhs_storage._drain {return false}
         if _storage._units != rhs_storage._units {return false}
         if _storage._unitsFree != rhs_storage._unitsFree {return false}
+        if _storage._gpuRemainders != rhs_storage._gpuRemainders {return false}
         if _storage._data != rhs_storage._data {return false}
         if _storage._problem != rhs_storage._problem {return false}
         if _storage._interruption != rhs_storage._interruption {return false}

@@ -57,6 +57,24 @@ import Testing
     }
   }
 
+  @Test mutating func `explain tells nodes that lack GPUs from other busy ones`() {
+    master.connect()
+    let nodes = zip(["a", "b", "c"], [[400, 300], [0, 0], [100, 500]] as [[Int64]]).map { name, remainders in
+      var node = NodeStatus(number: master.place(name), name: name, state: .up, total: .cores(4, memory: 64))
+      (node.units, node.gpuRemainders) = ([CustomResourceAmount("gpu", 2)], remainders)
+      return node
+    }
+    master.report { $0.nodes = nodes }
+    var spec = JobSpec.of(1)
+    spec.mayWaitForNodes = true
+    spec.templates[0].placement.units = [CustomResourceAmount(gpuMillis: 500)]
+    master.submit(spec)
+    master.offer(.cores(0), largest: .cores(4, memory: 64))
+    let sentence = code("t0")?.sentence ?? ""
+    #expect(sentence.contains(#" Nodes "a" and "b" are short of free GPUs. "#))
+    #expect(sentence.hasSuffix(#"fits there is gpu=0.4. Node "c" is busy."#))
+  }
+
   @Test mutating func `explain counts the nodes that are large enough`() {
     master.connect()
     up(.cores(2, memory: 64), total: .cores(4, memory: 64))

@@ -22,6 +22,8 @@ import Testing
     let shapes = [
       Shape(.cores(1, memory: 8)): 3, Shape(.cores(1), [], PlacementRequest(units: [.init("gpu", 1)])): 3,
       Shape(.cores(1), [], PlacementRequest(isExclusive: true)): 6,
+      Shape(.cores(1), [], PlacementRequest(units: [.init(gpuMillis: 500)])): 2,
+      Shape(.cores(1), [], PlacementRequest(units: [.init(gpuMillis: 600)])): 3,
     ]
     for (shape, machines) in shapes {
       var scaler = ScalerStory(pool)

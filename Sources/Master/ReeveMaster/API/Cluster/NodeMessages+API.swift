@@ -17,6 +17,7 @@ extension Reeve_Api_V1_Node {
     attributes = status.attributes.joinedByName.byName
     if let use = status.use { usage = Reeve_Api_V1_NodeUsage(use) }
     data = Reeve_Api_V1_NodeDataStats(status.data)
+    freeGpus = Double(status.freeGPUMillis) / 1_000
     for unit in status.units {
       customResources[unit.name] = unit.count
       freeCustomResources[unit.name] = status.unitsFree[unit.name]?.count ?? 0

@@ -23,6 +23,8 @@ extension MasterCore {
       overview.nodesUp += 1
       overview.total += status.total
       overview.free += status.free
+      overview.gpuMillis = overview.gpuMillis.saturatingAdd(status.gpuMillis)
+      overview.freeGPUMillis = overview.freeGPUMillis.saturatingAdd(status.freeGPUMillis)
     }
     return overview
   }

@@ -3,6 +3,10 @@ import ReeveModel
 /// The names of the nodes that are up, meet a task's constraints, and would fit it when empty.
 struct SuitableNodes {
   var inService: [String] = []
+  /// The nodes in service whose free GPUs don't fit the task. They aren't in `inService`.
+  var shortOfGPUs: [String] = []
+  /// The largest request for GPUs that fits on one of `shortOfGPUs`, in thousandths.
+  var largestGPURequest: Int64 = 0
   var drained: [String] = []
   var interrupted: [String] = []
   var unhealthy: [String] = []
@@ -25,7 +29,13 @@ struct SuitableNodes {
   }
 
   /// Sentences about all nodes if none has room for the task, each after a space.
-  var withoutRoom: String { Self.join([(inService, "busy")]) + outOfService }
+  var withoutRoom: String {
+    let largest =
+      largestGPURequest > 0
+      ? " The largest request that fits there is gpu=\(Quantity.text(unitMillis: largestGPURequest))." : ""
+    return Self.join([(shortOfGPUs, "short of free GPUs")]) + largest + Self.join([(inService, "busy")])
+      + outOfService
+  }
 
   private static func join(_ groups: [(names: [String], state: String)]) -> String {
     groups.filter { !$0.names.isEmpty }.map { " " + sentence($0.names, are: $0.state) }.joined()
@@ -36,6 +46,7 @@ extension MasterCore {
   /// Finds the suitable nodes. `only` limits the nodes in service to one rack.
   func suitableNodes(for shape: Shape, only: RackNumber? = nil) -> SuitableNodes {
     var found = SuitableNodes()
+    let gpuMillis = shape.placement.units[CustomResourceAmount.gpuName]?.millis ?? 0
     for rack in cluster.state.registry.rackList {
       let name = cluster.state.registry[rack].name
       for node in cluster.racks[rack].nodes.values
@@ -49,7 +60,12 @@ extension MasterCore {
         } else if !node.health.isWell {
           found.unhealthy.append(node.name)
         } else if cluster.racks[rack].isSynchronized, only ?? rack == rack {
-          found.inService.append(node.name)
+          if gpuMillis > node.largestGPURequest {
+            found.shortOfGPUs.append(node.name)
+            found.largestGPURequest = max(found.largestGPURequest, node.largestGPURequest)
+          } else {
+            found.inService.append(node.name)
+          }
         }
       }
     }

@@ -65,6 +65,9 @@ extension NodeTable {
       unitsFree: row.state == .lost
         ? [] : row.units.map { CustomResourceAmount($0.name, rooms[node].idleUnits(of: $0.name)) }
     )
+    if row.state != .lost {
+      status.gpuRemainders = rooms[node].claimed.sharedGPUs.map { max(0, 1_000 - $0.usedMillis) }
+    }
     status.data = row.data
     status.awaitingDriver = row.state == .lost ? [] : row.awaitingDriver
     status.use = row.state == .lost ? nil : row.use

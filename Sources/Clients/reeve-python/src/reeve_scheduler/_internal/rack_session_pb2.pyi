@@ -102,13 +102,14 @@ class NodeProfile(_message.Message):
     def __init__(self, index: _Optional[int] = ..., name: _Optional[str] = ..., total: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., units: _Optional[_Iterable[_Union[_job_pb2.Units, _Mapping]]] = ..., attributes: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ...) -> None: ...
 
 class NodeState(_message.Message):
-    __slots__ = ["address", "attributes", "awaiting_driver", "data", "doubt", "free", "images", "interruption", "name", "number", "problem", "running", "state", "total", "units", "units_free", "use"]
+    __slots__ = ["address", "attributes", "awaiting_driver", "data", "doubt", "free", "gpu_remainders", "images", "interruption", "name", "number", "problem", "running", "state", "total", "units", "units_free", "use"]
     ADDRESS_FIELD_NUMBER: _ClassVar[int]
     ATTRIBUTES_FIELD_NUMBER: _ClassVar[int]
     AWAITING_DRIVER_FIELD_NUMBER: _ClassVar[int]
     DATA_FIELD_NUMBER: _ClassVar[int]
     DOUBT_FIELD_NUMBER: _ClassVar[int]
     FREE_FIELD_NUMBER: _ClassVar[int]
+    GPU_REMAINDERS_FIELD_NUMBER: _ClassVar[int]
     IMAGES_FIELD_NUMBER: _ClassVar[int]
     INTERRUPTION_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
@@ -126,6 +127,7 @@ class NodeState(_message.Message):
     data: _columns_pb2.DataFigures
     doubt: str
     free: _job_pb2.Resources
+    gpu_remainders: _containers.RepeatedScalarFieldContainer[int]
     images: _job_pb2.NodeImages
     interruption: str
     name: str
@@ -137,7 +139,7 @@ class NodeState(_message.Message):
     units: _containers.RepeatedCompositeFieldContainer[_job_pb2.Units]
     units_free: _containers.RepeatedCompositeFieldContainer[_job_pb2.Units]
     use: _columns_pb2.NodeUse
-    def __init__(self, number: _Optional[int] = ..., name: _Optional[str] = ..., state: _Optional[str] = ..., total: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., running: _Optional[int] = ..., address: _Optional[str] = ..., attributes: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., units: _Optional[_Iterable[_Union[_job_pb2.Units, _Mapping]]] = ..., units_free: _Optional[_Iterable[_Union[_job_pb2.Units, _Mapping]]] = ..., data: _Optional[_Union[_columns_pb2.DataFigures, _Mapping]] = ..., problem: _Optional[str] = ..., interruption: _Optional[str] = ..., doubt: _Optional[str] = ..., use: _Optional[_Union[_columns_pb2.NodeUse, _Mapping]] = ..., images: _Optional[_Union[_job_pb2.NodeImages, _Mapping]] = ..., awaiting_driver: _Optional[_Iterable[int]] = ...) -> None: ...
+    def __init__(self, number: _Optional[int] = ..., name: _Optional[str] = ..., state: _Optional[str] = ..., total: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., running: _Optional[int] = ..., address: _Optional[str] = ..., attributes: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., units: _Optional[_Iterable[_Union[_job_pb2.Units, _Mapping]]] = ..., units_free: _Optional[_Iterable[_Union[_job_pb2.Units, _Mapping]]] = ..., gpu_remainders: _Optional[_Iterable[int]] = ..., data: _Optional[_Union[_columns_pb2.DataFigures, _Mapping]] = ..., problem: _Optional[str] = ..., interruption: _Optional[str] = ..., doubt: _Optional[str] = ..., use: _Optional[_Union[_columns_pb2.NodeUse, _Mapping]] = ..., images: _Optional[_Union[_job_pb2.NodeImages, _Mapping]] = ..., awaiting_driver: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class Preemption(_message.Message):
     __slots__ = ["below", "role"]

@@ -84,12 +84,14 @@ class CloseOrder(_message.Message):
     def __init__(self) -> None: ...
 
 class ClusterOverview(_message.Message):
-    __slots__ = ["assigned", "at_micros", "ended", "frameworks", "free", "jobs", "locality", "nodes", "nodes_up", "open_jobs", "policy", "racks", "racks_connected", "retried", "started", "tasks", "total"]
+    __slots__ = ["assigned", "at_micros", "ended", "frameworks", "free", "free_gpu_millis", "gpu_millis", "jobs", "locality", "nodes", "nodes_up", "open_jobs", "policy", "racks", "racks_connected", "retried", "started", "tasks", "total"]
     ASSIGNED_FIELD_NUMBER: _ClassVar[int]
     AT_MICROS_FIELD_NUMBER: _ClassVar[int]
     ENDED_FIELD_NUMBER: _ClassVar[int]
     FRAMEWORKS_FIELD_NUMBER: _ClassVar[int]
     FREE_FIELD_NUMBER: _ClassVar[int]
+    FREE_GPU_MILLIS_FIELD_NUMBER: _ClassVar[int]
+    GPU_MILLIS_FIELD_NUMBER: _ClassVar[int]
     JOBS_FIELD_NUMBER: _ClassVar[int]
     LOCALITY_FIELD_NUMBER: _ClassVar[int]
     NODES_FIELD_NUMBER: _ClassVar[int]
@@ -107,6 +109,8 @@ class ClusterOverview(_message.Message):
     ended: _containers.RepeatedCompositeFieldContainer[ReasonCount]
     frameworks: int
     free: _job_pb2.Resources
+    free_gpu_millis: int
+    gpu_millis: int
     jobs: int
     locality: _columns_pb2.LocalityCounts
     nodes: int
@@ -119,7 +123,7 @@ class ClusterOverview(_message.Message):
     started: int
     tasks: JobProgress
     total: _job_pb2.Resources
-    def __init__(self, at_micros: _Optional[int] = ..., nodes: _Optional[int] = ..., nodes_up: _Optional[int] = ..., racks: _Optional[int] = ..., racks_connected: _Optional[int] = ..., frameworks: _Optional[int] = ..., total: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., jobs: _Optional[int] = ..., open_jobs: _Optional[int] = ..., tasks: _Optional[_Union[JobProgress, _Mapping]] = ..., policy: _Optional[str] = ..., assigned: _Optional[int] = ..., started: _Optional[int] = ..., ended: _Optional[_Iterable[_Union[ReasonCount, _Mapping]]] = ..., retried: _Optional[_Iterable[_Union[ReasonCount, _Mapping]]] = ..., locality: _Optional[_Union[_columns_pb2.LocalityCounts, _Mapping]] = ...) -> None: ...
+    def __init__(self, at_micros: _Optional[int] = ..., nodes: _Optional[int] = ..., nodes_up: _Optional[int] = ..., racks: _Optional[int] = ..., racks_connected: _Optional[int] = ..., frameworks: _Optional[int] = ..., total: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., jobs: _Optional[int] = ..., open_jobs: _Optional[int] = ..., tasks: _Optional[_Union[JobProgress, _Mapping]] = ..., policy: _Optional[str] = ..., assigned: _Optional[int] = ..., started: _Optional[int] = ..., ended: _Optional[_Iterable[_Union[ReasonCount, _Mapping]]] = ..., retried: _Optional[_Iterable[_Union[ReasonCount, _Mapping]]] = ..., locality: _Optional[_Union[_columns_pb2.LocalityCounts, _Mapping]] = ..., gpu_millis: _Optional[int] = ..., free_gpu_millis: _Optional[int] = ...) -> None: ...
 
 class DeleteFilesOrder(_message.Message):
     __slots__ = []
@@ -440,13 +444,14 @@ class MoveRackOrder(_message.Message):
     def __init__(self, rack: _Optional[str] = ..., address: _Optional[str] = ...) -> None: ...
 
 class NodeView(_message.Message):
-    __slots__ = ["address", "attributes", "data", "doubt", "drain", "free", "images", "interruption", "name", "number", "problem", "rack", "running", "state", "total", "units", "units_free", "use"]
+    __slots__ = ["address", "attributes", "data", "doubt", "drain", "free", "gpu_remainders", "images", "interruption", "name", "number", "problem", "rack", "running", "state", "total", "units", "units_free", "use"]
     ADDRESS_FIELD_NUMBER: _ClassVar[int]
     ATTRIBUTES_FIELD_NUMBER: _ClassVar[int]
     DATA_FIELD_NUMBER: _ClassVar[int]
     DOUBT_FIELD_NUMBER: _ClassVar[int]
     DRAIN_FIELD_NUMBER: _ClassVar[int]
     FREE_FIELD_NUMBER: _ClassVar[int]
+    GPU_REMAINDERS_FIELD_NUMBER: _ClassVar[int]
     IMAGES_FIELD_NUMBER: _ClassVar[int]
     INTERRUPTION_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
@@ -465,6 +470,7 @@ class NodeView(_message.Message):
     doubt: str
     drain: _job_pb2.Drain
     free: _job_pb2.Resources
+    gpu_remainders: _containers.RepeatedScalarFieldContainer[int]
     images: _job_pb2.NodeImages
     interruption: str
     name: str
@@ -477,7 +483,7 @@ class NodeView(_message.Message):
     units: _containers.RepeatedCompositeFieldContainer[_job_pb2.Units]
     units_free: _containers.RepeatedCompositeFieldContainer[_job_pb2.Units]
     use: _columns_pb2.NodeUse
-    def __init__(self, number: _Optional[int] = ..., name: _Optional[str] = ..., rack: _Optional[str] = ..., state: _Optional[str] = ..., total: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., running: _Optional[int] = ..., address: _Optional[str] = ..., attributes: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., drain: _Optional[_Union[_job_pb2.Drain, _Mapping]] = ..., units: _Optional[_Iterable[_Union[_job_pb2.Units, _Mapping]]] = ..., units_free: _Optional[_Iterable[_Union[_job_pb2.Units, _Mapping]]] = ..., data: _Optional[_Union[_columns_pb2.DataFigures, _Mapping]] = ..., problem: _Optional[str] = ..., interruption: _Optional[str] = ..., doubt: _Optional[str] = ..., use: _Optional[_Union[_columns_pb2.NodeUse, _Mapping]] = ..., images: _Optional[_Union[_job_pb2.NodeImages, _Mapping]] = ...) -> None: ...
+    def __init__(self, number: _Optional[int] = ..., name: _Optional[str] = ..., rack: _Optional[str] = ..., state: _Optional[str] = ..., total: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., running: _Optional[int] = ..., address: _Optional[str] = ..., attributes: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., drain: _Optional[_Union[_job_pb2.Drain, _Mapping]] = ..., units: _Optional[_Iterable[_Union[_job_pb2.Units, _Mapping]]] = ..., units_free: _Optional[_Iterable[_Union[_job_pb2.Units, _Mapping]]] = ..., gpu_remainders: _Optional[_Iterable[int]] = ..., data: _Optional[_Union[_columns_pb2.DataFigures, _Mapping]] = ..., problem: _Optional[str] = ..., interruption: _Optional[str] = ..., doubt: _Optional[str] = ..., use: _Optional[_Union[_columns_pb2.NodeUse, _Mapping]] = ..., images: _Optional[_Union[_job_pb2.NodeImages, _Mapping]] = ...) -> None: ...
 
 class NodesQuery(_message.Message):
     __slots__ = ["images"]

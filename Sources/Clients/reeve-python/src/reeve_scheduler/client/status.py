@@ -189,6 +189,9 @@ class Node:
     running_tasks: int
     cpus: float
     free_cpus: float
+    gpus: int
+    free_gpus: float
+    """The unused GPUs plus the free parts of shared ones."""
     memory: int
     free_memory: int
     attributes: Mapping[str, str]
@@ -296,6 +299,8 @@ def decode_node(node: node_service_pb2.Node) -> Node:
         running_tasks=node.running_task_count,
         cpus=node.total.cpus,
         free_cpus=node.free.cpus,
+        gpus=node.custom_resources.get("gpu", 0),
+        free_gpus=node.free_gpus,
         memory=node.total.memory_bytes,
         free_memory=node.free.memory_bytes,
         attributes=dict(node.attributes),
