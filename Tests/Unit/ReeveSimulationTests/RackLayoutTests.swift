@@ -121,6 +121,36 @@ private let rackCounts = [1, 2, 4]
     #expect(cluster.starts("one").count == 1)
   }
 
+  @Test(arguments: rackCounts) func `a limit on GPUs blocks no task without GPUs`(racks: Int) throws {
+    let cluster = try makeCluster(NodeBlueprint(cpus: 4, gpus: 1) * 4, racks)
+    cluster.limitQueue(to: ResourceQuota(custom: ["gpu": 2_000]))
+    cluster.add("train", count: 3, gpus: 1)
+    cluster.add("plain")
+    #expect(["train", "plain"].map { cluster.starts($0).count } == [2, 1])
+  }
+
+  @Test(arguments: rackCounts) func `a limit isn't reserved behind an endless task`(racks: Int) throws {
+    let cluster = try makeCluster(NodeBlueprint(cpus: 4) * 4, racks)
+    cluster.limitQueue(to: ResourceQuota(Resources(cpuMillis: 4_000, memory: .max, disk: .max)))
+    cluster.add("endless")
+    cluster.add("large", cpus: 4)
+    cluster.add("small")
+    #expect(cluster.starts("small").isEmpty)
+    cluster.run(for: .seconds(70))
+    #expect(cluster.starts("small").count == 1)
+  }
+
+  @Test(arguments: [(600, 4), (800, 0)])
+  func `small fractions use only the gaps that a waiting one doesn't need`(waiting: Int64, starts: Int) throws
+  {
+    let cluster = try makeCluster([NodeBlueprint(cpus: 16, gpus: 4)], 1)
+    for (job, count, millis) in [("first", 4, 600), ("waiting", 1, waiting), ("small", 5, 300)] {
+      cluster.submit(JobSpec(job, count: count, of: .sleeping(nil, gpuMillis: millis)))
+      cluster.run(for: .seconds(1))
+    }
+    #expect(cluster.starts("small").count == starts)
+  }
+
   private let preempting = PolicySetting(.priority, backfills: true, preempts: true)
 
   private func makeCluster(_ nodes: [NodeBlueprint], _ racks: Int, _ policy: PolicySetting = .ofNewCluster)
@@ -164,6 +194,10 @@ extension VirtualCluster {
     drawRunTimes(from: .uniform(.seconds(1) ... .seconds(3)))
     add("small", count: 10_000)
     run(for: .seconds(3))
+  }
+
+  fileprivate func limitQueue(to limit: ResourceQuota) {
+    order(.role(RoleChange(name: Role.batchName, limit: .amounts(limit))))
   }
 
   fileprivate func starts(_ job: String) -> [ObservedAttempt] { attempts.filter { $0.spawn.job.text == job } }

@@ -100,7 +100,7 @@ package struct MasterCore: Core {
       handle(registration: report, on: session, at: now, into: &effects)
     case .rackReported(let session, let report): handle(report, on: session, at: now, into: &effects)
     case .rackDisconnected(let session, let silence):
-      if let rack = cluster.racks.rack(of: session) { voidOffers(of: rack, into: &effects) }
+      if let rack = cluster.racks.rack(of: session) { voidOffers(of: rack, at: now.boot, into: &effects) }
       cluster.racks.close(session, disconnectedSince: now.boot - silence)
     case .nodeLocated(let request, let node, let rack, let credential):
       locate(node, rack: rack, credential: credential, for: request, at: now, into: &effects)

@@ -71,6 +71,22 @@ import Testing
     #expect(master.replayed == master.core.state)
   }
 
+  @Test mutating func `no further victims are chosen while a preempting rack reconnects`() {
+    fill()
+    master.submit(.of(1, id: "high", cores: 2, priority: 5))
+    wait(20)
+    #expect(reservations.count == 1)
+    var registration = RackReport()
+    registration.started = (1...4).map { master.start($0) }
+    master.connect(on: SessionNumber(1), registering: registration)
+    full()
+    #expect(reservations == [])
+    wait(1_000)
+    #expect(reservations == [])
+    wait(4_000)
+    #expect(reservations.count == 1)
+  }
+
   private mutating func explained(_ task: String) -> Explanation? {
     let parts = task.split(separator: "/").map(String.init)
     master.turn(.asked(master.request(), .explain(TaskSelector(job: parts[0], task: parts[1]))))

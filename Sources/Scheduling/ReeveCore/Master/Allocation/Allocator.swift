@@ -12,8 +12,10 @@ struct Allocator: Sendable {
   /// Frameworks with demand that fitted on no rack in the last allocation.
   var contenders: Set<FrameworkNumber> = []
   var plan = ReservationPlan()
-  /// The head of the queue, if it waits for its role's limit. All other tasks then wait for it.
+  /// The first task of the queue that waits for its role's limit. Later tasks leave enough of that for it.
   var limitedShape: ShapeNumber?
+  /// The part of the queue's limit that endless attempts use.
+  var endlessUse = (amounts: ResourceSet.zero, validUntil: Instant(microseconds: .min))
   /// The earliest time for a round that passes more than `shallowDepth` lanes.
   private(set) var nextDeepRound = Instant(microseconds: .min)
   /// The earliest time for the next reclaim, and the number of earlier ones.

@@ -6,7 +6,8 @@ struct FailedPreemptions: Sendable {
   private var searches: [FailedSearch: (nodesVersion: UInt64, retryAt: Instant)] = [:]
 
   private struct RefusedShape: Hashable, Sendable {
-    var rack: RackNumber
+    /// `nil`: all racks.
+    var rack: RackNumber?
     var shape: ShapeNumber
   }
 
@@ -17,14 +18,23 @@ struct FailedPreemptions: Sendable {
 
   /// The shortest time between two searches for the same tasks.
   private static let searchInterval = TimeSpan.milliseconds(100)
+  /// The time in which a rack scheduler usually restarts, or a standby takes over.
+  private static let reconnectionTime = TimeSpan.seconds(5)
 
   /// Notes that a rack couldn't preempt attempts for a shape.
   mutating func noteRefusal(by rack: RackNumber, _ shape: ShapeNumber, until end: Instant) {
     refusals[RefusedShape(rack: rack, shape: shape)] = end
   }
 
+  /// Notes that a rack's session has ended during a preemption. No rack is asked for the shape for a while.
+  ///
+  /// The first victims still end, so further ones would lose their work for nothing.
+  mutating func noteInterruption(of shape: ShapeNumber, at now: Instant) {
+    refusals[RefusedShape(rack: nil, shape: shape)] = now + Self.reconnectionTime
+  }
+
   func mayBeAsked(_ rack: RackNumber, for shape: ShapeNumber) -> Bool {
-    refusals.isEmpty || refusals[RefusedShape(rack: rack, shape: shape)] == nil
+    refusals.isEmpty || [rack, nil].allSatisfy { refusals[RefusedShape(rack: $0, shape: shape)] == nil }
   }
 
   /// Notes that no node could free enough for a task, at a version of `OfferedNodes`.

@@ -14,8 +14,7 @@ extension MasterCore {
       }
       // No room may be kept for a task that isn't ready any more.
       if queue.dropStale(run, in: cluster) { continue }
-      let allowance = round.shares.allowance(of: .batch, for: cluster.shapes.amounts(of: run.shape))
-      if allowance == 0, keepsLimit(for: run, round) { return false }
+      let allowance = allowance(for: run, in: round)
       if allowance > 0 {
         let request = AllocationRequest(
           name: StarvationTable.Name(framework: .batch, key: nil, shape: run.shape),

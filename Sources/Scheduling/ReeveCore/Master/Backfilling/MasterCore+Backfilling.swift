@@ -238,18 +238,6 @@ extension MasterCore {
       cluster.suggest(placement, from: first)
     }
   }
-
-  /// Keeps the rest of a role's limit for the head of the queue, which doesn't fit into it yet.
-  /// - Returns: whether the tasks behind it have to wait.
-  mutating func keepsLimit(for run: ReadyQueue.LaneRun, _ round: AllocationRound) -> Bool {
-    guard cluster.state.policy.backfills, round.blockedLaneCount == 0,
-      allocator.reservations.pendingCount(for: run.place) == 0,
-      cluster.state.frameworks.role(of: .batch).allows(.zero, and: cluster.shapes.amounts(of: run.shape)),
-      !cluster.suitableNodes(for: run.shape).isEmpty
-    else { return false }
-    allocator.limitedShape = run.shape
-    return true
-  }
 }
 
 /// The expected start of a blocked task on one node.

@@ -60,7 +60,10 @@ struct ReleaseTimeline: Sendable {
     if !isKnown || limited.count < occupants.count || !room.claimed.sharedGPUs.isEmpty {
       future = leastRoom(fitting: needs)
     }
-    if needs.gpuMillis > future.largestGPURequest {
+    if needs.gpuMillis > future.largestGPURequest, isFractionFreedByAnyEnd(needs) {
+      future.add(needs)
+      future.claimed.sharedGPUs = room.claimed.sharedGPUs
+    } else if needs.gpuMillis > future.largestGPURequest {
       (future.claimed.wholeGPUs, future.claimed.sharedGPUs) = (future.gpuCount, [])
       future.add(needs)
       future.claimed.sharedGPUs = []
@@ -69,6 +72,12 @@ struct ReleaseTimeline: Sendable {
     }
     future.free = future.free.orZero
     return BackfillWindow(start: isKnown ? start : nil, spare: future)
+  }
+
+  /// Whether each attempt on a GPU frees enough for a task's fraction. The free fractions are then spare.
+  private func isFractionFreedByAnyEnd(_ needs: TaskNeeds) -> Bool {
+    needs.sharesGPU && occupants.count >= room.occupants
+      && occupants.allSatisfy { $0.needs.gpuMillis == 0 || $0.needs.gpuMillis >= needs.gpuMillis }
   }
 
   /// The resources that are certain to be free when a task fits, in whichever order the attempts end.

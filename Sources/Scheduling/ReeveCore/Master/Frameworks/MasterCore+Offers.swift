@@ -108,7 +108,10 @@ extension MasterCore {
 
   /// Rescinds all offers and reservations of a rack whose session is over. The next session reports the free
   /// resources again.
-  mutating func voidOffers(of rack: RackNumber, into effects: inout [MasterEffect]) {
+  mutating func voidOffers(of rack: RackNumber, at now: Instant, into effects: inout [MasterEffect]) {
+    for row in allocator.reservations.pending where row.rack == rack && !row.victims.isEmpty {
+      allocator.failedPreemptions.noteInterruption(of: row.shape, at: now)
+    }
     rescind(allocator.offers.all { $0.rack == rack }, for: .rackLost, into: &effects)
     dropReservations { $0.rack == rack }
     for node in cluster.nodes.nodes(of: rack) { allocator.plan.release(node) }

@@ -51,7 +51,9 @@ extension MasterCore {
 
   /// Explains that the task would fit without a reservation for another task.
   func reserved(_ view: TaskView, _ racks: [Explanation.RackFunnel]) -> Explanation? {
-    if let shape = allocator.limitedShape, shape != cluster.shapes.known(view.shape) {
+    if let shape = allocator.limitedShape, shape != cluster.shapes.known(view.shape),
+      countBesideReservedLimit(of: view.shape.amounts) == 0
+    {
       let (role, owner) = (
         cluster.state.frameworks.role(of: .batch), queue.ready.runs.filter { $0.shape == shape }.min()
       )

@@ -83,7 +83,7 @@ extension MasterCore {
       commit(.rackGranted(grant), into: &effects)
     }
     cluster.racks.grow(to: cluster.state.registry.racks.count, disconnectedSince: now.boot)
-    voidOffers(of: rack, into: &effects)
+    voidOffers(of: rack, at: now.boot, into: &effects)
     if let older = cluster.racks.open(session, rack: rack, hello) {
       effects.append(.refuseRack(older, "rack \(name) has opened a newer session"))
     }

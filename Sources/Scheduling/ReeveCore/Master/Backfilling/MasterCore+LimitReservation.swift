@@ -1,0 +1,54 @@
+import ReeveModel
+
+// Reserves a part of the queue's limit for the first task that doesn't fit into it yet.
+extension MasterCore {
+  /// The interval at which the endless attempts are summed up again. That examines all attempts.
+  private static let endlessUseInterval = TimeSpan.seconds(10)
+
+  /// Number of tasks of a run that may start before another framework's turn, and within the limit.
+  mutating func allowance(for run: ReadyQueue.LaneRun, in round: borrowing AllocationRound) -> Int {
+    let amounts = cluster.shapes.amounts(of: run.shape)
+    let allowance = round.shares.allowance(of: .batch, for: amounts)
+    if allowance == 0, allocator.limitedShape == nil { reserveLimit(for: run, at: round.now) }
+    return allowance == 0 ? 0 : min(allowance, countBesideReservedLimit(of: amounts))
+  }
+
+  /// Number of tasks that leave the reserved part of the limit free.
+  func countBesideReservedLimit(of amounts: ResourceSet) -> Int {
+    guard let shape = allocator.limitedShape else { return .max }
+    let role = cluster.state.frameworks.role(of: .batch)
+    var use =
+      frameworks.use(ofRole: role.name, in: cluster.state.frameworks) + cluster.shapes.amounts(of: shape)
+    // A resource that is used up only stops the tasks that need it.
+    use.standard = use.standard.minimum(role.limit.standard)
+    return role.countWithinLimit(of: amounts, use: use)
+  }
+
+  private mutating func reserveLimit(for run: ReadyQueue.LaneRun, at now: Instant) {
+    let (role, amounts) = (cluster.state.frameworks.role(of: .batch), cluster.shapes.amounts(of: run.shape))
+    guard cluster.state.policy.backfills, allocator.reservations.pendingCount(for: run.place) == 0,
+      role.allows(.zero, and: amounts), !cluster.suitableNodes(for: run.shape).isEmpty
+    else { return }
+    if allocator.endlessUse.validUntil <= now {
+      allocator.endlessUse = (endlessUse(ofRole: role.name, at: now), now + Self.endlessUseInterval)
+    }
+    guard role.allows(allocator.endlessUse.amounts, and: amounts) else { return }
+    allocator.limitedShape = run.shape
+    allocator.scheduleRound(at: allocator.endlessUse.validUntil)
+  }
+
+  /// The resources of a role's attempts for which no reservation waits.
+  private mutating func endlessUse(ofRole role: String, at now: Instant) -> ResourceSet {
+    var use = ResourceSet.zero
+    for node in cluster.nodes.rows.indices where cluster.nodes.rows[node].offer.availability != .absent {
+      for occupant in cluster.occupants(of: node, at: now) {
+        guard let endless = occupant.endlessFrom, endless <= now,
+          cluster.state.role(ofJob: occupant.job) == role,
+          let template = cluster.state.active[occupant.name.task]?.template
+        else { continue }
+        use += cluster.state.shape(of: template).amounts
+      }
+    }
+    return use
+  }
+}
