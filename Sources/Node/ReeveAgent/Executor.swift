@@ -6,7 +6,7 @@ import ReeveModel
 protocol Executor: Sendable {
   /// Starts attempts on the node with this number.
   func spawn(_ spawns: [AgentEffect.Spawn], on node: NodeNumber)
-  /// Sends SIGTERM now, and SIGKILL to the whole process group after the grace period.
+  /// Sends SIGTERM now, and SIGKILL to all processes after the grace period.
   func kill(_ attempt: AttemptID, _ reason: FailureReason, grace: TimeSpan)
   /// Sends a signal that informs an attempt, and doesn't stop it.
   func signal(_ attempt: AttemptID, _ number: Int32)

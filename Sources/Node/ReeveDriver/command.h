@@ -23,7 +23,7 @@ enum plan_step {
 /// A message from the container.
 struct report {
   enum report_kind { REPORT_READY, REPORT_NO_SETUP, REPORT_NO_DIRECTORY, REPORT_NO_COMMAND, REPORT_END } kind;
-  int value;  // the command's process ID if it is ready, its wait status at its end, and otherwise `errno`
+  int value;  // the command's wait status at its end, or `errno` after a failure
 };
 
 // MARK: In the driver

@@ -24,6 +24,7 @@
 #include "engine_specification.h"
 #include "entrypoint.h"
 #include "failure.h"
+#include "relay.h"
 #include "user_rights.h"
 
 // Each restart of the engine during the start of a container costs one try.
@@ -165,7 +166,7 @@ static int await_command(int connection, const sigset_t *blocked) {
     if (files[0].revents != 0) break;
     struct signalfd_siginfo received;
     if (read(signals, &received, sizeof received) != sizeof received || received.ssi_signo == SIGCHLD) continue;
-    send(connection, &(unsigned char){(unsigned char)received.ssi_signo}, 1, MSG_NOSIGNAL | MSG_DONTWAIT);
+    relay_send(connection, &received);
   }
   int status;
   if (recv(connection, &status, sizeof status, 0) == sizeof status) return status;

@@ -1,11 +1,9 @@
 #define _GNU_SOURCE
 #include "entrypoint.h"
 
-#include <poll.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/prctl.h>
-#include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <sys/wait.h>
@@ -13,6 +11,7 @@
 
 #include "command.h"
 #include "failure.h"
+#include "relay.h"
 
 // The three standard streams, and the plan of the command.
 #define FILE_COUNT 4
@@ -65,39 +64,25 @@ static noreturn void become_command(void) {
 
 // MARK: The first process
 
-/// Reaps orphans. If the command has ended, kills all other processes and reports its status.
-static void reap(pid_t command, int connection) {
-  int status;
-  for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;) {
-    if (pid != command) continue;
-    kill(-1, SIGKILL);
-    while (wait(NULL) > 0) continue;
-    send(connection, &status, sizeof status, MSG_NOSIGNAL);
-  }
-}
-
 int entrypoint_main(void) {
-  // Outside a container, `reap` would kill all processes of the user.
+  // Outside a container, this would kill all processes of the user.
   if (getpid() != 1) fail(REASON_DRIVER, ENTRYPOINT_OPTION " only works as the first process of a container");
   sigset_t all;
   sigfillset(&all);
   sigprocmask(SIG_SETMASK, &all, NULL);
   signal(SIGCHLD, SIG_DFL);
-  int connection = connect_to_driver(), signals = signalfd(-1, &all, SFD_CLOEXEC);
-  pid_t command = signals < 0 ? -1 : fork();
+  int connection = connect_to_driver();
+  pid_t command = fork();
   if (command < 0) return EXIT_DRIVER_FAILED;
   if (command == 0) become_command();
   // The task can't trace this process then.
   prctl(PR_SET_DUMPABLE, 0);
-  for (;;) {
-    struct pollfd files[] = {{connection, POLLIN, 0}, {signals, POLLIN, 0}};
-    if (poll(files, 2, -1) < 0) continue;
-    unsigned char number = 0;
-    if (files[0].revents != 0 && recv(connection, &number, 1, 0) != 1) return 0;
-    if (number != 0) kill(-command, number);
-    struct signalfd_siginfo received;
-    if (files[1].revents == 0 || read(signals, &received, sizeof received) != sizeof received) continue;
-    if (received.ssi_signo == SIGCHLD) reap(command, connection);
-    else kill(-command, (int)received.ssi_signo);
-  }
+  int status;
+  if (!relay_serve(connection, command, &status)) return 0;
+  kill(-1, SIGKILL);
+  while (wait(NULL) > 0) continue;
+  send(connection, &status, sizeof status, MSG_NOSIGNAL);
+  // The driver may still read the container's control group.
+  while (recv(connection, &(char){0}, 1, 0) > 0) continue;
+  return 0;
 }

@@ -20,6 +20,7 @@
 #include "command.h"
 #include "failure.h"
 #include "mount_failure.h"
+#include "relay.h"
 #include "tools.h"
 
 /// Descriptors that pass through the engine. Shells use the low numbers.
@@ -41,16 +42,17 @@ static bool drop_privileges(void) {
   return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 && syscall(SYS_capset, &header, none) == 0;
 }
 
-static noreturn void start_command(void) {
+static noreturn void start_command(int starting) {
   // Apptainer sets this value if the image has none. It mustn't hide the user's locale.
   if (getenv("LANG") != NULL && strcmp(getenv("LANG"), "C") == 0) unsetenv("LANG");
   struct words command = command_prepare(PLAN, CHANNEL);
   if (!drop_privileges() || dup2(TASK_STDERR, STDERR_FILENO) < 0) command_give_up(CHANNEL, REPORT_NO_SETUP);
   for (int file = CHANNEL; file <= PROGRAM; file++) fcntl(file, F_SETFD, FD_CLOEXEC);
   // Until the driver answers, a signal ends it. From then on, only the command reacts to signals.
-  command_report(CHANNEL, REPORT_READY, getpid());
+  command_report(CHANNEL, REPORT_READY, 0);
   char answer;
   if (recv(CHANNEL, &answer, 1, 0) != 1) _exit(EXIT_DRIVER_FAILED);
+  close(starting);
   command_start(command, CHANNEL);
 }
 
@@ -58,11 +60,14 @@ int launcher_inside(void) {
   if (fcntl(CHANNEL, F_GETFD) < 0) fail(REASON_DRIVER, "the engine has closed the descriptors of the driver");
   block_signals();
   signal(SIGCHLD, SIG_DFL);
-  pid_t command = fork();
+  prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
+  int starting[2], status;
+  pid_t command = pipe2(starting, O_CLOEXEC) == 0 ? fork() : -1;
   if (command < 0) command_give_up(CHANNEL, REPORT_NO_SETUP);
-  if (command == 0) start_command();
-  int status;
-  if (waitpid(command, &status, 0) < 0) command_give_up(CHANNEL, REPORT_NO_SETUP);
+  if (command == 0) start_command(starting[1]);
+  // The first message on the channel is for the child, which closes the pipe when it has read it.
+  close(starting[1]);
+  if (read(starting[0], &(char){0}, 1) != 0 || !relay_serve(CHANNEL, command, &status)) command_give_up(CHANNEL, REPORT_NO_SETUP);
   command_report(CHANNEL, REPORT_END, status);
   return 0;
 }
@@ -98,12 +103,11 @@ static noreturn void start_engine(struct launch *launch, int channel, int plan, 
   fail(REASON_DRIVER, "cannot start %s: %s", launch->engine.items[0], strerror(errno));
 }
 
-/// Passes a signal on if the command has left the task's process group, as `timeout` does.
-static void forward_signal(int signals, pid_t command) {
+static void forward_signal(int signals, int channel) {
   struct signalfd_siginfo received;
   if (read(signals, &received, sizeof received) != sizeof received || received.ssi_signo == SIGCHLD) return;
   if (received.ssi_signo == SIGTERM) command_show_handler();
-  if (getpgid(command) == command) kill(-command, (int)received.ssi_signo);
+  relay_send(channel, &received);
 }
 
 /// Serves the container until it reports an end or a failure. `REPORT_READY`: the engine has ended without either.
@@ -116,9 +120,10 @@ static struct report await_end(int channel) {
   struct pollfd files[] = {{channel, POLLIN, 0}, {signalfd(-1, &all, SFD_CLOEXEC), POLLIN, 0}};
   send(channel, "", 1, MSG_NOSIGNAL);
   while (files[0].revents == 0 && (poll(files, 2, -1) >= 0 || errno == EINTR)) {
-    if (files[1].revents != 0) forward_signal(files[1].fd, last.value);
+    if (files[1].revents != 0) forward_signal(files[1].fd, channel);
   }
-  recv(channel, &last, sizeof last, 0);
+  // If the container has left signals unread, the kernel reports that first.
+  while (recv(channel, &last, sizeof last, 0) < 0 && errno == ECONNRESET) continue;
   return last;
 }
 

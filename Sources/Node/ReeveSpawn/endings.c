@@ -15,6 +15,8 @@
 #include "guard.h"
 #include "launch.h"
 #include "log.h"
+#include "process_tree.h"
+#include "processes.h"
 #include "protocol.h"
 #include "reports.h"
 #include "strays.h"
@@ -122,9 +124,31 @@ void endings_shut_down(uint8_t reason) {
 
 // MARK: Leftover processes
 
+/// Whether the processes that have outlived the main process may still run. Kills them when their time is over.
+static bool continue_grace(struct task *task) {
+  bool has_time = task->order_waits || boot_ms() < (task->kill_at_ms != 0 ? task->kill_at_ms : task->tell_at_ms);
+  if (task->kill_at_ms != 0) task->ended_us = wall_us();
+  if (processes_remain(task)) {
+    if (has_time) return true;
+    processes_signal(task, SIGKILL);
+    // The death of a wrapper script must not hide that its program was killed.
+    if (task->kill_at_ms != 0 && WIFSIGNALED(task->status)) task->status = W_EXITCODE(0, SIGKILL);
+  } else if (task->has_wrapped_handler) {
+    task->status = status_after_handler(task->status);
+  }
+  // The search misses processes that are hidden, or that fork and exit quickly.
+  task->session_strays = !task->has_lost_pid;
+  if (task->session_strays) kill(-task->pid, SIGKILL);
+  task->is_spared = false;
+  return false;
+}
+
 static bool is_gone(struct task *task) {
+  if (task->is_spared && continue_grace(task)) return false;
+  // Don't wait for the leftovers of a missing process, because other parents may reap them at any time.
+  if (task->is_missing) return true;
   // Signal 0 only tests for existence. This is safe even if the group is gone and its id was reused.
-  if (kill(-task->pid, 0) == 0 || errno != ESRCH) return false;
+  if (!task->has_lost_pid && (kill(-task->pid, 0) == 0 || errno != ESRCH)) return false;
   if (task->session_strays) task->session_strays = kill_strays(task->pid);
   // The control group also contains processes that have left the session.
   if (task->group != NULL && group_kill(task->group)) return false;
@@ -176,6 +200,7 @@ static void drain(struct buffer *out) {
   if (draining == 0) return;
   uint64_t now = boot_ms(), next = UINT64_MAX;
   bool is_any_left = false;
+  processes_expire();
   for (struct task *task = living.first, *following; task != NULL; task = following) {
     following = task->next;
     if (task->state != TASK_DRAINING) continue;
@@ -206,6 +231,16 @@ static void drain(struct buffer *out) {
 
 // MARK: Reaping
 
+/// Kills the other processes at the exit of the main process, unless the task is being stopped.
+static void kill_or_spare_rest(struct task *task, bool died_of_term) {
+  // In a shutdown, SIGTERM may reach a wrapper script before the supervisor. See HELD_FOR_SIGNAL_MS.
+  task->is_spared = !task->is_stopped_by_driver && (task->kill_at_ms != 0 || task->order_waits || died_of_term);
+  if (task->is_spared) return;
+  // No member can escape this by forking.
+  kill(-task->pid, SIGKILL);
+  if (task->searched_ms != 0 || boot_ms() - task->started_ms >= SHORT_TASK_MS) task->session_strays = kill_strays(task->pid);
+}
+
 /// Records the exit of a task's main process, and starts draining the task.
 static void note_exit(struct task *task, int status) {
   task->status = status;
@@ -225,10 +260,8 @@ static void reap(const siginfo_t *info) {
   struct task *task = table_find_pid(pid);
   bool is_main = task != NULL && task->state == TASK_RUNNING;
   if (is_main) {
-    // Kill the process group now, because the zombie still reserves its id. No member can escape this by forking.
-    kill(-pid, SIGKILL);
-    bool is_long = boot_ms() - task->started_ms >= SHORT_TASK_MS;
-    if (is_long) task->session_strays = kill_strays(pid);
+    // This comes first, because the zombie still reserves the id of its process group.
+    kill_or_spare_rest(task, info->si_code == CLD_KILLED && info->si_status == SIGTERM);
     bool has_succeeded = info->si_code == CLD_EXITED && info->si_status == 0;
     if (has_succeeded) task->answers_term = may_have_answered(task);
   } else {
@@ -240,14 +273,17 @@ static void reap(const siginfo_t *info) {
   if (is_main) note_exit(task, reaped.status);
 }
 
-/// Handles a process that the guard has reaped. For a main process, the guard has already killed the process group.
+/// Handles a process that the guard has reaped.
 static void take_reaped(const struct reaped *reaped) {
   struct task *task = table_find_pid(reaped->pid);
   bool is_main = task != NULL && task->is_adopted && task->state == TASK_RUNNING;
   if (!is_main) task = table_find_pid(reaped->session);
   if (task == NULL || !task->is_adopted) return;
   usage_add(task, &reaped->used);
-  if (is_main) note_exit(task, reaped->status);
+  if (!is_main) return;
+  task->is_missing = false;
+  kill_or_spare_rest(task, WIFSIGNALED(reaped->status) && WTERMSIG(reaped->status) == SIGTERM);
+  note_exit(task, reaped->status);
 }
 
 void tasks_reap(struct buffer *out) {
@@ -286,10 +322,8 @@ static void look_for_adopted(uint64_t now) {
       struct reaped reaped = {0};
       if (guard_recall(task->pid, &reaped)) usage_add(task, &reaped.used);
       else if (task->reason == 0) task->reason = REASON_UNKNOWN;
-      kill(-task->pid, SIGKILL);
+      kill_or_spare_rest(task, false);
       note_exit(task, reaped.status);
-      // Don't wait for leftover processes, because other parents may reap them at any time.
-      task->is_gone = true;
       next_look_ms = now;
     }
     task->is_missing = !is_there;

@@ -1,6 +1,8 @@
 // Handles the end of tasks: reaps their processes, kills leftover processes, and then reports to the agent.
 //
 //   running ──the main process is reaped──▶ draining ──no process is left──▶ ended
+//
+// If a task is being stopped, its leftover processes are killed only at the end of the grace period.
 #pragma once
 
 #include "buffer.h"

@@ -112,8 +112,6 @@ static bool hand_on(pid_t supervisor) {
     siginfo_t info = {0};
     if (waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) != 0 || info.si_pid == 0) return true;
     if (info.si_pid == supervisor || !has_room()) return false;
-    // Kill a session leader's process group before reaping the leader, because its id can't be reused until then.
-    if (getsid(info.si_pid) == info.si_pid) kill(-info.si_pid, SIGKILL);
     struct reaped reaped;
     if (!guard_reap(&info, &reaped)) return true;
     // The write is atomic, because it is shorter than PIPE_BUF.

@@ -15,11 +15,12 @@
 //             u8 whether to append to them. Their paths are relative to the working directory.
 //             The files are opened with the task's rights. Missing directories are created.
 //             A known attempt is not started again. The supervisor repeats its STARTED, ENDED or FAILED instead.
-//   KILL      u64 attempt, u8 reason, u32 grace in ms. Sends TERM to the process group now, and KILL after the grace.
+//   KILL      u64 attempt, u8 reason, u32 grace in ms. Sends TERM to all processes now, and KILL after the grace.
+//             The grace continues if the main process exits first.
 //             The first nonzero reason is kept. It is written to disk before the signal and reported in ENDED.
 //   FORGET    list of u64 attempt. Acknowledges their results.
-//   SIGNAL    u64 attempt, u8 number. Signals the whole process group, but doesn't count as a kill command.
-//             STOP and CONT also reach all other processes of the attempt's control group.
+//   SIGNAL    u64 attempt, u8 number. Signals the processes that handle the signal, but doesn't count as a kill command.
+//             STOP, CONT and KILL reach all processes.
 //   MEASURE   Requests USAGE.
 //   PING      Requests PONG.
 //   CHANGE    u64 attempt, string tag, list of limits as in SPAWN. Replaces the tag of a running attempt.

@@ -52,6 +52,7 @@ void table_remove(struct task *task, struct task_list *list) {
   while (*link != task) link = &(*link)->next_of_attempt;
   *link = task->next_of_attempt;
   list_remove(list, task);
+  free(task->sessions.bytes);
   free(task->tag);
   free(task->end.bytes);
   free(task);

@@ -30,6 +30,13 @@ struct task {
   bool is_adopted;               // an earlier supervisor has started it, and the guard reaps it
   bool is_missing;               // its process was gone at the last check, and the guard has not reported it
   bool is_gone;                  // none of its processes is left
+  bool is_spared;                // its main process has exited, and the others may use the rest of the grace period
+  bool is_stopped_by_driver;     // its driver waits for all processes of the container
+  bool has_wrapped_handler;      // when it was stopped, a process besides the main one handled SIGTERM
+  bool has_lost_pid;             // only other sessions have processes left, so `pid` may be reused
+  struct buffer sessions;        // the `pid_t` of each session that had its processes at `searched_ms`
+  uint64_t searched_ms;          // 0: its sessions were never searched
+  pid_t survivor;                // one of its processes at `searched_ms`; 0: none
   bool answers_term;             // its exit code 0 may be a response to SIGTERM
   bool gets_oom_score;           // see oom_scores.h
   uint64_t tell_at_ms;           // its result is delayed until then

@@ -18,14 +18,16 @@
 #include "inputs.h"
 #include "ledger.h"
 #include "log.h"
-#include "members.h"
 #include "oom_scores.h"
+#include "processes.h"
 #include "protocol.h"
 #include "reports.h"
 #include "table.h"
 
 // The interval for trimming output. In between, a task's output can exceed its limit.
 #define TRIM_EVERY_MS 1000
+// The interval for following the processes of a task in its grace period.
+#define TRACK_EVERY_MS 1000
 
 static uint8_t shutdown_reason;
 static uint32_t orders_waiting;
@@ -183,9 +185,11 @@ void tasks_adopt(struct task *task) {
 
 // MARK: Killing
 
+static bool takes_signals(const struct task *task) { return task->state == TASK_RUNNING || task->is_spared; }
+
 void tasks_order_kill(uint64_t attempt, uint8_t reason, uint32_t grace_ms) {
   struct task *task = table_find(attempt);
-  if (task == NULL || task->state != TASK_RUNNING) return;
+  if (task == NULL || !takes_signals(task)) return;
   task->grace_ms = grace_ms;
   if (!task->order_waits) orders_waiting++;
   task->order_waits = true;
@@ -194,29 +198,17 @@ void tasks_order_kill(uint64_t attempt, uint8_t reason, uint32_t grace_ms) {
   ledger_order(task);
 }
 
-/// Signals a task's process group. The main process must be unreaped, because otherwise its pid may have been reused.
-static void signal_group(const struct task *task, int number) {
-  // Before the child has made its session there is no such group yet.
-  if (kill(-task->pid, number) != 0 && errno == ESRCH) kill(task->pid, number);
-}
-
-struct group_signal {
-  pid_t leader;
-  int number;
-};
-
-static void signal_other_group(pid_t pid, void *context) {
-  const struct group_signal *signal = context;
-  if (getpgid(pid) != signal->leader) kill(pid, signal->number);
-}
-
 void tasks_signal(uint64_t attempt, uint8_t number) {
-  const struct task *task = table_find(attempt);
-  if (task == NULL || task->state != TASK_RUNNING) return;
-  signal_group(task, number);
-  // SIGSTOP and SIGCONT go to the whole control group, because a driver can't pass SIGSTOP on to its container.
-  if (task->group == NULL || (number != SIGSTOP && number != SIGCONT)) return;
-  members_each(group_name(task->group), signal_other_group, &(struct group_signal){task->pid, number});
+  struct task *task = table_find(attempt);
+  if (task == NULL || !takes_signals(task) || number == 0 || number >= NSIG) return;
+  processes_expire();
+  if (number == SIGSTOP || number == SIGCONT || number == SIGKILL) processes_signal(task, number);
+  else processes_warn(task, number);
+}
+
+static void watch_grace(const struct task *task, uint64_t now) {
+  uint64_t next = task->kill_at_ms < now + TRACK_EVERY_MS ? task->kill_at_ms : now + TRACK_EVERY_MS;
+  if (next < next_kill_ms) next_kill_ms = next;
 }
 
 void tasks_carry_out_orders(struct buffer *out) {
@@ -224,17 +216,18 @@ void tasks_carry_out_orders(struct buffer *out) {
   exits_flush();
   // Reap first, so that a task that has already exited keeps its own status. It still gets the kill command's reason.
   tasks_reap(out);
+  processes_expire();
   uint64_t now = boot_ms();
   for (struct task *task = living.first; task != NULL && orders_waiting > 0; task = task->next) {
     if (!task->order_waits) continue;
     task->order_waits = false;
     orders_waiting--;
-    if (task->state != TASK_RUNNING) continue;
-    signal_group(task, SIGTERM);
+    if (!takes_signals(task)) continue;
+    processes_stop(task);
     uint64_t kill_at = now + task->grace_ms;
     // A second kill command may shorten the grace, but never lengthen it.
     if (task->kill_at_ms == 0 || kill_at < task->kill_at_ms) task->kill_at_ms = kill_at;
-    if (task->kill_at_ms < next_kill_ms) next_kill_ms = task->kill_at_ms;
+    watch_grace(task, now);
   }
   orders_waiting = 0;
 }
@@ -264,15 +257,17 @@ static void end_those_over(uint64_t now, struct buffer *out) {
 
 static void kill_overdue(uint64_t now) {
   next_kill_ms = UINT64_MAX;
+  processes_expire();
   for (struct task *task = living.first; task != NULL; task = task->next) {
     if (task->state != TASK_RUNNING) continue;
     if (task->over_at_ms != 0 && task->over_at_ms < next_kill_ms) next_kill_ms = task->over_at_ms;
     if (task->kill_at_ms == 0) continue;
     if (task->kill_at_ms <= now) {
       task->kill_at_ms = 0;
-      signal_group(task, SIGKILL);
-    } else if (task->kill_at_ms < next_kill_ms) {
-      next_kill_ms = task->kill_at_ms;
+      processes_signal(task, SIGKILL);
+    } else {
+      processes_remain(task);
+      watch_grace(task, now);
     }
   }
 }

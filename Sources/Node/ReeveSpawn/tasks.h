@@ -16,7 +16,7 @@ void tasks_spawn(const struct command *command, struct buffer *out);
 /// Replaces the tag of a running task, and applies the group limits and pins that `command` contains.
 void tasks_change(const struct command *command);
 
-/// Sends a signal to a task's process group. This is not a kill command, so a resulting exit has no reason.
+/// Sends a signal as SIGNAL in protocol.h describes. This is not a kill command, so a resulting exit has no reason.
 void tasks_signal(uint64_t attempt, uint8_t number);
 
 /// Closes the pipe that is a task's standard input.

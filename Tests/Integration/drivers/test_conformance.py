@@ -288,6 +288,21 @@ class TestLimits(TaskTest):
         self.expect(state="cancelled", exitCode=3)
         assert (self.work / "saved").exists()
 
+    @shared_code
+    def test_cancel_waits_for_a_wrapped_program(self):
+        program = f"trap 'sleep 0.3; echo saved; exit' TERM; {PAUSE}"
+        self.submit(["sh", "-c", 'setsid sh -c "$0"; :', program], "--grace", "100s")
+        self.await_file()
+        self.try_reeve("cancel", self.job)
+        self.expect(state="cancelled", exitCode=143, stdoutTail="saved\n")
+
+    @shared_code
+    def test_warning_spares_wrapper_and_child(self):
+        program = f"({PAUSE}; echo survived) & trap 'touch continue' USR1; {PAUSE}; wait"
+        warnings = ["--checkpoint", "state", "--checkpoint-every", "1s", "--checkpoint-warn", "USR1@500ms"]
+        self.submit(["sh", "-c", 'sh -c "$0"; :', program], *warnings)
+        self.expect_output("survived\n")
+
     # With the other drivers, the command already leads its process group.
     @only_with("bubblewrap", "charliecloud", "apptainer")
     @shared_code

@@ -34,7 +34,7 @@ import Testing
     try await TestNode.runWithLimits { node, supervisor, events in
       supervisor.spawn([request("below sh -c 'trap \"\" TERM; echo $$; exec sleep 1000' & wait", node)])
       let pid = try await printedPID(node)
-      supervisor.kill([SupervisorKill(attempt: 1, reason: 3, grace: .seconds(60))])
+      supervisor.kill([SupervisorKill(attempt: 1, reason: 3, grace: .milliseconds(100))])
       _ = try await events.end(of: 1)
       #expect(!isRunning(pid))
       // Only a group without processes can be removed.

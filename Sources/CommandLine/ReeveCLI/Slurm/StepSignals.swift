@@ -39,7 +39,7 @@ struct StepSignals {
 
   /// Whether the processes of the step didn't get the signal themselves.
   ///
-  /// Reeve signals the whole process group of a task. The script, which belongs to it, signals only `srun`.
+  /// Reeve signals these processes directly. The script, which is in this process group, signals only `srun`.
   private static func wasSentAlone(_ signal: siginfo_t) -> Bool {
     let sender = signal._sifields._kill.si_pid
     return sender > 0 && getpgid(sender) == getpgrp()

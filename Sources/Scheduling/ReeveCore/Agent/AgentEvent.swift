@@ -75,7 +75,7 @@ package enum AgentEffect: Equatable, Sendable {
   case resize(AttemptID, Resources)
   /// Answers a resize request, by its ticket.
   case answer(UInt64, Result<Resources, Refusal>)
-  /// Sends SIGTERM now, and SIGKILL to the whole process group after the grace period. The reason is recorded
+  /// Sends SIGTERM now, and SIGKILL to all processes after the grace period. The reason is recorded
   /// first.
   case kill(AttemptID, FailureReason, grace: TimeSpan)
   /// Deletes the supervisor's records of results that the master has stored.

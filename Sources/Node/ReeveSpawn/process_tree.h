@@ -1,0 +1,181 @@
+// A snapshot of all visible processes, and the rules for signalling those of one task.
+//
+// reeve-driver includes this file too, because it applies the same rules inside containers.
+#pragma once
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+/// The purpose of a signal. The supervisor attaches it to signals for reeve-driver, with sigqueue(3).
+enum signal_purpose { PURPOSE_NONE, PURPOSE_STOP, PURPOSE_WARNING };
+
+/// The reaction of a process to a signal.
+enum reaction {
+  REACTION_NONE,                   // it would die, or ignore the signal
+  REACTION_HANDLES,
+  REACTION_CATCHES_IN_FOREGROUND,  // it has a handler, and no shell has started it with `&`
+  REACTION_UNKNOWN,                // Bash with a trap for EXIT catches all fatal signals, but dies of those without a trap
+};
+
+struct tree_process {
+  pid_t pid, parent, group, session;
+  bool is_selected;
+  enum reaction reaction;
+};
+
+struct process_tree {
+  struct tree_process *items;  // sorted by pid, without zombies
+  size_t count, capacity;
+};
+
+#define TREE_EACH(process, tree) \
+  for (struct tree_process *process = (tree)->items; process < (tree)->items + (tree)->count; process++)
+#define SIGNAL_BIT(number) (UINT64_C(1) << ((number) - 1))
+
+/// Reads a file of /proc/PID. The text is empty if the process is gone.
+static inline void process_read(pid_t pid, const char *name, char *text, size_t size) {
+  char path[48];
+  snprintf(path, sizeof path, "/proc/%d/%s", (int)pid, name);
+  int file = open(path, O_RDONLY | O_CLOEXEC);
+  ssize_t count = file < 0 ? 0 : read(file, text, size - 1);
+  text[count < 0 ? 0 : count] = 0;
+  if (file >= 0) close(file);
+}
+
+/// False: the process has exited.
+static inline bool process_describe(pid_t pid, struct tree_process *process) {
+  char text[1024], state;
+  int threads;
+  process_read(pid, "stat", text, sizeof text);
+  *process = (struct tree_process){.pid = pid};
+  const char *fields = strrchr(text, ')');
+  if (fields == NULL) return false;
+  int count = sscanf(fields, ") %c %d %d %d %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %d", &state,
+                     &process->parent, &process->group, &process->session, &threads);
+  // A process looks like a zombie as soon as its first thread has exited.
+  return count == 5 && (state != 'Z' || threads > 1);
+}
+
+// MARK: Selecting
+
+/// Replaces the snapshot. The kernel lists processes in the order of their pids.
+static inline void tree_read(struct process_tree *tree) {
+  tree->count = 0;
+  DIR *all = opendir("/proc");
+  if (all == NULL) return;
+  for (struct dirent *entry; (entry = readdir(all)) != NULL;) {
+    if (tree->count == tree->capacity) {
+      tree->capacity = 2 * tree->capacity + 256;
+      tree->items = realloc(tree->items, tree->capacity * sizeof *tree->items);
+      if (tree->items == NULL) abort();
+    }
+    pid_t pid = atoi(entry->d_name);
+    if (pid > 1 && process_describe(pid, &tree->items[tree->count])) tree->count++;
+  }
+  closedir(all);
+}
+
+static inline int tree_compare(const void *pid, const void *process) {
+  return *(const pid_t *)pid - ((const struct tree_process *)process)->pid;
+}
+
+static inline struct tree_process *tree_find(const struct process_tree *tree, pid_t pid) {
+  return tree->count == 0 ? NULL : bsearch(&pid, tree->items, tree->count, sizeof *tree->items, tree_compare);
+}
+
+/// Adds the descendants of the selected processes to the selection.
+static inline void tree_select_descendants(struct process_tree *tree) {
+  for (bool has_grown = true; has_grown;) {
+    has_grown = false;
+    TREE_EACH(process, tree) {
+      const struct tree_process *parent = process->is_selected ? NULL : tree_find(tree, process->parent);
+      if (parent != NULL && parent->is_selected) process->is_selected = has_grown = true;
+    }
+  }
+}
+
+// MARK: Signalling
+
+/// Signals each process group of the selection once, except for `skipped` and the caller's. Clears the selection.
+/// Unlike a signal for each process, this also reaches children that are newer than the snapshot.
+static inline void tree_signal_groups(struct process_tree *tree, int number, pid_t skipped) {
+  TREE_EACH(process, tree) {
+    if (!process->is_selected) continue;
+    pid_t group = process->group;
+    if (group > 1 && group != skipped && group != getpgrp()) kill(-group, number);
+    TREE_EACH(other, tree) other->is_selected &= other->group != group;
+  }
+}
+
+static inline bool status_has_signals(const char *status, const char *label, uint64_t signals) {
+  const char *line = strstr(status, label);
+  return line != NULL && (strtoull(line + strlen(label), NULL, 16) & signals) == signals;
+}
+
+/// Whether the process takes a signal with sigwait(3) or signalfd(2), instead of a handler.
+static inline bool process_awaits(pid_t pid, const char *status, int number) {
+  char place[64];
+  process_read(pid, "wchan", place, sizeof place);
+  // During sigwait, the kernel shows the awaited signals as unblocked.
+  if (strstr(place, "sigtimedwait") != NULL) return true;
+  if (!status_has_signals(status, "\nSigBlk:", SIGNAL_BIT(number))) return false;
+  // Programs block all signals for a moment while they start a child. They don't sleep in that moment.
+  return !status_has_signals(status, "\nSigBlk:", SIGNAL_BIT(SIGCHLD)) || strstr(status, "\nState:\tS") != NULL;
+}
+
+static inline enum reaction process_reaction(pid_t pid, int number) {
+  char status[8192];
+  process_read(pid, "status", status, sizeof status);
+  if (!status_has_signals(status, "\nSigCgt:", SIGNAL_BIT(number))) {
+    return process_awaits(pid, status, number) ? REACTION_HANDLES : REACTION_NONE;
+  }
+  if (status_has_signals(status, "\nSigCgt:", SIGNAL_BIT(SIGVTALRM) | SIGNAL_BIT(SIGSYS) | SIGNAL_BIT(SIGXCPU))) {
+    // Programs in Go catch these signals too, but they have several threads.
+    if (strstr(status, "\nThreads:\t1\n") != NULL) return REACTION_UNKNOWN;
+  }
+  bool is_in_background = status_has_signals(status, "\nSigIgn:", SIGNAL_BIT(SIGINT) | SIGNAL_BIT(SIGQUIT));
+  return is_in_background ? REACTION_HANDLES : REACTION_CATCHES_IN_FOREGROUND;
+}
+
+/// Whether a selected process other than `wrapper` handles SIGTERM.
+static inline bool tree_has_wrapped_handler(const struct process_tree *tree, pid_t wrapper) {
+  TREE_EACH(process, tree) {
+    if (!process->is_selected || process->pid == wrapper) continue;
+    enum reaction reaction = process_reaction(process->pid, SIGTERM);
+    if (reaction != REACTION_NONE && reaction != REACTION_UNKNOWN) return true;
+  }
+  return false;
+}
+
+/// The wait status of a stopped task whose wrapped program has handled SIGTERM, and ended in time.
+/// It is an exit, because the agent saves no checkpoint after a death by a signal.
+static inline int status_after_handler(int wrapper_status) {
+  bool died_of_term = WIFSIGNALED(wrapper_status) && WTERMSIG(wrapper_status) == SIGTERM;
+  return died_of_term ? W_EXITCODE(128 + SIGTERM, 0) : wrapper_status;
+}
+
+/// Signals the selected processes that handle the signal.
+///
+/// A shell with an unknown reaction is left out if it waits for such a process. It couldn't run a trap now anyway.
+static inline void tree_warn(struct process_tree *tree, int number) {
+  TREE_EACH(process, tree) process->reaction = process->is_selected ? process_reaction(process->pid, number) : REACTION_NONE;
+  TREE_EACH(process, tree) {
+    if (process->reaction != REACTION_CATCHES_IN_FOREGROUND) continue;
+    struct tree_process *above = process;
+    // The bound is for cycles, which reused pids can cause.
+    for (size_t depth = 0; depth < tree->count && (above = tree_find(tree, above->parent)) != NULL; depth++) {
+      if (above->reaction == REACTION_UNKNOWN) above->reaction = REACTION_NONE;
+    }
+  }
+  TREE_EACH(process, tree) {
+    if (process->reaction != REACTION_NONE) kill(process->pid, number);
+  }
+}

@@ -1,0 +1,112 @@
+#define _GNU_SOURCE
+#include "processes.h"
+
+#include <errno.h>
+
+#include "guard.h"
+#include "log.h"
+#include "members.h"
+#include "process_tree.h"
+
+// A task in its grace period forgets its empty sessions at this interval, because their ids can be reused.
+#define SESSIONS_CHECK_MS 500
+
+static struct process_tree tree;
+static bool is_current;
+
+void processes_expire(void) { is_current = false; }
+
+static bool has_session(const struct task *task, pid_t session) {
+  for (size_t at = 0; at < task->sessions.length; at += sizeof session) {
+    if (memcmp(task->sessions.bytes + at, &session, sizeof session) == 0) return true;
+  }
+  return false;
+}
+
+/// Other members either descend from an orphan or the main process, or belong to an engine or the agent.
+static void select_orphan(pid_t pid, void *unused) {
+  (void)unused;
+  struct tree_process *process = tree_find(&tree, pid);
+  if (process == NULL || process->parent == 0) return;
+  if (process->parent == getpid() || process->parent == guard_pid()) process->is_selected = true;
+}
+
+static void select_processes(struct task *task) {
+  if (!is_current) tree_read(&tree);
+  is_current = true;
+  TREE_EACH(process, &tree) {
+    process->is_selected = (!task->has_lost_pid && process->session == task->pid) || has_session(task, process->session);
+  }
+  if (task->group != NULL) members_each(group_name(task->group), select_orphan, NULL);
+  tree_select_descendants(&tree);
+}
+
+/// Selects the processes, and remembers their sessions.
+static void track_processes(struct task *task) {
+  select_processes(task);
+  task->searched_ms = boot_ms();
+  task->sessions.length = 0;
+  task->survivor = 0;
+  pid_t own = getsid(0);
+  TREE_EACH(process, &tree) {
+    // A new child is in the supervisor's session for a moment.
+    if (!process->is_selected || process->session == own || process->session <= 0) continue;
+    if (task->survivor == 0) task->survivor = process->pid;
+    if (!has_session(task, process->session)) put_bytes(&task->sessions, &process->session, sizeof process->session);
+  }
+  if (task->state != TASK_RUNNING && task->survivor != 0 && !has_session(task, task->pid)) task->has_lost_pid = true;
+}
+
+static void signal_selection(const struct task *task, int number) {
+  bool has_main = task->state == TASK_RUNNING;
+  // Before the child has made its session there is no such group yet.
+  if (has_main && kill(-task->pid, number) != 0 && errno == ESRCH) kill(task->pid, number);
+  tree_signal_groups(&tree, number, has_main ? task->pid : 0);
+}
+
+static bool runs_driver(const struct task *task) {
+  char name[32];
+  process_read(task->pid, "comm", name, sizeof name);
+  return task->state == TASK_RUNNING && strcmp(name, "reeve-driver\n") == 0;
+}
+
+void processes_stop(struct task *task) {
+  track_processes(task);
+  task->is_stopped_by_driver = runs_driver(task) && sigqueue(task->pid, SIGTERM, (union sigval){.sival_int = PURPOSE_STOP}) == 0;
+  if (task->is_stopped_by_driver) return;
+  task->has_wrapped_handler |= tree_has_wrapped_handler(&tree, task->pid);
+  signal_selection(task, SIGTERM);
+}
+
+void processes_warn(struct task *task, int number) {
+  if (!launch_has_left(task->launch)) return;
+  if (!runs_driver(task)) {
+    select_processes(task);
+    tree_warn(&tree, number);
+    return;
+  }
+  char status[8192];
+  process_read(task->pid, "status", status, sizeof status);
+  // The driver blocks signals before it starts the command. Until then, it would die.
+  if (!status_has_signals(status, "\nSigBlk:", SIGNAL_BIT(number))) return;
+  sigqueue(task->pid, number, (union sigval){.sival_int = PURPOSE_WARNING});
+}
+
+static void signal_unselected(pid_t pid, void *number) {
+  const struct tree_process *process = tree_find(&tree, pid);
+  if (process == NULL || !process->is_selected) kill(pid, *(const int *)number);
+}
+
+void processes_signal(struct task *task, int number) {
+  select_processes(task);
+  // The processes of an engine's container are only in the control group. `group_kill` kills them after the driver.
+  if (task->group != NULL && number != SIGKILL) members_each(group_name(task->group), signal_unselected, &number);
+  signal_selection(task, number);
+}
+
+bool processes_remain(struct task *task) {
+  struct tree_process survivor;
+  bool is_recent = boot_ms() - task->searched_ms < SESSIONS_CHECK_MS;
+  if (!is_recent || !process_describe(task->survivor, &survivor)) track_processes(task);
+  return task->survivor != 0;
+}

@@ -1,0 +1,22 @@
+// Finds and signals all processes of a task: its session, the orphans in its control group, and their descendants.
+//
+// A task remembers the sessions of these processes. So they are still found after their parents have exited.
+// If the main process is reeve-driver, only it gets stops and warnings. It passes them on, and leaves out its engine.
+#pragma once
+
+#include "table.h"
+
+/// Discards the snapshot of /proc. Call it before a series of the other functions, which share one snapshot.
+void processes_expire(void);
+
+/// Sends SIGTERM to all processes.
+void processes_stop(struct task *task);
+
+/// Signals the processes that handle the signal.
+void processes_warn(struct task *task, int number);
+
+/// Sends a signal that a driver can't pass on, such as SIGKILL, to all processes.
+void processes_signal(struct task *task, int number);
+
+/// Whether any process still runs. After `processes_stop`, call it at least once a second.
+bool processes_remain(struct task *task);
