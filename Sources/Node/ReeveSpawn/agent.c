@@ -7,6 +7,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "deferred.h"
+#include "descriptors.h"
 #include "ledger.h"
 #include "log.h"
 #include "protocol.h"
@@ -36,6 +38,7 @@ static void disconnect(const char *why) {
   connection = -1;
   greeted = has_asked = waits_for_room = false;
   in.length = parsed = agent_out.length = 0;
+  while (deferred_first() != NULL) deferred_remove(deferred_first());
 }
 
 void agent_accept(int poll, int listener) {
@@ -96,7 +99,8 @@ static void take_output_files(struct reader *r, struct command *command) {
   command->bytes += command->output_file.length + command->error_file.length + 2;
 }
 
-static bool spawn(struct reader *r) {
+/// `kill_reason`: see `tasks_spawn`.
+static bool spawn(struct reader *r, const uint8_t *kill_reason) {
   struct command command = {.attempt = take_u64(r), .slot = take_name(r, PATH_BYTES_MAX)};
   command.directory = take_name(r, PATH_BYTES_MAX);
   if (r->bad || command.slot.length == 0) return false;
@@ -106,7 +110,7 @@ static bool spawn(struct reader *r) {
   take_limits(r, &command);
   take_output_files(r, &command);
   if (r->bad || command.argument_count == 0) return false;
-  tasks_spawn(&command, &agent_out);
+  tasks_spawn(&command, kill_reason, &agent_out);
   return true;
 }
 
@@ -115,6 +119,9 @@ static bool order_kill(struct reader *r) {
   uint8_t reason = take_u8(r);
   uint32_t grace_ms = take_u32(r);
   if (r->bad) return false;
+  for (struct deferred *request; (request = deferred_find(attempt)) != NULL; deferred_remove(request)) {
+    if (request->kind == FRAME_SPAWN && !spawn(&request->body, &reason)) return false;
+  }
   tasks_order_kill(attempt, reason, grace_ms);
   return true;
 }
@@ -183,7 +190,7 @@ static bool handle(uint8_t kind, struct reader *r) {
   if (kind != FRAME_HELLO && !greeted) return false;
   switch (kind) {
     case FRAME_HELLO: return hello(r);
-    case FRAME_SPAWN: return spawn(r);
+    case FRAME_SPAWN: return spawn(r, NULL);
     case FRAME_KILL: return order_kill(r);
     case FRAME_SIGNAL: return send_signal(r);
     case FRAME_FORGET: return forget(r);
@@ -200,6 +207,29 @@ static bool handle(uint8_t kind, struct reader *r) {
   return kind < FRAME_WELCOME;
 }
 
+// MARK: Waiting for descriptors
+
+/// Without running tasks, waiting would free nothing. During a shutdown, a SPAWN fails without descriptors.
+static bool can_spawn(void) { return descriptors_restore_reserve() || tasks_none_running() || tasks_shutting_down() != 0; }
+
+/// Defers a SPAWN if descriptors are short, and the requests that must follow it. False: handle the request now.
+static bool defer(uint8_t kind, struct reader body) {
+  static bool has_logged;
+  if (!greeted || (kind != FRAME_SPAWN && kind != FRAME_CHANGE && kind != FRAME_END_INPUT)) return false;
+  struct reader head = body;
+  uint64_t attempt = take_u64(&head);
+  if (table_find(attempt) != NULL) return false;
+  if (deferred_first() == NULL && (kind != FRAME_SPAWN || can_spawn())) return false;
+  if (!has_logged) note("launches wait for file descriptors running=%u hint=\"raise ulimit -Hn\"", living.count);
+  has_logged = true;
+  deferred_add(attempt, kind, body);
+  return true;
+}
+
+static bool can_resume(void) { return deferred_first() != NULL && (deferred_first()->kind != FRAME_SPAWN || can_spawn()); }
+
+// MARK: Receiving
+
 /// The length of the next frame (kind and body). 0: the frame is incomplete, or its length is invalid (`*bad`).
 static uint32_t next_frame(bool *bad) {
   struct reader head = {in.bytes + parsed, in.bytes + in.length, false};
@@ -212,7 +242,7 @@ static uint32_t next_frame(bool *bad) {
 
 bool agent_has_more(void) {
   bool bad;
-  return connection >= 0 && next_frame(&bad) != 0;
+  return connection >= 0 && (next_frame(&bad) != 0 || can_resume());
 }
 
 static bool fill(void) {
@@ -231,15 +261,20 @@ static bool fill(void) {
 
 void agent_receive(bool readable) {
   if (connection < 0) return;
-  if (readable && !agent_has_more() && !fill()) return;
-  int spawns = 0;
   bool bad = false;
-  while (spawns < SPAWNS_A_TURN) {
+  if (readable && next_frame(&bad) == 0 && !fill()) return;
+  int spawns = 0;
+  for (; !bad && spawns < SPAWNS_A_TURN && can_resume(); spawns++) {
+    struct deferred *request = deferred_first();
+    bad = !handle(request->kind, &request->body);
+    deferred_remove(request);
+  }
+  while (!bad && spawns < SPAWNS_A_TURN) {
     uint32_t length = next_frame(&bad);
     if (length == 0) break;
     uint8_t kind = in.bytes[parsed + 4];
     struct reader body = {in.bytes + parsed + 5, in.bytes + parsed + 4 + length, false};
-    bad = !handle(kind, &body);
+    bad = !defer(kind, body) && !handle(kind, &body);
     if (bad) break;
     parsed += 4 + length;
     if (kind == FRAME_SPAWN) spawns++;

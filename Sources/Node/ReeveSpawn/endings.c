@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "descriptors.h"
 #include "files.h"
 #include "groups.h"
 #include "guard.h"
@@ -223,6 +224,8 @@ static void drain(struct buffer *out) {
     }
     draining--;
     finish(task, out);
+    // Its slot and control group keep their descriptors for the next task.
+    descriptors_restore_reserve();
   }
   if (!is_any_left) look_delay_ms = DRAIN_LOOK_MIN_MS;
   else if (now + look_delay_ms < next) next = now + look_delay_ms;

@@ -286,7 +286,6 @@ static int child_run(void *pointer) {
   child_fail(l, bare_call(SYS_dup3, l->around.output, 1, 0, 0, 0), STEP_EXEC);
   child_fail(l, bare_call(SYS_dup3, l->around.error, 2, 0, 0, 0), STEP_EXEC);
   child_fail(l, bare_call(SYS_fchdir, l->around.work, 0, 0, 0, 0), STEP_DIRECTORY);
-  bare_call(SYS_prlimit64, 0, RLIMIT_NOFILE, (long)&files_limit, 0, 0);
   const struct pins *pins = &l->around.pins;
   // Errors are ignored. If these processors are gone, the task runs unpinned, which is slower but correct.
   if (pins->any) bare_call(SYS_sched_setaffinity, 0, sizeof pins->mask, (long)pins->mask, 0, 0);
@@ -297,6 +296,8 @@ static int child_run(void *pointer) {
   child_redirect(l, l->output_file, 1);
   child_redirect(l, l->error_file, 2);
   if (who->group_count > 0 && who->is_for_files) child_return(l);
+  // This comes last, because the child has all of the supervisor's descriptors until execve.
+  bare_call(SYS_prlimit64, 0, RLIMIT_NOFILE, (long)&files_limit, 0, 0);
   bare_call(SYS_rt_sigprocmask, SIG_SETMASK, (long)&no_signals, 0, sizeof no_signals, 0);
   if (l->program == NULL) child_fail(l, child_search(l), STEP_EXEC);
   child_fail(l, bare_call(SYS_execve, (long)l->program, (long)l->arguments, (long)l->environment, 0, 0), STEP_EXEC);

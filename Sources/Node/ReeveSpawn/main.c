@@ -16,6 +16,7 @@
 
 #include "agent.h"
 #include "daemon.h"
+#include "deferred.h"
 #include "endings.h"
 #include "exits.h"
 #include "guard.h"
@@ -213,7 +214,7 @@ static bool turn(void) {
   exits_flush();
   uint64_t unsaid = agent_send(poll_set);
 
-  if (tasks_shutting_down() != 0 && tasks_none_running()) return true;
+  if (tasks_shutting_down() != 0 && tasks_none_running() && deferred_first() == NULL) return true;
   // Exit when idle without a guard, so that the next supervisor has one again.
   if (guard_pid() == 0 && tasks_none_running() && !exits_unwritten()) return true;
   uint64_t end = linger_end(), tick = tasks_next_tick();

@@ -15,6 +15,7 @@
 //             u8 whether to append to them. Their paths are relative to the working directory.
 //             The files are opened with the task's rights. Missing directories are created.
 //             A known attempt is not started again. The supervisor repeats its STARTED, ENDED or FAILED instead.
+//             If file descriptors are short, the attempt waits for the end of other tasks. See deferred.h.
 //   KILL      u64 attempt, u8 reason, u32 grace in ms. Sends TERM to all processes now, and KILL after the grace.
 //             The grace continues if the main process exits first.
 //             The first nonzero reason is kept. It is written to disk before the signal and reported in ENDED.

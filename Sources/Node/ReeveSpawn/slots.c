@@ -49,7 +49,7 @@ static void slot_free(struct slot *slot) {
   free(slot);
 }
 
-static bool drop_oldest(void) {
+bool slots_close_oldest(void) {
   if (oldest == NULL) return false;
   struct slot *slot = oldest;
   idle_remove(slot);
@@ -62,7 +62,7 @@ static int open_somehow(int at, const char *path, int flags) {
   for (;;) {
     int file = openat(at, path, flags | O_CLOEXEC, 0600);
     if (file >= 0 || (errno != EMFILE && errno != ENFILE)) return file;
-    if (!drop_oldest()) {
+    if (!slots_close_oldest()) {
       errno = EMFILE;
       return -1;
     }
@@ -267,5 +267,5 @@ void slot_release(struct slot *slot, bool clean) {
     return;
   }
   idle_add(slot);
-  if (idle > IDLE_MAX) drop_oldest();
+  if (idle > IDLE_MAX) slots_close_oldest();
 }

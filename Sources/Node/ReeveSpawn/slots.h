@@ -45,3 +45,6 @@ struct slot_use slot_look(const struct slot *slot);
 
 /// Releases the slot. Its descriptors stay open only if it is `clean`.
 void slot_release(struct slot *slot, bool clean);
+
+/// Closes the slot that has been idle longest. False: no slot is idle.
+bool slots_close_oldest(void);

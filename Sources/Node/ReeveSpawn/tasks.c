@@ -130,7 +130,16 @@ static void watch(const struct task *task) {
   if (task->output_most > 0 && next_trim_ms == UINT64_MAX) next_trim_ms = boot_ms() + TRIM_EVERY_MS;
 }
 
-void tasks_spawn(const struct command *command, struct buffer *out) {
+static void end_unstarted(struct task *task, uint8_t reason, struct buffer *out) {
+  struct slot *slot = task->slot;
+  task->reason = reason;
+  task->status = W_EXITCODE(0, SIGTERM);
+  task->ended_us = task->started_us;
+  report_end(task, &(struct slot_use){0}, (struct text){0}, out);
+  slot_release(slot, false);
+}
+
+void tasks_spawn(const struct command *command, const uint8_t *kill_reason, struct buffer *out) {
   struct task *task = table_find(command->attempt);
   if (task != NULL) {
     report(task, out);
@@ -148,6 +157,10 @@ void tasks_spawn(const struct command *command, struct buffer *out) {
   }
   task->started_us = wall_us();
   task->started_ms = boot_ms();
+  if (kill_reason != NULL) {
+    end_unstarted(task, *kill_reason, out);
+    return;
+  }
   if (command->time_ms > 0 && command->time_ms < UINT64_MAX - task->started_ms) {
     task->over_at_ms = task->started_ms + command->time_ms;
     task->over_grace_ms = command->grace_ms;

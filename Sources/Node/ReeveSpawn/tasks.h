@@ -11,7 +11,8 @@
 #include "table.h"
 
 /// Starts an attempt and reports it in `out`. A known attempt is only reported again.
-void tasks_spawn(const struct command *command, struct buffer *out);
+/// With a `kill_reason`, the attempt was killed while it waited. It then ends without a process.
+void tasks_spawn(const struct command *command, const uint8_t *kill_reason, struct buffer *out);
 
 /// Replaces the tag of a running task, and applies the group limits and pins that `command` contains.
 void tasks_change(const struct command *command);
