@@ -97,6 +97,22 @@ extension ClusterTests.ParallelTests {
       }
     }
 
+    @Test func `commands, scripts and job files get the umask of their submitter`() async throws {
+      try await TemporaryCluster.run(nodes: 1) { cluster in
+        let ended = try await cluster.shell(
+          #"""
+          printf '#!/bin/sh\n#SBATCH -o log\ntouch team\n' >job.sh
+          echo '{"tasks": [{"command": ["touch", "public"]}]}' >job.json
+          (umask 077; reeve run -n -- touch private)
+          (umask 002; reeve submit -q --wait job.sh >/dev/null)
+          (umask 000; reeve submit -q --wait -f job.json >/dev/null)
+          stat -c %a private team log public
+          """#
+        )
+        #expect(ended.stdout == "600\n664\n664\n666\n", "\(ended)")
+      }
+    }
+
     @Test func `a signal before the time limit lets a Slurm script save its state`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         let ended = try await cluster.shell(

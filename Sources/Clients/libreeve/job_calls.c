@@ -18,6 +18,18 @@ static char *text(const char *string) { return (char *)(string == NULL ? protobu
 
 // MARK: Jobs
 
+/// Reads the umask from /proc, because umask(2) would change it for other threads. Returns 0 if it is unknown.
+static int find_umask(int32_t *mask) {
+  FILE *status = fopen("/proc/self/status", "re");
+  if (status == NULL) return 0;
+  unsigned value = 0;
+  int is_found = 0;
+  for (char line[256]; !is_found && fgets(line, sizeof line, status) != NULL;) is_found = sscanf(line, "Umask: %o", &value) == 1;
+  fclose(status);
+  *mask = (int32_t)value;
+  return is_found;
+}
+
 struct job_reader {
   struct reeve_job_status *out;
   bool waits;
@@ -124,7 +136,9 @@ static int find_directory(reeve_client *client, char directory[PATH_MAX]) {
 int reeve_submit_file(reeve_client *client, const char *file, struct reeve_job_status *out) {
   char directory[PATH_MAX];
   if (find_directory(client, directory) != 0) return REEVE_INVALID;
-  Reeve__Api__V1__Submitter submitter = REEVE__API__V1__SUBMITTER__INIT;
+  Reeve__Api__V1__Submitter submitter;
+  reeve__api__v1__submitter__init(&submitter);
+  if (find_umask(&submitter.umask)) submitter.has_umask_case = REEVE__API__V1__SUBMITTER__HAS_UMASK_UMASK;
   submitter.directory = directory;
   submitter.env = make_variables((const char *const *)environ, is_inherited, &submitter.n_env);
   Reeve__Api__V1__CreateJobRequest request = REEVE__API__V1__CREATE_JOB_REQUEST__INIT;
@@ -167,6 +181,7 @@ int reeve_submit(reeve_client *client, const struct reeve_job *job, struct reeve
   task.has_priority_case = REEVE__API__V1__TASK_SPEC__HAS_PRIORITY_PRIORITY;
   task.directory = job->directory == NULL ? directory : text(job->directory);
   task.has_directory_case = REEVE__API__V1__TASK_SPEC__HAS_DIRECTORY_DIRECTORY;
+  if (find_umask(&task.umask)) task.has_umask_case = REEVE__API__V1__TASK_SPEC__HAS_UMASK_UMASK;
   Reeve__Api__V1__ArraySpec array = REEVE__API__V1__ARRAY_SPEC__INIT;
   array.count = job->array;
   if (job->array != 0) task.array = &array;

@@ -256,6 +256,7 @@ final class ProcessExecutor: Executor {
     request.limits.processors = tag.processors
     request.rights = ProcessRights(account: account, hasOwnTmp: options.rights.hasOwnTmp)
     request.outputFiles = files
+    request.umask = template.umask
     return request
   }
 }

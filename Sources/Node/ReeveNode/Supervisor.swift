@@ -222,10 +222,11 @@ extension ProcessRights {
 extension SpawnRequest {
   fileprivate var allLimits: [(key: LimitKey, value: UInt64)] {
     let order = timeLimit?.order
+    let mask: UInt64 = umask.map { UInt64($0) + 1 } ?? 0
     return limits.keyed + [
       (.time, timeLimit.map { UInt64(max(0, $0.after / .milliseconds(1))) } ?? 0),
       (.timeReason, UInt64(order?.reason ?? 0)), (.timeGrace, UInt64(order?.grace.wholeMilliseconds ?? 0)),
-      (.input, UInt64(input.rawValue)),
+      (.input, UInt64(input.rawValue)), (.umask, mask),
     ] + rights.keyed
   }
 }

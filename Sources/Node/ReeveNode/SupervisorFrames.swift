@@ -11,6 +11,7 @@ enum LimitKey: UInt8 {
   case memory = 1
   case cpu, cpuMost, processes, time, timeReason, timeGrace, output, user, group, ownTmp, input, keepRights
   case pin = 40
+  case umask
 }
 
 let supervisorProtocolVersion: UInt32 = 2

@@ -18,6 +18,8 @@ package struct SpawnRequest: Sendable {
   package var timeLimit: (after: Duration, order: SupervisorKill)?
   package var rights = ProcessRights()
   package var input = InputKind.none
+  /// `nil`: the supervisor's umask.
+  package var umask: UInt32?
 
   /// The kind of file from which a program reads its standard input. `InputDirectory` creates it.
   package enum InputKind: UInt8, Sendable {

@@ -84,6 +84,7 @@ static void take_limits(struct reader *r, struct command *command) {
       case LIMIT_KEEP_RIGHTS: command->account.is_for_files = value != 0; break;
       case LIMIT_OWN_TMP: command->own_tmp = value != 0; break;
       case LIMIT_INPUT: command->input = (uint8_t)value; break;
+      case LIMIT_UMASK: command->umask_plus_one = (uint32_t)value; break;
       case LIMIT_PIN: pins_add(&command->pins, value); break;
       case LIMIT_TIME: command->time_ms = value; break;
       case LIMIT_TIME_REASON: command->reason = (uint8_t)value; break;

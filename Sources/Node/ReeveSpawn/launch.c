@@ -42,6 +42,7 @@ struct launch {
   const char *directory;  // path of the working directory; NULL: the slot's `work`
   char *output_file, *error_file;  // NULL: the slot's
   bool appends;
+  uint32_t umask_plus_one;
   char **arguments, **environment;
   char *strings;
 };
@@ -293,6 +294,7 @@ static int child_run(void *pointer) {
   const struct account *who = &l->around.account;
   if (who->group_count > 0 && who->is_for_files) child_borrow(l, who);
   if (who->group_count > 0 && !who->is_for_files) child_become(l, who);
+  if (l->umask_plus_one != 0) bare_call(SYS_umask, l->umask_plus_one - 1, 0, 0, 0, 0);
   child_redirect(l, l->output_file, 1);
   child_redirect(l, l->error_file, 2);
   if (who->group_count > 0 && who->is_for_files) child_return(l);
@@ -336,6 +338,7 @@ struct launch_result launch(const struct command *command, const struct surround
   l->output_file = copy_text(l, command->output_file);
   l->error_file = copy_text(l, command->error_file);
   l->appends = command->appends;
+  l->umask_plus_one = command->umask_plus_one;
   int missing = find_program(l);
   if (missing != 0) return failed(missing, STEP_EXEC, l);
   pid_t pid = child_make(l);

@@ -33,6 +33,7 @@ struct command {
   bool own_tmp;
   struct pins pins;
   uint8_t input;                         // enum input
+  uint32_t umask_plus_one;               // 0: the supervisor's umask
   struct text output_file, error_file;   // empty: the slot's
   bool appends;                          // append to these files instead of truncating them
   struct reader arguments, environment;  // the list items, without the count

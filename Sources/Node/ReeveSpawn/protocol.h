@@ -94,6 +94,7 @@ enum limit {
   LIMIT_INPUT = 12,       // standard input is DIR/input/ATTEMPT; 1: a file, deleted once opened, 2: a pipe
   LIMIT_KEEP_RIGHTS = 13, // 1: LIMIT_USER applies only to the slot, the working directory and the output files
   LIMIT_PIN = 40,         // number of a processor plus 1; once for each allowed processor. None: all are allowed
+  LIMIT_UMASK = 41,       // the task's umask plus 1. None: that of the supervisor
 };
 
 enum failed_step { STEP_SLOT = 1, STEP_DIRECTORY = 2, STEP_EXEC = 3, STEP_FORK = 4, STEP_OUTPUT = 5 };

@@ -15,6 +15,7 @@ import Testing
     "retry": {"limit": 3, "delay": "10s", "exitCodes": [75], "reasons": ["FAILURE_REASON_OUT_OF_MEMORY"]},
     "onNodeLoss": "NODE_LOSS_ACTION_WAIT", "env": {"B": "2", "A": "1"}, "inheritedEnv": {"HOME": "/home/ada"},
     "directory": "/work", "stdin": "aGk=", "stdoutPath": "out-%{task}", "stderrPath": "err-%{task}",
+    "umask": 63,
     "appendOutput": true, "inputs": ["set:in"], "outputs": ["result"], "labels": {"team": "blue"},
     "checkpoint": {"directory": "state", "interval": "300s", "warning": {"signal": "HUP", "leadTime": "5s"}},
     "constraints": [{"attribute": "zone", "values": ["b", "a"], "negated": true}],
@@ -67,6 +68,7 @@ import Testing
     var expected = try read(Self.fullFile)
     // Job files inherit their variables from the submitting process.
     expected.templates[0].inheritedEnvironment = [.init(name: "HOME", value: "/home/ada")]
+    expected.templates[0].umask = 0o077
     #expect(try build(Self.fullMessage) == expected)
   }
 

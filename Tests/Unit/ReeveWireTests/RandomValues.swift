@@ -97,6 +97,7 @@ extension RandomValues {
       command: list { $0.word() },
       environment: list { $0.variable() },
       inheritedEnvironment: list { $0.variable() },
+      umask: some { UInt32($0.bits(9)) },
       standardInput: standardInput(),
       resources: resources(),
       memoryLimit: some { max(1, $0.amount()) },

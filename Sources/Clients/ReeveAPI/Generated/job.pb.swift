@@ -471,6 +471,17 @@ public nonisolated struct Reeve_Api_V1_TaskSpec: @unchecked Sendable {
     set {_uniqueStorage()._inheritedEnv = newValue}
   }
 
+  /// The permission bits that new files don't get, from 0 to 511 (octal 777). For example, 18 is octal 022.
+  /// Default: the umask of the node's agent.
+  public var umask: Int32 {
+    get {_storage._umask ?? 0}
+    set {_uniqueStorage()._umask = newValue}
+  }
+  /// Returns true if `umask` has been explicitly set.
+  public var hasUmask: Bool {_storage._umask != nil}
+  /// Clears the value of `umask`. Subsequent reads from it will return its default value.
+  public mutating func clearUmask() {_uniqueStorage()._umask = nil}
+
   /// The working directory, as an absolute path on the node. Default, or "": the sandbox, which is an empty
   /// directory for each attempt.
   public var directory: String {
@@ -1052,7 +1063,7 @@ nonisolated extension Reeve_Api_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}command\0\u{3}shell_command\0\u{1}array\0\u{1}dependencies\0\u{1}cpus\0\u{3}memory_bytes\0\u{3}max_memory_bytes\0\u{3}disk_bytes\0\u{3}custom_resources\0\u{3}time_limit\0\u{1}warning\0\u{3}grace_period\0\u{1}deadline\0\u{3}begin_time\0\u{1}priority\0\u{1}retry\0\u{3}on_node_loss\0\u{1}env\0\u{3}inherited_env\0\u{1}directory\0\u{1}stdin\0\u{3}stdout_path\0\u{3}stderr_path\0\u{3}append_output\0\u{1}inputs\0\u{1}outputs\0\u{1}checkpoint\0\u{1}labels\0\u{1}constraints\0\u{1}placement\0\u{1}exclusive\0\u{1}apart\0\u{3}apart_by\0\u{1}image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0\u{1}gpus\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}command\0\u{3}shell_command\0\u{1}array\0\u{1}dependencies\0\u{1}cpus\0\u{3}memory_bytes\0\u{3}max_memory_bytes\0\u{3}disk_bytes\0\u{3}custom_resources\0\u{3}time_limit\0\u{1}warning\0\u{3}grace_period\0\u{1}deadline\0\u{3}begin_time\0\u{1}priority\0\u{1}retry\0\u{3}on_node_loss\0\u{1}env\0\u{3}inherited_env\0\u{1}directory\0\u{1}stdin\0\u{3}stdout_path\0\u{3}stderr_path\0\u{3}append_output\0\u{1}inputs\0\u{1}outputs\0\u{1}checkpoint\0\u{1}labels\0\u{1}constraints\0\u{1}placement\0\u{1}exclusive\0\u{1}apart\0\u{3}apart_by\0\u{1}image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0\u{1}gpus\0\u{1}umask\0")
 
   fileprivate class _StorageClass {
     var _taskID: String = String()
@@ -1075,6 +1086,7 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
     var _onNodeLoss: Reeve_Api_V1_NodeLossAction = .unspecified
     var _env: Dictionary<String,String> = [:]
     var _inheritedEnv: Dictionary<String,String> = [:]
+    var _umask: Int32? = nil
     var _directory: String? = nil
     var _stdin: Data? = nil
     var _stdoutPath: String? = nil
@@ -1125,6 +1137,7 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
       _onNodeLoss = source._onNodeLoss
       _env = source._env
       _inheritedEnv = source._inheritedEnv
+      _umask = source._umask
       _directory = source._directory
       _stdin = source._stdin
       _stdoutPath = source._stdoutPath
@@ -1203,6 +1216,7 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
         case 38: try { try decoder.decodeSingularEnumField(value: &_storage._network) }()
         case 39: try { try decoder.decodeSingularEnumField(value: &_storage._pull) }()
         case 40: try { try decoder.decodeSingularDoubleField(value: &_storage._gpus) }()
+        case 41: try { try decoder.decodeSingularInt32Field(value: &_storage._umask) }()
         default: break
         }
       }
@@ -1335,6 +1349,9 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
       try { if let v = _storage._gpus {
         try visitor.visitSingularDoubleField(value: v, fieldNumber: 40)
       } }()
+      try { if let v = _storage._umask {
+        try visitor.visitSingularInt32Field(value: v, fieldNumber: 41)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1364,6 +1381,7 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
         if _storage._onNodeLoss != rhs_storage._onNodeLoss {return false}
         if _storage._env != rhs_storage._env {return false}
         if _storage._inheritedEnv != rhs_storage._inheritedEnv {return false}
+        if _storage._umask != rhs_storage._umask {return false}
         if _storage._directory != rhs_storage._directory {return false}
         if _storage._stdin != rhs_storage._stdin {return false}
         if _storage._stdoutPath != rhs_storage._stdoutPath {return false}

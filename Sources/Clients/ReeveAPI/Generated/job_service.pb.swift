@@ -80,9 +80,21 @@ public nonisolated struct Reeve_Api_V1_Submitter: Sendable {
   /// Variables for all tasks, like TaskSpec.inherited_env. Default: none.
   public var env: Dictionary<String,String> = [:]
 
+  /// The umask of all tasks, like TaskSpec.umask. Default: the umask of the node's agent.
+  public var umask: Int32 {
+    get {_umask ?? 0}
+    set {_umask = newValue}
+  }
+  /// Returns true if `umask` has been explicitly set.
+  public var hasUmask: Bool {self._umask != nil}
+  /// Clears the value of `umask`. Subsequent reads from it will return its default value.
+  public mutating func clearUmask() {self._umask = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
+
+  fileprivate var _umask: Int32? = nil
 }
 
 /// One message of JobService.CreateJobFromStream. Messages of about 1,000 tasks work best.
@@ -467,7 +479,7 @@ nonisolated extension Reeve_Api_V1_CreateJobRequest: SwiftProtobuf.Message, Swif
 
 nonisolated extension Reeve_Api_V1_Submitter: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Submitter"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}directory\0\u{1}env\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}directory\0\u{1}env\0\u{1}umask\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -477,24 +489,33 @@ nonisolated extension Reeve_Api_V1_Submitter: SwiftProtobuf.Message, SwiftProtob
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.directory) }()
       case 2: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.env) }()
+      case 3: try { try decoder.decodeSingularInt32Field(value: &self._umask) }()
       default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.directory.isEmpty {
       try visitor.visitSingularStringField(value: self.directory, fieldNumber: 1)
     }
     if !self.env.isEmpty {
       try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: self.env, fieldNumber: 2)
     }
+    try { if let v = self._umask {
+      try visitor.visitSingularInt32Field(value: v, fieldNumber: 3)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_Submitter, rhs: Reeve_Api_V1_Submitter) -> Bool {
     if lhs.directory != rhs.directory {return false}
     if lhs.env != rhs.env {return false}
+    if lhs._umask != rhs._umask {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

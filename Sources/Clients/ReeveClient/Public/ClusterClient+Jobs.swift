@@ -169,6 +169,7 @@ extension ClusterClient {
       !task.inputs.isEmpty || !task.outputs.isEmpty || task.hasCheckpoint
     }
     defaults.inheritedEnv.merge(inherited) { own, _ in own }
+    if !defaults.hasUmask, let umask = currentUmask() { defaults.umask = Int32(umask) }
     guard !defaults.hasDirectory, !usesSandbox(defaults) else { return }
     defaults.directory = FileManager.default.currentDirectoryPath
     for index in tasks.indices where !tasks[index].hasDirectory && usesSandbox(tasks[index]) {

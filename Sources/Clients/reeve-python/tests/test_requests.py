@@ -132,9 +132,10 @@ def test_each_enum_has_all_values_of_the_api(kind: Any, wire: Any) -> None:
 
 
 def test_the_client_can_set_each_task_field_of_the_api() -> None:
-    from_arguments = {"task_id", "command", "shell_command", "array", "dependencies", "directory", "inherited_env"}
+    from_arguments = {"task_id", "command", "shell_command", "array", "dependencies"}
+    from_process = {"directory", "inherited_env", "umask"}
     from_settings = {field for field, _ in _FIELDS.values()}
-    assert from_arguments | from_settings == set(job_pb2.TaskSpec.DESCRIPTOR.fields_by_name)
+    assert from_arguments | from_process | from_settings == set(job_pb2.TaskSpec.DESCRIPTOR.fields_by_name)
 
 
 def test_each_setting_is_converted() -> None:

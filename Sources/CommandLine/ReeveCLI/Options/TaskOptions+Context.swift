@@ -38,7 +38,8 @@ extension TaskOptions {
       prefersSandbox: sandbox,
       environment: variables.map { TaskTemplate.Variable(name: $0.key, value: $0.value) }.sorted {
         $0.name < $1.name
-      }
+      },
+      umask: currentUmask()
     )
   }
 

@@ -67,6 +67,7 @@ extension TaskOptions {
       command: command,
       environment: try variables(),
       inheritedEnvironment: context.environment,
+      umask: context.umask,
       standardInput: .empty,
       resources: resources,
       // The default memory is no limit, because the user hasn't chosen it.

@@ -70,8 +70,8 @@ package struct JobSpec: Hashable, Sendable {
 
   /// Whether both are the same job.
   ///
-  /// Inherited variables don't count, because each shell has its own. Neither does standard input that a
-  /// client sends, because it isn't known. Keys differ between submissions.
+  /// Inherited variables and the umask don't count, because each shell has its own. Neither does standard
+  /// input that a client sends, because it isn't known. Keys differ between submissions.
   package func isSame(as other: JobSpec) -> Bool { comparable(with: other) == other.comparable(with: self) }
 
   private func comparable(with other: JobSpec) -> JobSpec {
@@ -79,6 +79,7 @@ package struct JobSpec: Hashable, Sendable {
     job.key = ""
     for i in job.templates.indices {
       job.templates[i].inheritedEnvironment = []
+      job.templates[i].umask = nil
       let isStreamed = i < other.templates.count && other.templates[i].standardInput == .stream
       if isStreamed || job.templates[i].standardInput == .stream { job.templates[i].standardInput = .empty }
     }
@@ -186,7 +187,7 @@ extension TaskTemplate {
   package var wireBytesMax: Int {
     let files = [outputFiles.stdout, outputFiles.stderr].compactMap(\.self)
     let texts = (command + inputs + outputs + files).reduce(0) { $0 + $1.utf8.count + 6 }
-    return 312 + placement.antiAffinity.utf8.count + texts + JobSpec.bytesMax(of: environment)
+    return 320 + placement.antiAffinity.utf8.count + texts + JobSpec.bytesMax(of: environment)
       + JobSpec.bytesMax(of: inheritedEnvironment) + JobSpec.bytesMax(of: labels)
       + constraints.wireBytesMax + placement.units.wireBytesMax + (directory?.utf8.count ?? 0)
       + standardInput.count + (checkpoint?.directory.utf8.count ?? 0) + 2

@@ -1,4 +1,4 @@
-/// The directory and the variables that tasks take over from the process that submits them.
+/// The directory, variables and umask that tasks take over from the process that submits them.
 package struct SubmitterContext: Hashable, Sendable {
   /// The working directory of the process, as an absolute path. `nil`: it can't be used.
   package var directory: String?
@@ -6,11 +6,19 @@ package struct SubmitterContext: Hashable, Sendable {
   package var prefersSandbox: Bool
   /// Sorted by name, without repeats.
   package var environment: [TaskTemplate.Variable]
+  /// `nil`: unknown.
+  package var umask: UInt32?
 
-  package init(directory: String?, prefersSandbox: Bool = false, environment: [TaskTemplate.Variable] = []) {
+  package init(
+    directory: String?,
+    prefersSandbox: Bool = false,
+    environment: [TaskTemplate.Variable] = [],
+    umask: UInt32? = nil
+  ) {
     self.directory = directory
     self.prefersSandbox = prefersSandbox
     self.environment = environment
+    self.umask = umask
   }
 
   /// Chooses the directory in which a task starts.

@@ -12,6 +12,8 @@ package struct TaskTemplate: Hashable, Sendable {
   ///
   /// `environment` and the variables that Reeve sets win. Placeholders in the values stay as they are.
   package var inheritedEnvironment: [Variable] = []
+  /// The umask of the process that submitted the task. `nil`: that of the node's agent.
+  package var umask: UInt32?
   package var standardInput = TaskInput.empty
   package var resources = defaultResources
   /// Bytes that all processes of the task may use together. `nil`: no limit.
@@ -63,6 +65,8 @@ package struct TaskTemplate: Hashable, Sendable {
 
   package static let defaultResources = Resources(cpuMillis: 1_000, memory: 64 << 20, disk: 0)
   package static let defaultGrace = TimeSpan.seconds(5)
+  /// A umask has only the nine permission bits.
+  package static let umaskMax: UInt32 = 0o777
 
   /// Creates a template with defaults for all other settings.
   package init(
@@ -86,6 +90,7 @@ package struct TaskTemplate: Hashable, Sendable {
     command: [String],
     environment: [Variable],
     inheritedEnvironment: [Variable],
+    umask: UInt32?,
     standardInput: TaskInput,
     resources: Resources,
     memoryLimit: Int64?,
@@ -111,6 +116,7 @@ package struct TaskTemplate: Hashable, Sendable {
     self.command = command
     self.environment = environment
     self.inheritedEnvironment = inheritedEnvironment
+    self.umask = umask
     self.standardInput = standardInput
     self.resources = resources
     self.memoryLimit = memoryLimit
@@ -151,6 +157,14 @@ extension TaskTemplate {
       )
     }
     try validateDirectory(at: path)
+    if let umask, umask > Self.umaskMax {
+      throw Refusal(
+        .invalid,
+        field: "\(path).umask",
+        "umask \(String(umask, radix: 8)) is out of range",
+        hint: "use octal 0 to 777"
+      )
+    }
     try outputFiles.validate(at: path)
     try environment.validateEnvironment(field: "\(path).env")
     try inheritedEnvironment.validateEnvironment(field: "\(path).env")

@@ -147,7 +147,10 @@ struct JobFileReader {
       try append(readFields(of: child.value, owner, over: defaults), at: child.value, owner)
     }
     if let submitter {
-      for i in job.templates.indices { job.templates[i].inheritedEnvironment = submitter.environment }
+      for i in job.templates.indices {
+        job.templates[i].inheritedEnvironment = submitter.environment
+        job.templates[i].umask = submitter.umask
+      }
     }
     job.taskNames = names.packed
     guard let lists = PackedLists(strings: arguments.packed, ends: argumentEnds) else {

@@ -66,6 +66,7 @@ extension Reeve_V1_TaskTemplate {
     if !inheritsAlike { inheritedEnvironment = template.inheritedEnvironment.map { Reeve_V1_Variable($0) } }
     if case .bytes(let bytes) = template.standardInput { standardInput = Data(bytes) }
     streamsInput = template.standardInput == .stream
+    umaskPlusOne = template.umask.map { $0 + 1 } ?? 0
     resources = Reeve_V1_Resources(template.resources)
     memoryLimit = template.memoryLimit ?? 0
     memoryMax = template.memoryMax ?? 0
@@ -157,6 +158,7 @@ extension TaskTemplate {
       command: wire.command,
       environment: wire.environment.map { Variable(wire: $0) },
       inheritedEnvironment: wire.inheritedEnvironment.map { Variable(wire: $0) },
+      umask: wire.umaskPlusOne == 0 ? nil : wire.umaskPlusOne - 1,
       standardInput: TaskInput(wire: wire),
       resources: try Resources("resources", wire: wire.resources, in: Limits.amounts),
       memoryLimit: wire.memoryLimit > 0 ? wire.memoryLimit : nil,

@@ -438,6 +438,12 @@ package nonisolated struct Reeve_V1_TaskTemplate: @unchecked Sendable {
   /// Clears the value of `container`. Subsequent reads from it will return its default value.
   package mutating func clearContainer() {_uniqueStorage()._container = nil}
 
+  /// 0: the umask of the node's agent
+  package var umaskPlusOne: UInt32 {
+    get {_storage._umaskPlusOne}
+    set {_uniqueStorage()._umaskPlusOne = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1377,7 +1383,7 @@ nonisolated extension Reeve_V1_PlacementRequest: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".TaskTemplate"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}command\0\u{1}environment\0\u{1}resources\0\u{3}time_limit_micros\0\u{3}grace_micros\0\u{1}priority\0\u{1}directory\0\u{3}on_node_loss\0\u{1}retry\0\u{1}warning\0\u{1}labels\0\u{1}inputs\0\u{1}outputs\0\u{3}deadline_micros\0\u{1}constraints\0\u{1}placement\0\u{3}memory_limit\0\u{1}checkpoint\0\u{3}memory_max\0\u{4}\u{7}output_files\0\u{4}\u{4}inherited_environment\0\u{3}inherits_alike\0\u{3}standard_input\0\u{3}streams_input\0\u{1}container\0\u{4}L\u{1}begin_micros\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}command\0\u{1}environment\0\u{1}resources\0\u{3}time_limit_micros\0\u{3}grace_micros\0\u{1}priority\0\u{1}directory\0\u{3}on_node_loss\0\u{1}retry\0\u{1}warning\0\u{1}labels\0\u{1}inputs\0\u{1}outputs\0\u{3}deadline_micros\0\u{1}constraints\0\u{1}placement\0\u{3}memory_limit\0\u{1}checkpoint\0\u{3}memory_max\0\u{4}\u{7}output_files\0\u{4}\u{4}inherited_environment\0\u{3}inherits_alike\0\u{3}standard_input\0\u{3}streams_input\0\u{1}container\0\u{3}umask_plus_one\0\u{4}K\u{1}begin_micros\0")
 
   fileprivate class _StorageClass {
     var _command: [String] = []
@@ -1406,6 +1412,7 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
     var _streamsInput: Bool = false
     var _beginMicros: Int64 = 0
     var _container: Reeve_V1_ContainerSpec? = nil
+    var _umaskPlusOne: UInt32 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1442,6 +1449,7 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
       _streamsInput = source._streamsInput
       _beginMicros = source._beginMicros
       _container = source._container
+      _umaskPlusOne = source._umaskPlusOne
     }
   }
 
@@ -1485,6 +1493,7 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
         case 32: try { try decoder.decodeSingularBytesField(value: &_storage._standardInput) }()
         case 33: try { try decoder.decodeSingularBoolField(value: &_storage._streamsInput) }()
         case 34: try { try decoder.decodeSingularMessageField(value: &_storage._container) }()
+        case 35: try { try decoder.decodeSingularUInt32Field(value: &_storage._umaskPlusOne) }()
         case 110: try { try decoder.decodeSingularInt64Field(value: &_storage._beginMicros) }()
         default: break
         }
@@ -1573,6 +1582,9 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
       try { if let v = _storage._container {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 34)
       } }()
+      if _storage._umaskPlusOne != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._umaskPlusOne, fieldNumber: 35)
+      }
       if _storage._beginMicros != 0 {
         try visitor.visitSingularInt64Field(value: _storage._beginMicros, fieldNumber: 110)
       }
@@ -1611,6 +1623,7 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
         if _storage._streamsInput != rhs_storage._streamsInput {return false}
         if _storage._beginMicros != rhs_storage._beginMicros {return false}
         if _storage._container != rhs_storage._container {return false}
+        if _storage._umaskPlusOne != rhs_storage._umaskPlusOne {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -120,8 +120,8 @@ import Testing
       return Dictionary(uniqueKeysWithValues: children.map { ($0.label ?? "", "\($0.value)") })
     }
     let plain = try fields(#"{"tasks": [{"command": "x"}]}"#)
-    // These variables come from the submitting process.
-    var unset = Set(plain.keys).subtracting(["inheritedEnvironment"])
+    // These fields come from the submitting process.
+    var unset = Set(plain.keys).subtracting(["inheritedEnvironment", "umask"])
     for key in TaskKey.allCases {
       for value in Self.values {
         guard let own = try? fields(Self.file(key, value)) else { continue }

@@ -163,6 +163,7 @@ extension SubmitterContext {
     }
     let variables = message.env.map { TaskTemplate.Variable(name: $0.key, value: $0.value) }
     self.init(directory: message.directory, environment: variables.sorted { $0.name < $1.name })
+    if message.hasUmask { umask = try TaskTemplate.checkedUmask(message.umask, field: "submitter.umask") }
   }
 }
 

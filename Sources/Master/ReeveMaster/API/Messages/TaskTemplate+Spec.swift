@@ -16,9 +16,14 @@ extension TaskTemplate {
     applyFiles(spec)
     container = try ContainerSettings(spec).container(over: container)
     if spec.hasPriority { priority = spec.priority }
+    if spec.hasUmask { umask = try Self.checkedUmask(spec.umask, field: "umask") }
     Self.merge(spec.env, into: &environment)
     Self.merge(spec.inheritedEnv, into: &inheritedEnvironment)
     Self.merge(spec.labels, into: &labels)
+  }
+
+  static func checkedUmask(_ umask: Int32, field: String) throws(Refusal) -> UInt32 {
+    UInt32(try Refusal.check(umask, in: 0...Int32(umaskMax), field: field))
   }
 
   private static func merge(_ own: [String: String], into variables: inout [Variable]) {

@@ -15,7 +15,7 @@ from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__
 from reeve_scheduler._api import job_pb2 as reeve__scheduler_dot___api_dot_job__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n&reeve_scheduler/_api/job_service.proto\x12\x13reeve_scheduler.api\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1ereeve_scheduler/_api/job.proto\"\xa7\x01\n\x10\x43reateJobRequest\x12*\n\x04spec\x18\x01 \x01(\x0b\x32\x1c.reeve_scheduler.api.JobSpec\x12\x10\n\x08job_file\x18\x02 \x01(\t\x12\x0e\n\x06job_id\x18\x03 \x01(\t\x12\x12\n\nrequest_id\x18\x04 \x01(\t\x12\x31\n\tsubmitter\x18\x05 \x01(\x0b\x32\x1e.reeve_scheduler.api.Submitter\"\x80\x01\n\tSubmitter\x12\x11\n\tdirectory\x18\x01 \x01(\t\x12\x34\n\x03\x65nv\x18\x02 \x03(\x0b\x32\'.reeve_scheduler.api.Submitter.EnvEntry\x1a*\n\x08\x45nvEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\"\xa8\x01\n\x1a\x43reateJobFromStreamRequest\x12*\n\x04spec\x18\x01 \x01(\x0b\x32\x1c.reeve_scheduler.api.JobSpec\x12,\n\x05tasks\x18\x02 \x03(\x0b\x32\x1d.reeve_scheduler.api.TaskSpec\x12\x0e\n\x06job_id\x18\x03 \x01(\t\x12\x12\n\nrequest_id\x18\x04 \x01(\t\x12\x0c\n\x04last\x18\x05 \x01(\x08\"\xcb\x01\n\x0f\x41\x64\x64TasksRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12,\n\x05tasks\x18\x02 \x03(\x0b\x32\x1d.reeve_scheduler.api.TaskSpec\x12/\n\x08\x64\x65\x66\x61ults\x18\x03 \x01(\x0b\x32\x1d.reeve_scheduler.api.TaskSpec\x12\x0c\n\x04hold\x18\x04 \x01(\x08\x12\x15\n\rallow_pending\x18\x05 \x01(\x08\x12\x10\n\x08job_file\x18\x06 \x01(\t\x12\x12\n\nrequest_id\x18\x07 \x01(\t\"K\n\x10\x41\x64\x64TasksResponse\x12%\n\x03job\x18\x01 \x01(\x0b\x32\x18.reeve_scheduler.api.Job\x12\x10\n\x08task_ids\x18\x02 \x03(\t\"\x1f\n\rGetJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"\xfa\x01\n\x0fListJobsRequest\x12\x11\n\tpage_size\x18\x01 \x01(\x05\x12\x12\n\npage_token\x18\x02 \x01(\t\x12\x10\n\x08order_by\x18\x03 \x01(\t\x12-\n\x06states\x18\x04 \x03(\x0e\x32\x1d.reeve_scheduler.api.JobState\x12\x0c\n\x04user\x18\x05 \x01(\t\x12\r\n\x05label\x18\x06 \x01(\t\x12\x0c\n\x04text\x18\x07 \x01(\t\x12)\n\x05since\x18\x08 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12)\n\x05until\x18\t \x01(\x0b\x32\x1a.google.protobuf.Timestamp\"S\n\x10ListJobsResponse\x12&\n\x04jobs\x18\x01 \x03(\x0b\x32\x18.reeve_scheduler.api.Job\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"!\n\x0fWatchJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"\"\n\x10\x43\x61ncelJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"P\n\x0fRetryJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x19\n\x11include_cancelled\x18\x02 \x01(\x08\x12\x12\n\nrequest_id\x18\x03 \x01(\t\" \n\x0eHoldJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"#\n\x11ReleaseJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"F\n\x10UpdateJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x15\n\x08priority\x18\x02 \x01(\x05H\x00\x88\x01\x01\x42\x0b\n\t_priority\"!\n\x0f\x43loseJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"\"\n\x10\x44\x65leteJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\tb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n&reeve_scheduler/_api/job_service.proto\x12\x13reeve_scheduler.api\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1ereeve_scheduler/_api/job.proto\"\xa7\x01\n\x10\x43reateJobRequest\x12*\n\x04spec\x18\x01 \x01(\x0b\x32\x1c.reeve_scheduler.api.JobSpec\x12\x10\n\x08job_file\x18\x02 \x01(\t\x12\x0e\n\x06job_id\x18\x03 \x01(\t\x12\x12\n\nrequest_id\x18\x04 \x01(\t\x12\x31\n\tsubmitter\x18\x05 \x01(\x0b\x32\x1e.reeve_scheduler.api.Submitter\"\x9e\x01\n\tSubmitter\x12\x11\n\tdirectory\x18\x01 \x01(\t\x12\x34\n\x03\x65nv\x18\x02 \x03(\x0b\x32\'.reeve_scheduler.api.Submitter.EnvEntry\x12\x12\n\x05umask\x18\x03 \x01(\x05H\x00\x88\x01\x01\x1a*\n\x08\x45nvEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\x42\x08\n\x06_umask\"\xa8\x01\n\x1a\x43reateJobFromStreamRequest\x12*\n\x04spec\x18\x01 \x01(\x0b\x32\x1c.reeve_scheduler.api.JobSpec\x12,\n\x05tasks\x18\x02 \x03(\x0b\x32\x1d.reeve_scheduler.api.TaskSpec\x12\x0e\n\x06job_id\x18\x03 \x01(\t\x12\x12\n\nrequest_id\x18\x04 \x01(\t\x12\x0c\n\x04last\x18\x05 \x01(\x08\"\xcb\x01\n\x0f\x41\x64\x64TasksRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12,\n\x05tasks\x18\x02 \x03(\x0b\x32\x1d.reeve_scheduler.api.TaskSpec\x12/\n\x08\x64\x65\x66\x61ults\x18\x03 \x01(\x0b\x32\x1d.reeve_scheduler.api.TaskSpec\x12\x0c\n\x04hold\x18\x04 \x01(\x08\x12\x15\n\rallow_pending\x18\x05 \x01(\x08\x12\x10\n\x08job_file\x18\x06 \x01(\t\x12\x12\n\nrequest_id\x18\x07 \x01(\t\"K\n\x10\x41\x64\x64TasksResponse\x12%\n\x03job\x18\x01 \x01(\x0b\x32\x18.reeve_scheduler.api.Job\x12\x10\n\x08task_ids\x18\x02 \x03(\t\"\x1f\n\rGetJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"\xfa\x01\n\x0fListJobsRequest\x12\x11\n\tpage_size\x18\x01 \x01(\x05\x12\x12\n\npage_token\x18\x02 \x01(\t\x12\x10\n\x08order_by\x18\x03 \x01(\t\x12-\n\x06states\x18\x04 \x03(\x0e\x32\x1d.reeve_scheduler.api.JobState\x12\x0c\n\x04user\x18\x05 \x01(\t\x12\r\n\x05label\x18\x06 \x01(\t\x12\x0c\n\x04text\x18\x07 \x01(\t\x12)\n\x05since\x18\x08 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12)\n\x05until\x18\t \x01(\x0b\x32\x1a.google.protobuf.Timestamp\"S\n\x10ListJobsResponse\x12&\n\x04jobs\x18\x01 \x03(\x0b\x32\x18.reeve_scheduler.api.Job\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"!\n\x0fWatchJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"\"\n\x10\x43\x61ncelJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"P\n\x0fRetryJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x19\n\x11include_cancelled\x18\x02 \x01(\x08\x12\x12\n\nrequest_id\x18\x03 \x01(\t\" \n\x0eHoldJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"#\n\x11ReleaseJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"F\n\x10UpdateJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x15\n\x08priority\x18\x02 \x01(\x05H\x00\x88\x01\x01\x42\x0b\n\t_priority\"!\n\x0f\x43loseJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"\"\n\x10\x44\x65leteJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\tb\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'reeve_scheduler._api.job_service_pb2', globals())
@@ -27,35 +27,35 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _CREATEJOBREQUEST._serialized_start=129
   _CREATEJOBREQUEST._serialized_end=296
   _SUBMITTER._serialized_start=299
-  _SUBMITTER._serialized_end=427
-  _SUBMITTER_ENVENTRY._serialized_start=385
-  _SUBMITTER_ENVENTRY._serialized_end=427
-  _CREATEJOBFROMSTREAMREQUEST._serialized_start=430
-  _CREATEJOBFROMSTREAMREQUEST._serialized_end=598
-  _ADDTASKSREQUEST._serialized_start=601
-  _ADDTASKSREQUEST._serialized_end=804
-  _ADDTASKSRESPONSE._serialized_start=806
-  _ADDTASKSRESPONSE._serialized_end=881
-  _GETJOBREQUEST._serialized_start=883
-  _GETJOBREQUEST._serialized_end=914
-  _LISTJOBSREQUEST._serialized_start=917
-  _LISTJOBSREQUEST._serialized_end=1167
-  _LISTJOBSRESPONSE._serialized_start=1169
-  _LISTJOBSRESPONSE._serialized_end=1252
-  _WATCHJOBREQUEST._serialized_start=1254
-  _WATCHJOBREQUEST._serialized_end=1287
-  _CANCELJOBREQUEST._serialized_start=1289
-  _CANCELJOBREQUEST._serialized_end=1323
-  _RETRYJOBREQUEST._serialized_start=1325
-  _RETRYJOBREQUEST._serialized_end=1405
-  _HOLDJOBREQUEST._serialized_start=1407
-  _HOLDJOBREQUEST._serialized_end=1439
-  _RELEASEJOBREQUEST._serialized_start=1441
-  _RELEASEJOBREQUEST._serialized_end=1476
-  _UPDATEJOBREQUEST._serialized_start=1478
-  _UPDATEJOBREQUEST._serialized_end=1548
-  _CLOSEJOBREQUEST._serialized_start=1550
-  _CLOSEJOBREQUEST._serialized_end=1583
-  _DELETEJOBREQUEST._serialized_start=1585
-  _DELETEJOBREQUEST._serialized_end=1619
+  _SUBMITTER._serialized_end=457
+  _SUBMITTER_ENVENTRY._serialized_start=405
+  _SUBMITTER_ENVENTRY._serialized_end=447
+  _CREATEJOBFROMSTREAMREQUEST._serialized_start=460
+  _CREATEJOBFROMSTREAMREQUEST._serialized_end=628
+  _ADDTASKSREQUEST._serialized_start=631
+  _ADDTASKSREQUEST._serialized_end=834
+  _ADDTASKSRESPONSE._serialized_start=836
+  _ADDTASKSRESPONSE._serialized_end=911
+  _GETJOBREQUEST._serialized_start=913
+  _GETJOBREQUEST._serialized_end=944
+  _LISTJOBSREQUEST._serialized_start=947
+  _LISTJOBSREQUEST._serialized_end=1197
+  _LISTJOBSRESPONSE._serialized_start=1199
+  _LISTJOBSRESPONSE._serialized_end=1282
+  _WATCHJOBREQUEST._serialized_start=1284
+  _WATCHJOBREQUEST._serialized_end=1317
+  _CANCELJOBREQUEST._serialized_start=1319
+  _CANCELJOBREQUEST._serialized_end=1353
+  _RETRYJOBREQUEST._serialized_start=1355
+  _RETRYJOBREQUEST._serialized_end=1435
+  _HOLDJOBREQUEST._serialized_start=1437
+  _HOLDJOBREQUEST._serialized_end=1469
+  _RELEASEJOBREQUEST._serialized_start=1471
+  _RELEASEJOBREQUEST._serialized_end=1506
+  _UPDATEJOBREQUEST._serialized_start=1508
+  _UPDATEJOBREQUEST._serialized_end=1578
+  _CLOSEJOBREQUEST._serialized_start=1580
+  _CLOSEJOBREQUEST._serialized_end=1613
+  _DELETEJOBREQUEST._serialized_start=1615
+  _DELETEJOBREQUEST._serialized_end=1649
 # @@protoc_insertion_point(module_scope)

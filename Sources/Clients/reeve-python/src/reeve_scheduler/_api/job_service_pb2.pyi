@@ -138,7 +138,7 @@ class RetryJobRequest(_message.Message):
     def __init__(self, job_id: _Optional[str] = ..., include_cancelled: bool = ..., request_id: _Optional[str] = ...) -> None: ...
 
 class Submitter(_message.Message):
-    __slots__ = ["directory", "env"]
+    __slots__ = ["directory", "env", "umask"]
     class EnvEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -148,9 +148,11 @@ class Submitter(_message.Message):
         def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
     DIRECTORY_FIELD_NUMBER: _ClassVar[int]
     ENV_FIELD_NUMBER: _ClassVar[int]
+    UMASK_FIELD_NUMBER: _ClassVar[int]
     directory: str
     env: _containers.ScalarMap[str, str]
-    def __init__(self, directory: _Optional[str] = ..., env: _Optional[_Mapping[str, str]] = ...) -> None: ...
+    umask: int
+    def __init__(self, directory: _Optional[str] = ..., env: _Optional[_Mapping[str, str]] = ..., umask: _Optional[int] = ...) -> None: ...
 
 class UpdateJobRequest(_message.Message):
     __slots__ = ["job_id", "priority"]

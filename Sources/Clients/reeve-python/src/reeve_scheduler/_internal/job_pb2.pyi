@@ -295,7 +295,7 @@ class TaskColumns(_message.Message):
     def __init__(self, names: _Optional[_Union[PackedStrings, _Mapping]] = ..., templates: _Optional[_Iterable[int]] = ..., arguments: _Optional[_Union[PackedLists, _Mapping]] = ..., dependency_ends: _Optional[_Iterable[int]] = ..., dependencies: _Optional[_Iterable[int]] = ..., dependency_kinds: _Optional[bytes] = ..., arrays: _Optional[_Iterable[_Union[TaskArray, _Mapping]]] = ...) -> None: ...
 
 class TaskTemplate(_message.Message):
-    __slots__ = ["begin_micros", "checkpoint", "command", "constraints", "container", "deadline_micros", "directory", "environment", "grace_micros", "inherited_environment", "inherits_alike", "inputs", "labels", "memory_limit", "memory_max", "on_node_loss", "output_files", "outputs", "placement", "priority", "resources", "retry", "standard_input", "streams_input", "time_limit_micros", "warning"]
+    __slots__ = ["begin_micros", "checkpoint", "command", "constraints", "container", "deadline_micros", "directory", "environment", "grace_micros", "inherited_environment", "inherits_alike", "inputs", "labels", "memory_limit", "memory_max", "on_node_loss", "output_files", "outputs", "placement", "priority", "resources", "retry", "standard_input", "streams_input", "time_limit_micros", "umask_plus_one", "warning"]
     BEGIN_MICROS_FIELD_NUMBER: _ClassVar[int]
     CHECKPOINT_FIELD_NUMBER: _ClassVar[int]
     COMMAND_FIELD_NUMBER: _ClassVar[int]
@@ -321,6 +321,7 @@ class TaskTemplate(_message.Message):
     STANDARD_INPUT_FIELD_NUMBER: _ClassVar[int]
     STREAMS_INPUT_FIELD_NUMBER: _ClassVar[int]
     TIME_LIMIT_MICROS_FIELD_NUMBER: _ClassVar[int]
+    UMASK_PLUS_ONE_FIELD_NUMBER: _ClassVar[int]
     WARNING_FIELD_NUMBER: _ClassVar[int]
     begin_micros: int
     checkpoint: CheckpointRule
@@ -347,8 +348,9 @@ class TaskTemplate(_message.Message):
     standard_input: bytes
     streams_input: bool
     time_limit_micros: int
+    umask_plus_one: int
     warning: TimeWarning
-    def __init__(self, command: _Optional[_Iterable[str]] = ..., environment: _Optional[_Iterable[_Union[Variable, _Mapping]]] = ..., resources: _Optional[_Union[Resources, _Mapping]] = ..., time_limit_micros: _Optional[int] = ..., grace_micros: _Optional[int] = ..., priority: _Optional[int] = ..., directory: _Optional[str] = ..., on_node_loss: _Optional[int] = ..., retry: _Optional[_Union[RetryRule, _Mapping]] = ..., warning: _Optional[_Union[TimeWarning, _Mapping]] = ..., labels: _Optional[_Iterable[_Union[Variable, _Mapping]]] = ..., inputs: _Optional[_Iterable[str]] = ..., outputs: _Optional[_Iterable[str]] = ..., deadline_micros: _Optional[int] = ..., constraints: _Optional[_Iterable[_Union[AttributeConstraint, _Mapping]]] = ..., placement: _Optional[_Union[PlacementRequest, _Mapping]] = ..., memory_limit: _Optional[int] = ..., checkpoint: _Optional[_Union[CheckpointRule, _Mapping]] = ..., memory_max: _Optional[int] = ..., output_files: _Optional[_Union[OutputFiles, _Mapping]] = ..., inherited_environment: _Optional[_Iterable[_Union[Variable, _Mapping]]] = ..., inherits_alike: bool = ..., standard_input: _Optional[bytes] = ..., streams_input: bool = ..., begin_micros: _Optional[int] = ..., container: _Optional[_Union[ContainerSpec, _Mapping]] = ...) -> None: ...
+    def __init__(self, command: _Optional[_Iterable[str]] = ..., environment: _Optional[_Iterable[_Union[Variable, _Mapping]]] = ..., resources: _Optional[_Union[Resources, _Mapping]] = ..., time_limit_micros: _Optional[int] = ..., grace_micros: _Optional[int] = ..., priority: _Optional[int] = ..., directory: _Optional[str] = ..., on_node_loss: _Optional[int] = ..., retry: _Optional[_Union[RetryRule, _Mapping]] = ..., warning: _Optional[_Union[TimeWarning, _Mapping]] = ..., labels: _Optional[_Iterable[_Union[Variable, _Mapping]]] = ..., inputs: _Optional[_Iterable[str]] = ..., outputs: _Optional[_Iterable[str]] = ..., deadline_micros: _Optional[int] = ..., constraints: _Optional[_Iterable[_Union[AttributeConstraint, _Mapping]]] = ..., placement: _Optional[_Union[PlacementRequest, _Mapping]] = ..., memory_limit: _Optional[int] = ..., checkpoint: _Optional[_Union[CheckpointRule, _Mapping]] = ..., memory_max: _Optional[int] = ..., output_files: _Optional[_Union[OutputFiles, _Mapping]] = ..., inherited_environment: _Optional[_Iterable[_Union[Variable, _Mapping]]] = ..., inherits_alike: bool = ..., standard_input: _Optional[bytes] = ..., streams_input: bool = ..., begin_micros: _Optional[int] = ..., container: _Optional[_Union[ContainerSpec, _Mapping]] = ..., umask_plus_one: _Optional[int] = ...) -> None: ...
 
 class TimeWarning(_message.Message):
     __slots__ = ["before_micros", "signal"]

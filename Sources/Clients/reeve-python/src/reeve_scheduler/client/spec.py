@@ -230,12 +230,23 @@ def inherited_environment() -> dict[str, str]:
     return {name: value for name, value in os.environ.items() if name in _INHERITED or name.startswith("LC_")}
 
 
+def inherited_umask() -> int | None:
+    """Returns the umask of this process, if /proc has it. `os.umask` would change it for other threads."""
+    try:
+        with open("/proc/self/status", "rb") as status:
+            return next((int(line.split()[1], 8) for line in status if line.startswith(b"Umask:")), None)
+    except OSError:
+        return None
+
+
 def encode_tasks(
     tasks: Iterable[TaskSpec], defaults: dict[str, Any]
 ) -> tuple[job_pb2.TaskSpec, list[job_pb2.TaskSpec]]:
     """Returns the messages for the defaults and the tasks, with the directory and variables of this process."""
     shared = _encode_settings(defaults)
     shared.inherited_env.update(inherited_environment())
+    if (umask := inherited_umask()) is not None:
+        shared.umask = umask
     shared.directory = _directory(defaults, {})
     messages = []
     for task in tasks:

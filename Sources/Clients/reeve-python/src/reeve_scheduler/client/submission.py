@@ -54,5 +54,5 @@ def create_job(tasks: Iterable[TaskSpec], settings: dict[str, Any]) -> tuple[str
 
 def create_job_from_file(text: str, job_id: str) -> pb.CreateJobRequest:
     """Returns the request for a job file, with the directory and variables of this process."""
-    submitter = pb.Submitter(directory=os.getcwd(), env=spec.inherited_environment())
+    submitter = pb.Submitter(directory=os.getcwd(), env=spec.inherited_environment(), umask=spec.inherited_umask())
     return pb.CreateJobRequest(job_file=text, job_id=job_id, request_id=uuid.uuid4().hex, submitter=submitter)
