@@ -14,7 +14,7 @@ extension ProcessExecutor {
     data.queue.async { [self] in
       do {
         let work = sandboxes.workDirectory(of: spawn.attempt, name: spawn.keptAs)
-        try data.unpackUploads(of: spawn, into: work, as: request.rights.account)
+        try data.unpackUploads(of: spawn, into: work, with: archive(of: request.rights.account))
         var request = request
         if request.input == .pipe,
           try live.inputs.takeUpload(of: spawn.attempt, from: work, of: request.rights.account)
@@ -28,6 +28,10 @@ extension ProcessExecutor {
     }
   }
 
+  func archive(of account: Account?) -> CheckpointArchive {
+    CheckpointArchive(of: account, below: drivers.caller.builtIn)
+  }
+
   private func restore(_ spawn: AgentEffect.Spawn, on node: NodeNumber, for request: SpawnRequest) {
     guard let rule = spawn.template.checkpoint else { return start(spawn, on: node, request, problem: nil) }
     let (attempt, name) = (spawn.attempt, spawn.keptAs)
@@ -38,7 +42,7 @@ extension ProcessExecutor {
         try live.checkpoints.restore(
           attempt,
           into: directory,
-          with: CheckpointArchive(of: request.rights.account)
+          with: archive(of: request.rights.account)
         )
         start(spawn, on: node, request, problem: nil)
       } catch { start(spawn, on: node, request, problem: "The checkpoint couldn't be read: \(error).") }
@@ -101,9 +105,8 @@ extension TaskData {
   fileprivate func unpackUploads(
     of spawn: AgentEffect.Spawn,
     into sandbox: String,
-    as account: Account?
+    with archive: CheckpointArchive
   ) throws {
-    let archive = CheckpointArchive(of: account)
     let uploads = spawn.inputs.filter(\.isUpload)
     for name in uploads { try archive.unpack(upload: "\(sandbox)/\(name.path)", into: sandbox) }
     store.noteUse(ofUploads: uploads)

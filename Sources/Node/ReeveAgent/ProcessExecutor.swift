@@ -152,9 +152,9 @@ final class ProcessExecutor: Executor {
     -> String
   {
     do {
-      let archive = CheckpointArchive(of: try sandboxes.accounts.account(startedWith: tag))
+      let account = try sandboxes.accounts.account(startedWith: tag)
       let directory = "\(sandboxes.workDirectory(of: attempt, name: tag.name))/\(rule.directory)"
-      return live.checkpoints.save(attempt, directory: directory, with: archive)
+      return live.checkpoints.save(attempt, directory: directory, with: archive(of: account))
     } catch { return "\(error)" }
   }
 

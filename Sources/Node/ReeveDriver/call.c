@@ -20,7 +20,8 @@ static noreturn void become_program(char **words, bool is_for_user) {
   setpgid(0, 0);
   if (is_for_user) {
     struct task_user user = setting_user();
-    if (setgroups(user.group_count, user.groups) != 0 || setgid(user.gid) != 0 || setuid(user.uid) != 0) {
+    if (setgroups(user.group_count, user.groups) != 0 || setgid(user.gid) != 0 || setuid(user.uid) != 0 ||
+        prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) {
       fail(REASON_DRIVER, "cannot act as user %u: %s; run the agent as root", user.uid, strerror(errno));
     }
   }

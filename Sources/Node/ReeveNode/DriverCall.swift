@@ -41,7 +41,7 @@ package final class DriverCall: Sendable {
   /// The most characters of a line for a message.
   private static let lineMax = 500
   /// `reeve-driver --call` kills the program a second after SIGTERM, and needs more time under load.
-  private static let gracePeriod = Duration.seconds(10)
+  static let gracePeriod = Duration.seconds(10)
 
   /// - Parameters:
   ///   - arguments: the program and its arguments.

@@ -39,12 +39,14 @@ package final class ShellCommand: Sendable {
   ///     It always gets `PATH`.
   ///   - timeout: the maximum duration, or the maximum time without output.
   ///   - clock: chooses between the two.
+  ///   - gracePeriod: the time between SIGTERM and SIGKILL after the timeout.
   package init(
     _ line: String,
     environment: [String: String],
     inheritsVariables: Bool = false,
     timeout: Duration,
-    from clock: Clock = .start
+    from clock: Clock = .start,
+    gracePeriod: Duration = .zero
   ) {
     let path = getenv("PATH").map { ["PATH": String(cString: $0)] } ?? [:]
     var program = HelperProgram(
@@ -55,6 +57,7 @@ package final class ShellCommand: Sendable {
       outputLimit: .tail(bytes: 4 << 10)
     )
     program.mergesErrors = true
+    program.gracePeriod = gracePeriod
     self.program = program
   }
 

@@ -2,7 +2,8 @@ import Foundation
 
 /// A program that this process runs for its result, with limits on its time and its output.
 ///
-/// The program leads its own process group. The group is killed if the program passes a limit.
+/// The program leads its own session, so that it can't type into the terminal of this process. Its process
+/// group is killed if it passes a limit.
 package struct HelperProgram: Sendable {
   package enum TimeLimit: Sendable {
     case total(Duration)

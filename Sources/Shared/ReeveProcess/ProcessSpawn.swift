@@ -16,6 +16,9 @@ package enum ProcessSpawn {
     package var description: String { String(cString: strerror(errno)) }
   }
 
+  /// `POSIX_SPAWN_SETSID`, which spawn.h defines only with `_GNU_SOURCE`.
+  private static let newSessionFlag: Int32 = 0x80
+
   /// Starts a program with default signal handling.
   ///
   /// The child inherits the standard streams that `files` doesn't replace, and no other descriptors. Otherwise
@@ -27,6 +30,7 @@ package enum ProcessSpawn {
   ///   - inheritsVariables: whether the child also gets the other variables of this process.
   ///   - files: the child's files by their descriptors.
   ///   - hasOwnGroup: whether the child leads a new process group.
+  ///   - hasOwnSession: whether it leads a new session and its group, and so has no terminal.
   /// - Returns: the process ID.
   /// - Throws: the error of the system.
   package static func start(
@@ -35,7 +39,8 @@ package enum ProcessSpawn {
     variables: [String: String] = [:],
     inheritsVariables: Bool = true,
     files: [Int32: ChildFile] = [:],
-    hasOwnGroup: Bool = false
+    hasOwnGroup: Bool = false,
+    hasOwnSession: Bool = false
   ) throws(SpawnError) -> Int32 {
     var actions = posix_spawn_file_actions_t()
     posix_spawn_file_actions_init(&actions)
@@ -58,7 +63,7 @@ package enum ProcessSpawn {
     sigfillset(&all)
     posix_spawnattr_setsigmask(&attributes, &none)
     posix_spawnattr_setsigdefault(&attributes, &all)
-    let group = hasOwnGroup ? POSIX_SPAWN_SETPGROUP : 0
+    let group = hasOwnSession ? newSessionFlag : hasOwnGroup ? POSIX_SPAWN_SETPGROUP : 0
     posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | group))
 
     let words = arguments.map { strdup($0) }

@@ -39,7 +39,7 @@ package final class RunningProgram {
         STDIN_FILENO: .descriptor(stdin.childEnd), STDOUT_FILENO: .descriptor(stdout.childEnd),
         STDERR_FILENO: .descriptor((program.mergesErrors ? stdout : stderr).childEnd),
       ],
-      hasOwnGroup: true
+      hasOwnSession: true
     )
     // The read end of the input stays open here, so that a write can't raise SIGPIPE.
     stdout.closeChildEnd()

@@ -19,7 +19,7 @@ import Testing
     func keep(_ attempt: UInt64, _ serial: UInt32, of task: String = "j/t") throws {
       try store.keep(Checkpoint(attempt: AttemptID(attempt), serial: serial), of: task) {
         path throws(DataError) in
-        try CheckpointArchive(of: nil).pack(state, into: path)
+        try CheckpointArchive().pack(state, into: path)
       }
     }
 
@@ -51,7 +51,7 @@ import Testing
       try directories.keep(3, 1)
       let third = Checkpoint(attempt: .init(3), serial: 1)
       try directories.store.read(third, of: "j/t") { path throws(DataError) in
-        try CheckpointArchive(of: nil).unpack(path, into: directories.back)
+        try CheckpointArchive().unpack(path, into: directories.back)
       }
       #expect(
         FileManager.default.contents(atPath: "\(directories.back)/\(odd)")
@@ -100,7 +100,7 @@ import Testing
       for damaged in [Data(), half, whole.dropLast(), changed, Data("garbage".utf8)] {
         try damaged.write(to: URL(filePath: path))
         let error = #expect(throws: DataError.self) {
-          try CheckpointArchive(of: nil).unpack(path, into: directories.back)
+          try CheckpointArchive().unpack(path, into: directories.back)
         }
         #expect(error?.kind == .damaged, "\(damaged.count) bytes: \(String(describing: error))")
         #expect(throws: DataError.self) { try CheckpointArchive.check(path) }
@@ -113,7 +113,7 @@ import Testing
       try Data("x".utf8).write(to: URL(filePath: "\(directories.state)/x"))
       try directories.keep(1, 1)
       let full = #expect(throws: DataError.self) {
-        try CheckpointArchive(of: nil).pack(directories.state, into: "/dev/full")
+        try CheckpointArchive().pack(directories.state, into: "/dev/full")
       }
       #expect(full?.description.contains("No space left on device") == true, "\(String(describing: full))")
       let second = Checkpoint(attempt: .init(1), serial: 2)

@@ -21,6 +21,10 @@ import Testing
     #expect(result.output.elementsEqual(program.input))
   }
 
+  @Test func `a program leads its own session, and so has no terminal`() {
+    #expect(shell("set -- $(cat /proc/$$/stat); echo $(($6 - $$)) $7").run().lastLine == "0 0")
+  }
+
   @Test func `a program may ignore its input`() {
     var program = shell("kill -KILL $$")
     program.input = Array(repeating: 0, count: 300_000)

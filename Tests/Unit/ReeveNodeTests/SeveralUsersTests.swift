@@ -41,6 +41,19 @@ struct `A node with several users` {
     }
   }
 
+  @Test func `a user's tar has its own session and no way to new privileges`() async throws {
+    try await TestNode.run { node in
+      chmod(node.directory, 0o755)
+      let archive = CheckpointArchive(of: first, below: try builtProgram("reeve-driver"))
+      try archive.makeCopyDirectory("own", in: node.directory)
+      let copy = "\(node.directory)/own/status"
+      try archive.copy("/proc/self/status", to: copy)
+      let lines = try String(contentsOfFile: copy, encoding: .utf8).split(separator: "\n")
+      #expect(lines.contains("NoNewPrivs:\t1") && lines.contains { $0.hasPrefix("Uid:\t\(first.user)\t") })
+      #expect(lines.contains { $0.hasPrefix("NSsid:") && !$0.hasSuffix("\t\(getsid(0))") })
+    }
+  }
+
   @Test func `a file for output is read with the rights of its user`() async throws {
     try await TestNode.run { node in
       chmod(node.directory, 0o755)

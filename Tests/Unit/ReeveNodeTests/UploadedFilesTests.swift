@@ -73,7 +73,7 @@ import Testing
       let (file, target) = ("\(node.directory)/a.tar", "\(node.directory)/work")
       try Data(archive.bytes).write(to: URL(filePath: file))
       try FileManager.default.createDirectory(atPath: target, withIntermediateDirectories: true)
-      try CheckpointArchive(of: nil).unpack(upload: file, into: target)
+      try CheckpointArchive().unpack(upload: file, into: target)
       #expect(node.text("work/short") == "some text\n")
       #expect(FileManager.default.isExecutableFile(atPath: "\(target)/run"))
       #expect(!FileManager.default.isExecutableFile(atPath: "\(target)/\(long)"))

@@ -75,7 +75,7 @@ final class TaskCheckpoints: Sendable {
     // This is a separate directory, because the users of tasks can pass through it.
     stopped = "\(directory)/stopped"
     rows = Mutex([:])
-    try? CheckpointArchive(of: nil).remove(stopped)
+    try? CheckpointArchive().remove(stopped)
     try? FileManager.default.removeItem(atPath: copies)
     for (attempt, tag) in running {
       add(attempt, tag.task, called: tag.name)
@@ -299,7 +299,7 @@ final class TaskCheckpoints: Sendable {
       stamp = after
     }
     try archive.makeCopyDirectory("\(attempt)", in: stopped)
-    defer { try? CheckpointArchive(of: nil).remove("\(stopped)/\(attempt)") }
+    defer { try? CheckpointArchive().remove("\(stopped)/\(attempt)") }
     let copy = "\(stopped)/\(attempt)/copy"
     stamp = try copyStopped(directory, of: attempt, to: copy, with: archive)
     try archive.pack(copy, into: path)

@@ -14,17 +14,16 @@ package struct CheckpointArchive: Sendable {
   private static let tar = "tar --checkpoint=1024 --checkpoint-action=dot"
 
   private let account: Account?
-  /// A prefix that runs a command as the tasks' user.
-  private let asUser: String
+  private let wrapper: String
 
-  /// - Parameter account: the user that tasks run as. `nil`: the user of this process.
-  package init(of account: Account?) {
-    self.account = account
-    asUser =
-      account.map { account in
-        let groups = account.groups.map(String.init).joined(separator: ",")
-        return "setpriv --reuid=\(account.user) --regid=\(account.groups[0]) --groups=\(groups) --"
-      } ?? ""
+  /// Works with the rights of this process.
+  package init() { (account, wrapper) = (nil, "") }
+
+  /// - Parameters:
+  ///   - account: the user that tasks run as. `nil`: the user of this process.
+  ///   - wrapper: the path of `reeve-driver`, which takes the user's rights and leaves no processes.
+  package init(of account: Account?, below wrapper: String) {
+    (self.account, self.wrapper) = (account, wrapper)
   }
 
   /// Packs files, directories and links, but no pipes, sockets and devices.
@@ -114,10 +113,14 @@ package struct CheckpointArchive: Sendable {
     _ redirection: String = "",
     more: [String: String] = [:]
   ) throws(DataError) -> (code: Int32, message: String) {
-    try Self.run(
-      "\(asUser) sh -c \"$LINE\" \(redirection)",
-      ["LINE": line, "DIRECTORY": directory].merging(more) { $1 }
-    )
+    var variables = ["LINE": line, "DIRECTORY": directory].merging(more) { $1 }
+    let shell = "/bin/sh -c \"$LINE\" \(redirection)"
+    guard let account else { return try Self.run(shell, variables) }
+    variables["WRAPPER"] = wrapper
+    variables["REEVE_DRIVER_UID"] = "\(account.user)"
+    variables["REEVE_DRIVER_GID"] = "\(account.groups[0])"
+    variables["REEVE_DRIVER_GROUPS"] = account.groups.map(String.init).joined(separator: ",")
+    return try Self.run("exec \"$WRAPPER\" --call \(getpid()) user \(shell)", variables)
   }
 
   private static func run(
@@ -125,7 +128,13 @@ package struct CheckpointArchive: Sendable {
     _ environment: [String: String]
   ) throws(DataError) -> (code: Int32, message: String) {
     let all = environment.merging(["LC_ALL": "C"]) { $1 }
-    let command = ShellCommand(line, environment: all, timeout: timeout, from: .output)
+    let command = ShellCommand(
+      line,
+      environment: all,
+      timeout: timeout,
+      from: .output,
+      gracePeriod: DriverCall.gracePeriod
+    )
     switch command.run() {
     case .ended(.code(let code), let output): return (code, message(in: output))
     case .ended(.signal(let signal), let output): return (128 + signal, message(in: output))
