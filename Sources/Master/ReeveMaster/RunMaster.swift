@@ -18,6 +18,7 @@ import ReeveWire
   try options.web.check(options.http)
   raiseFileLimit()
   let log = Logger(label: "reeve.master")
+  FileTrust.restrictSearchPath(log: log)
   let ending = MasterEnding()
   try FileManager.default.createDirectory(
     atPath: options.data,

@@ -54,10 +54,20 @@ package func machineLimits(data: String) throws -> Resources {
   )
 }
 
+/// Rejects programs that another user could replace. Only trusted users can change the result later.
+private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal) {
+  FileTrust.restrictSearchPath(log: log)
+  try FileTrust.check(program: options.supervisor, field: "--supervisor")
+  for path in Set(options.drivers.discover().map { $0.command[0] } + [options.drivers.builtIn]).sorted() {
+    try FileTrust.check(program: path, field: "")
+  }
+}
+
 /// Runs a node's agent until SIGTERM. Its tasks continue, unless the node is interrupted.
 @concurrent package func runAgent(_ options: AgentOptions) async throws {
   let node = options.membership.node
   let log = Logger(label: "reeve.agent.\(node)")
+  try checkPrograms(of: options, log: log)
   let (clock, early) = (BootClock(), StartupEventBuffer())
   let (supervisor, found) = try Supervisor.connect(
     directory: options.data,

@@ -11,7 +11,7 @@ enum ToyDriver {
   static func install(in cluster: TemporaryCluster) throws -> String {
     let toy = "\(cluster.directory)/toy"
     mkdir(toy, 0o777)
-    let path = try cluster.write("#!/bin/bash\nTOY=\(toy)\n\(script)", to: "toy/driver")
+    let path = try cluster.write("#!/bin/bash\nTOY=\(toy)\n\(script)", to: "toy-driver")
     _ = try cluster.write("", to: "toy/calls")
     for (file, mode) in [(cluster.directory, 0o755), (toy, 0o777), (path, 0o755), ("\(toy)/calls", 0o666)] {
       chmod(file, mode_t(mode))

@@ -2,6 +2,7 @@ import ArgumentParser
 import Foundation
 import ReeveAgent
 import ReeveModel
+import ReeveRuntime
 
 /// Options for the drivers and images of nodes. They also apply to agents that this process starts.
 struct NodeDriverOptions: ParsableArguments {
@@ -65,6 +66,7 @@ struct NodeDriverOptions: ParsableArguments {
           hint: "check the path, and make the file executable with `chmod +x`"
         )
       }
+      try FileTrust.check(program: path, field: "--driver")
       programs.append((parts[0], path))
     }
     return programs

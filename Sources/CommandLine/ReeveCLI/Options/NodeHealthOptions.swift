@@ -1,6 +1,7 @@
 import ArgumentParser
 import ReeveAgent
 import ReeveModel
+import ReeveRuntime
 
 /// Options for the health checks of nodes. They also apply to agents that this process starts.
 struct NodeHealthOptions: ParsableArguments {
@@ -45,6 +46,9 @@ struct NodeHealthOptions: ParsableArguments {
   func validate() throws {
     if let probe, probe.allSatisfy(\.isWhitespace) {
       throw UsageError("--health-check is empty", hint: "give a shell command, such as 'test -d /scratch'")
+    }
+    do { try FileTrust.check(command: probe ?? "", field: "--health-check") } catch {
+      throw UsageError("\(error.field): \(error.message)", hint: error.hint)
     }
     for (name, time) in [("interval", interval), ("timeout", timeout)] {
       guard let time, time < .milliseconds(100) else { continue }

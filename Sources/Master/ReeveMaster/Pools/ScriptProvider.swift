@@ -5,6 +5,7 @@ import ReeveJobFile
 package import ReeveModel
 import ReeveOutput
 import ReeveProcess
+import ReeveRuntime
 
 /// A provider that is a program of the operator. The manual's page `reference/providers.md` has the protocol.
 package struct ScriptProvider: MachineProvider {
@@ -56,8 +57,8 @@ package struct ScriptProvider: MachineProvider {
     guard found.st_mode & S_IFMT == S_IFREG, access(path, X_OK) == 0 else {
       return ("the master can't execute \"\(path)\"", "name a script, and run `chmod +x \(path.shellWord)`")
     }
-    guard found.st_mode & S_IWOTH != 0 else { return nil }
-    return ("all users can change \"\(path)\", which runs as the master", "run `chmod o-w \(path.shellWord)`")
+    do { try FileTrust.check(program: path, field: "") } catch { return (error.message, error.hint) }
+    return nil
   }
 
   private func call(_ words: [String], input: String = "") async throws(ProviderFailure) -> ScriptAnswer {

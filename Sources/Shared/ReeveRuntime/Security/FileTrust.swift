@@ -3,12 +3,12 @@ import Foundation
 import Glibc
 package import ReeveModel
 
-/// Checks that no other user can have chosen the content of a token file.
+/// Checks that no other user can have chosen the content of a token file or a program.
 ///
 /// A user that chooses the token of a master or an agent controls that process.
 package enum FileTrust {
   /// The user of the server in the Debian package. The agent on the same machine runs as root.
-  private static let serverUser = "reeve"
+  static let serverUser = "reeve"
 
   /// Checks the file if it exists, its directory, and the directory to which a link leads.
   package static func check(_ path: String) throws(Refusal) {
@@ -40,9 +40,7 @@ package enum FileTrust {
         hint: "start Reeve as that user, or use a directory of your own"
       )
     }
-    guard found.st_mode & S_IWOTH != 0 || (found.st_mode & S_IWGRP != 0 && !hasPrivateGroup(found)) else {
-      return
-    }
+    guard isWritableByOthers(found) else { return }
     // Directories such as /tmp must stay writable.
     let repair = found.st_mode & S_ISVTX == 0 ? ", or run `chmod go-w \(directory)`" : ""
     throw Refusal(
@@ -57,11 +55,19 @@ package enum FileTrust {
     user == 0 || user == geteuid() || (geteuid() == 0 && userName(of: user) == serverUser)
   }
 
+  static func isWritableByOthers(_ file: stat) -> Bool {
+    file.st_mode & S_IWOTH != 0 || (file.st_mode & S_IWGRP != 0 && !hasPrivateGroup(file))
+  }
+
   /// Whether only the owner is in the file's group. With such groups, many systems use the umask 002.
   private static func hasPrivateGroup(_ file: stat) -> Bool {
     let owner = userName(of: file.st_uid)
-    guard let group = getgrgid(file.st_gid)?.pointee else { return false }
-    return String(cString: group.gr_name) == owner && group.gr_mem.pointee == nil
+    var (entry, found) = (group(), UnsafeMutablePointer<group>?.none)
+    return withUnsafeTemporaryAllocation(of: CChar.self, capacity: 16_384) { buffer in
+      guard let start = buffer.baseAddress, getgrgid_r(file.st_gid, &entry, start, buffer.count, &found) == 0,
+        found != nil
+      else { return false }
+      return String(cString: entry.gr_name) == owner && entry.gr_mem.pointee == nil
+    }
   }
-
 }
