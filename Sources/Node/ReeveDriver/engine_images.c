@@ -91,7 +91,7 @@ int engine_fetch(const char *image) {
   bool is_new = false;
   json_t *description = provide(image, setting_pull(), &is_new);
   long long bytes = json_integer_value(json_object_get(description, "Size"));
-  printf("%s %lld%s\n", digest_of(image, description), bytes, is_new ? " new" : "");
+  printf("%s %lld id=%s%s\n", digest_of(image, description), bytes, engine_text(description, "Id"), is_new ? " new" : "");
   return 0;
 }
 

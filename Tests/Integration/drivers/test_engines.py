@@ -253,12 +253,18 @@ class TestContainers(EngineTest):
 
 
 class TestRegistries(EngineTest):
+    def test_all_names_of_an_image_have_one_id(self):
+        name, digest = public.push("aliased", root, Cmd=["echo", "aliased"])
+        found = re.search(r" id=(\S+)", self.output(self.start("fetch", name)))[1]
+        for alias in [found, found.removeprefix("sha256:")[:8], f"{name}@{digest}"]:
+            assert self.output(self.start("fetch", alias, PULL="never")).endswith(f" id={found}\n")
+
     def test_moved_tag(self):
         name, old = public.push("moving", root, Cmd=["echo", "old"])
-        assert re.search(rf"{old} \d+ new\n$", self.output(self.start("fetch", name)))
-        assert re.search(rf"{old} \d+\n$", self.output(self.start("fetch", name, PULL="always")))
+        assert re.search(rf"{old} \d+ id=\S+ new\n$", self.output(self.start("fetch", name)))
+        assert re.search(rf"{old} \d+ id=\S+\n$", self.output(self.start("fetch", name, PULL="always")))
         _, new = public.push("moving", root, Cmd=["echo", "new"])
-        assert re.search(rf"{new} \d+ new\n$", self.output(self.start("fetch", name, PULL="always")))
+        assert re.search(rf"{new} \d+ id=\S+ new\n$", self.output(self.start("fetch", name, PULL="always")))
         assert self.output(self.start("run", name, DIGEST=old)) == "old\n"
         self.output(self.start("clean", self.attempt))
         for digest in [old, new]:

@@ -43,6 +43,13 @@ import Testing
     #expect(story.spawned == [5] && story.storedImages?.map(\.users) == [["ada", "bob"]])
   }
 
+  @Test mutating func `a part of its ID doesn't open the image of another user`() {
+    use("private", "d1 5 id=4abc new", as: 1, at: 1)
+    story.launch(2, in: ContainerSpec(image: "4"), user: "eve", at: 2)
+    story.at(2, .fetched(key("4"), "4abc 5 id=4abc"))
+    #expect(story.spawned == [] && story.calls == [.fetch(key("4"), user: "eve", .always)])
+  }
+
   @Test mutating func `all users may run an image that an operator has put into the engine`() {
     use("local", "d1 5", as: 1, at: 1)
     story.launch(2, in: ContainerSpec(image: "local"), user: "eve", at: 2)

@@ -58,7 +58,9 @@ extension AgentCore {
     guard let fetch = files.imageStaging.endFetch(key) else { return }
     let use = ImageUse(driver: key.driver, digest: found.digest)
     let hasAskedRegistry = found.isNew || fetch.pull == .always || fetch.checksAccess
-    if hasAskedRegistry || !settings.drivers.separatesUsers || !files.images.isClosed(use, to: fetch.user) {
+    if hasAskedRegistry || !settings.drivers.separatesUsers
+      || !files.images.isClosed(found, of: key.driver, to: fetch.user)
+    {
       files.images.add(found, as: key, for: fetch.user, job: fetch.job, at: now.wall)
       let served = files.imageStaging.take(key) {
         $0.user == fetch.user && ($0.pull != .always || fetch.pull == .always)

@@ -21,6 +21,8 @@ package struct ImageKey: Hashable, Comparable, Sendable {
 package struct CachedImage: Hashable, Sendable {
   package var key: ImageKey
   package var digest: String
+  /// The same for all names of the image.
+  package var id: String
   /// 0: unknown.
   package var bytes: Int64
   package var lastUsed: WallTime
@@ -34,7 +36,7 @@ package struct CachedImage: Hashable, Sendable {
   /// The image as a line of the table on disk.
   package var line: String {
     let fields = [key.driver, key.name, key.owner, digest, "\(bytes)", "\(lastUsed.microseconds)"]
-    return (fields + ["\(isFetched)"] + users).joined(separator: "\t")
+    return (fields + [id, "\(isFetched)"] + users).joined(separator: "\t")
   }
 }
 
@@ -42,16 +44,17 @@ extension CachedImage {
   /// Reads a line of the table on disk. `nil`: it is damaged.
   package init?(line: Substring) {
     let fields = line.split(separator: "\t", omittingEmptySubsequences: false).map(String.init)
-    guard fields.count >= 7, let bytes = Int64(fields[4]), Limits.amounts.contains(bytes),
-      let micros = Int64(fields[5]), micros >= 0, let isFetched = Bool(fields[6])
+    guard fields.count >= 8, let bytes = Int64(fields[4]), Limits.amounts.contains(bytes),
+      let micros = Int64(fields[5]), micros >= 0, let isFetched = Bool(fields[7])
     else { return nil }
     self.init(
       key: ImageKey(driver: fields[0], name: fields[1], owner: fields[2]),
       digest: fields[3],
+      id: fields[6],
       bytes: bytes,
       lastUsed: WallTime(microseconds: micros),
       isFetched: isFetched,
-      users: Array(fields[7...])
+      users: Array(fields[8...])
     )
   }
 }

@@ -46,16 +46,19 @@ package struct DriverAbilities: Hashable, Sendable {
 package struct FetchedImage: Hashable, Sendable {
   /// Empty: the driver printed none.
   package var digest: String
+  /// The same for all names of the image, unlike the digest in a registry. The default is the digest.
+  package var id: String
   /// 0: unknown.
   package var bytes: Int64
   /// Whether this fetch has brought the image to the node.
   package var isNew: Bool
 
-  /// Reads `DIGEST [BYTES] [new]` in the last line of the output of `fetch`.
+  /// Reads `DIGEST [BYTES] [id=ID] [new]` in the last line of the output of `fetch`.
   package init(parsing output: String) {
     let words = output.split(whereSeparator: \.isNewline).last?.split(whereSeparator: \.isWhitespace) ?? []
     digest = ImageUse(driver: "", digest: String(words.first ?? "")).digest
     bytes = (words.dropFirst().first.flatMap { Int64($0) } ?? 0).clamped(to: Limits.amounts)
+    id = words.dropFirst().first { $0.hasPrefix("id=") }.map { String($0.dropFirst(3)) } ?? digest
     isNew = words.dropFirst().contains("new")
   }
 }

@@ -41,10 +41,10 @@ struct ImageCache: Sendable {
 
   /// Whether Reeve has pulled an image into a shared engine, but never with the logins of this user.
   ///
-  /// Digests are compared, because an engine has several names for each image.
-  func isClosed(_ use: ImageUse, to user: String) -> Bool {
-    guard DriverSettings.usesEngine(use.driver) else { return false }
-    let same = rows.values.map(\.image).filter { $0.use == use }
+  /// IDs are compared, because an engine has several names and digests for each image.
+  func isClosed(_ found: FetchedImage, of driver: String, to user: String) -> Bool {
+    guard DriverSettings.usesEngine(driver) else { return false }
+    let same = rows.values.map(\.image).filter { $0.key.driver == driver && $0.id == found.id }
     return same.contains(where: \.isFetched) && !same.contains { $0.users.contains(user) }
   }
 
@@ -52,6 +52,7 @@ struct ImageCache: Sendable {
     var image = CachedImage(
       key: key,
       digest: found.digest,
+      id: found.id,
       bytes: found.bytes,
       lastUsed: now,
       isFetched: found.isNew,
