@@ -2,6 +2,28 @@ import Testing
 
 extension ClusterTests.ParallelTests {
   @Suite("Explained failures", .timeLimit(.minutes(2))) struct FailureTests {
+    @Test func `a failed line fails its step, unless a first line chooses the interpreter`() async throws {
+      try await TemporaryCluster.run(nodes: 1) { cluster in
+        let ended = try await cluster.shell(
+          #"""
+          cat > job.yaml <<'YAML'
+          tasks:
+            - {id: line, command: "cat missing\necho aligned"}
+            - {id: next, command: "true", after: [line]}
+            - {id: head, command: "yes | head -1"}
+            - {id: bash, command: "#!/bin/bash\nfalse\ncat <(echo ok)"}
+            - {id: cat, command: "#!/usr/bin/env cat\nexit 1"}
+          YAML
+          reeve submit --id j --wait -f job.yaml >&2
+          reeve ps j --state completed -o name | xargs
+          reeve logs j/bash
+          reeve show j/head | grep -c '^hint.*pipe'
+          """#
+        )
+        #expect(ended.stdout == "j/bash j/cat\nok\n1\n", "\(ended)")
+      }
+    }
+
     @Test func `the retry of one task includes the tasks that never ran because of it`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         let ended = try await cluster.shell(

@@ -37,7 +37,9 @@ package struct TextSearch: Sendable {
     let hasLabel = selector.label.map { job.labels.contains($0) } ?? true
     let readsCommands = caller.may(.readJob, owner: job.user)
     let templates = spec.templates.map { template in
-      let command = Array(template.command.joined(separator: " ").utf8)
+      // Otherwise "pipe" and "fail" would find all text commands.
+      let words = template.command == TextCommand.shell ? [] : template.command
+      let command = Array(words.joined(separator: " ").utf8)
       let isWanted = hasLabel || selector.label.map { template.labels.contains($0) } ?? true
       return (command: command, isFound: readsCommands && isIn(command), isWanted: isWanted)
     }

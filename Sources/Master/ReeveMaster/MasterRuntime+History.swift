@@ -109,7 +109,7 @@ extension TaskView {
     let message = details?.end?.message ?? ""
     let lastLine = TailText.lastLine(of: details?.end?.stderrTail ?? [])
     let failure = [
-      sentenceOfFailure, message, permissionHint ?? "",
+      sentenceOfFailure, message, failureHint ?? "",
       lastLine.isEmpty ? "" : "Last line of stderr: \(lastLine)",
     ]
     return switch state {

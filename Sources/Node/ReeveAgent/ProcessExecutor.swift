@@ -16,6 +16,7 @@ final class ProcessExecutor: Executor {
   let live: RunningTasks
   let drivers: NodeDrivers
   private let environment: TaskEnvironment
+  private let hasBash = access("/bin/bash", X_OK) == 0
   /// Attempts that wait for uploaded files or a checkpoint. If one is killed meanwhile, the value is the reason.
   let restoring = Mutex<[AttemptID: FailureReason]>([:])
   let post: @Sendable ([AgentEvent]) -> Void
@@ -244,7 +245,10 @@ final class ProcessExecutor: Executor {
       attempt: spawn.attempt.rawValue,
       slot: slot.path,
       directory: directory ?? "",
-      arguments: placeholders.expand(all: template.command + spawn.arguments),
+      arguments: TextCommand.resolve(
+        placeholders.expand(all: template.command + spawn.arguments),
+        hasBash: hasBash && template.container == nil
+      ),
       environment: environment.variables(of: spawn, placeholders, in: slot, as: account),
       tag: tag.bytes,
       limits: options.limits.limits(of: template, output: UInt64(clamping: options.keptOutput)),

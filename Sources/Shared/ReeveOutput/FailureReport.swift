@@ -33,7 +33,8 @@ package struct FailureReport: Sendable {
     // The message about a command that ended by itself is mostly about its checkpoint.
     let hasOwnWords = task.reason == .exitCode || task.reason == .signal
     let words = (hasOwnWords ? [lastLine, message] : [message, lastLine]).first { !$0.isEmpty }
-    return task.outcome + (words.map { ": \($0)" } ?? "") + (task.permissionHint.map { " \($0)" } ?? "")
+    let details = [words, task.failureHint].compactMap { $0 }.joined(separator: " ")
+    return details.isEmpty ? task.outcome : "\(task.outcome): \(details)"
   }
 
   private static func command(showing task: TaskView) -> String {

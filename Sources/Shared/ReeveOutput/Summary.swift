@@ -30,7 +30,7 @@ package struct Summary: Sendable {
     add("task", task.fullName)
     add("state", Self.state(of: task, phase: row.phase, at: now))
     add("message", task.details?.end?.message ?? "")
-    add("hint", task.permissionHint ?? "")
+    add("hint", task.failureHint ?? "")
     addCancellers([task.details?.cancelledBy ?? ""].filter { !$0.isEmpty })
     if let progress = task.details?.live?.progress {
       add(

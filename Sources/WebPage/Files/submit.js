@@ -197,7 +197,7 @@ function commandOf(form) {
   });
   const command = form.elements.command.value.trim();
   const isOfImage = !command && form.elements.image.value.trim();
-  const shell = isOfImage ? [] : ['-- sh -c', quoted(command || 'COMMAND')];
+  const shell = isOfImage ? [] : ['-- bash -eo pipefail -c --', quoted(command || 'COMMAND')];
   return ['reeve submit --sandbox', ...options, ...shell].join(' ');
 }
 

@@ -310,7 +310,8 @@ public nonisolated struct Reeve_Api_V1_TaskSpec: @unchecked Sendable {
     set {_uniqueStorage()._command = newValue}
   }
 
-  /// A command line for `/bin/sh -c`, such as "sort data | uniq > out".
+  /// A command line for `bash -eo pipefail`, such as "sort data | uniq > out". Without Bash, `sh -e` runs it.
+  /// A first line `#!` chooses another interpreter.
   public var shellCommand: String {
     get {_storage._shellCommand}
     set {_uniqueStorage()._shellCommand = newValue}

@@ -41,8 +41,18 @@ extension TaskView {
       + (isShort ? command[0].shellWord : "'…'")
   }
 
+  /// The next step after a failure. `nil`: none is known.
+  package var failureHint: String? { permissionHint ?? pipeHint }
+
+  /// A shell reports SIGPIPE as exit code 141.
+  private var pipeHint: String? {
+    guard reason == .exitCode, status == 141 else { return nil }
+    return "A program wrote to a pipe that its reader, such as `head`, had closed. "
+      + "If you expect that, put `set +o pipefail` before the line."
+  }
+
   /// The next step if the node wasn't allowed to execute the program. `nil`: the failure has another reason.
-  package var permissionHint: String? {
+  private var permissionHint: String? {
     guard reason == .couldNotStart, status == 126, let program = details?.command.first,
       details?.end?.message.hasSuffix("Permission denied.") == true, program.contains("/")
     else { return nil }

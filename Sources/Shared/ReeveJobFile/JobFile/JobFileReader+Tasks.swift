@@ -24,7 +24,7 @@ extension JobFileReader {
     var template = fields.template
     template.directory = try directory(of: fields, owner)
     if let command = fields.command {
-      template.command = [try takeCommand(command, JobFileField(owner: owner, key: .command))]
+      template.command = try takeCommand(command, JobFileField(owner: owner, key: .command))
     }
     argumentEnds.append(UInt32(arguments.count))
     job.taskTemplates.append(number(of: template))
@@ -70,15 +70,22 @@ extension JobFileReader {
     job.arrays.append(array)
   }
 
-  /// Adds the arguments of a command. A command that is a string runs with `/bin/sh -c`.
-  /// - Returns: the program.
-  private mutating func takeCommand(_ command: Int, _ field: JobFileField) throws(Refusal) -> String {
+  /// Adds the arguments of a command.
+  /// - Returns: the words before them, which belong to the template.
+  private mutating func takeCommand(_ command: Int, _ field: JobFileField) throws(Refusal) -> [String] {
     let right = #"a list of strings, such as ["echo", "hello"], or one string for the shell"#
     switch document.kind(command) {
     case .string where document.nodes[command].length > 0:
-      arguments.append("-c")
-      arguments.append(document.text(command))
-      return "/bin/sh"
+      let (bytes, range) = document.text(command)
+      // Most commands need no string, which is slow and would hide invalid UTF-8.
+      guard bytes[range].starts(with: "#!".utf8), String(validating: bytes[range], as: UTF8.self) != nil
+      else {
+        arguments.append(document.text(command))
+        return TextCommand.shell
+      }
+      let words = try placed(command, field, Script.command(ofText:))
+      for word in words.own { arguments.append(word) }
+      return words.shared
     case .array where document.count(command) > 0:
       for (_, word) in document.children(of: command) {
         guard isText(word) else {
@@ -86,7 +93,7 @@ extension JobFileReader {
         }
         if word > command + 1 { arguments.append(document.text(word)) }
       }
-      return document.string(command + 1)
+      return [document.string(command + 1)]
     case .string, .array:
       throw document.refusal(
         .invalid,

@@ -76,6 +76,27 @@ extension Script {
     return writer + ["-c", line, name, text] + interpreter + arguments
   }
 
+  /// Turns a command that is one text into words. A first line `#!` chooses the interpreter.
+  /// - Returns: the words that tasks can share in a template, and the others.
+  package static func command(ofText text: String) throws(Refusal) -> (shared: [String], own: [String]) {
+    guard text.utf8.starts(with: "#!".utf8) else { return (TextCommand.shell, [text]) }
+    let lines = ScriptLines(text)
+    guard lines.rest.contains(where: { !$0.text.allSatisfy(\.isWhitespace) }) else {
+      throw Refusal(
+        .syntax,
+        "the command has only the line \(String(lines.first).quoted)",
+        hint: "put the script on the next lines, in YAML after `command: |`"
+      )
+    }
+    let script = Script(
+      interpreter: try interpreter(lines.first),
+      text: text,
+      directives: try ScriptDirectives(ScriptLines(""))
+    )
+    let words = script.command(name: "script", arguments: [])
+    return ([words[0]], Array(words.dropFirst()))
+  }
+
   /// The shell that writes the file.
   ///
   /// Other shells remove functions that Bash has exported, such as `module`, from the environment. With `-p`,

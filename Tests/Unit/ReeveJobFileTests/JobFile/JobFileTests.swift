@@ -31,7 +31,7 @@ import Testing
     #expect(job.labels == [.init(name: "run", value: "7"), .init(name: "team", value: "imaging")])
     #expect(job.taskNames.strings == ["fetch", "tile", "2"])
     #expect(job.command(0) == ["curl", "-sO", "http://x"])
-    #expect(job.command(1) == ["/bin/sh", "-c", "render.py --tile 3"])
+    #expect(job.command(1) == ["bash", "-eo", "pipefail", "-c", "--", "render.py --tile 3"])
     #expect(job.dependencyEnds == [0, 1, 3] && job.dependencies == [0, 1, 0])
     let shared: [TaskTemplate.Variable] = [.init(name: "A", value: "1"), .init(name: "MODE", value: "fast")]
     var fetch = TaskTemplate(
@@ -41,7 +41,7 @@ import Testing
     (fetch.environment, fetch.priority) = (shared, 50)
     (fetch.memoryLimit, fetch.timeLimit) = (512 << 20, .seconds(600))
     var tile = TaskTemplate(
-      command: ["/bin/sh"],
+      command: TextCommand.shell,
       resources: Resources(cpuMillis: 1_000, memory: 2 << 30, disk: 1 << 30)
     )
     (tile.environment, tile.priority, tile.memoryLimit) = (shared, 50, 2 << 30)

@@ -1,4 +1,5 @@
 package import ReeveAPI
+import ReeveJobFile
 package import ReeveModel
 import ReeveReplication
 
@@ -104,13 +105,18 @@ package struct JobSpecBuilder: Sendable {
     guard task.command.isEmpty || task.shellCommand.isEmpty else {
       throw .both("shell_command", and: "command")
     }
-    let command = task.shellCommand.isEmpty ? task.command : ["/bin/sh", "-c", task.shellCommand]
+    var command = (shared: Array(task.command.prefix(1)), own: Array(task.command.dropFirst()))
+    if !task.shellCommand.isEmpty {
+      do throws(Refusal) { command = try Script.command(ofText: task.shellCommand) } catch {
+        throw error.at("shell_command")
+      }
+    }
     var template = defaults
     try template.apply(task)
-    guard !command.isEmpty || template.hasImage else {
+    guard !command.shared.isEmpty || template.hasImage else {
       throw .missing("command", hint: #"set it to a list such as ["echo", "hello"], or set shell_command"#)
     }
-    template.command = Array(command.prefix(1))
+    template.command = command.shared
     if task.hasArray {
       let array = try TaskArray(task.array, entry: UInt32(entry))
       bytes += array.values.bytes.count + array.values.count + 8 * array.runs.count
@@ -125,9 +131,9 @@ package struct JobSpecBuilder: Sendable {
     }
     let position = job.addition.isEmpty ? "\(entry)" : "\(entry)-\(job.addition)"
     let name = task.taskID.isEmpty ? position : task.taskID
-    bytes += command.dropFirst().reduce(name.utf8.count) { $0 + $1.utf8.count + 1 }
+    bytes += command.own.reduce(name.utf8.count) { $0 + $1.utf8.count + 1 }
     let number = number(of: template)
-    job.append(name: name, template: Int(number), arguments: command.dropFirst(), after: EmptyCollection())
+    job.append(name: name, template: Int(number), arguments: command.own, after: EmptyCollection())
   }
 
   private mutating func number(of template: TaskTemplate) -> UInt32 {

@@ -20,7 +20,7 @@ Time = timedelta | float | str
 """A `timedelta`, a number of seconds, or a text such as "1h30m"."""
 FilePath = str | os.PathLike[str]
 Command = str | Sequence[FilePath | float]
-"""A list with a program and its arguments, or a text for `/bin/sh -c`. With an image, `[]` runs its own command."""
+"""A list with a program and its arguments, or a text for Bash. With an image, `[]` runs its own command."""
 Target = Job | TaskStatus | str | int
 """A job or task, or a text as on the command line: "JOB", "JOB/TASK" or "JOB/ARRAY.1-10"."""
 
@@ -169,7 +169,7 @@ class TaskSpec:
 
     Args:
         id: The ID in the job. The tasks of the array "render" are "render.0", "render.1" and so on.
-        command: A list with a program and its arguments, or a text for `/bin/sh -c`.
+        command: A list with a program and its arguments, or a text for `bash -eo pipefail`.
         array: The number of tasks, a `range`, or indices such as "1-10,20". The command gets each as `%{index}`.
         values: One task for each of these. The command gets it as `%{value}`.
         max_parallel: The limit on tasks of the array that run at once (default: none).
