@@ -141,7 +141,7 @@ final class ProcessExecutor: Executor {
     else { return post([.checkpointMade(attempt)]) }
     queue.async { [self] in
       let waiting = live.desk.savers(of: attempt)
-      let problem = save(attempt, tag, rule)
+      let problem = save(attempt, tag, rule, process: tag.pid)
       for one in waiting { one.post(problem) }
       post([.checkpointMade(attempt)])
     }
@@ -149,13 +149,19 @@ final class ProcessExecutor: Executor {
 
   /// Saves the checkpoint directory with the rights of the attempt.
   /// - Returns: The reason why that failed. Empty: it succeeded.
-  @discardableResult func save(_ attempt: AttemptID, _ tag: AttemptMetadata, _ rule: CheckpointRule)
+  @discardableResult func save(
+    _ attempt: AttemptID,
+    _ tag: AttemptMetadata,
+    _ rule: CheckpointRule,
+    process: Int32? = nil
+  )
     -> String
   {
     do {
-      let account = try sandboxes.accounts.account(startedWith: tag)
+      var archive = archive(of: try sandboxes.accounts.account(startedWith: tag))
+      archive.taskProcess = process
       let directory = "\(sandboxes.workDirectory(of: attempt, name: tag.name))/\(rule.directory)"
-      return live.checkpoints.save(attempt, directory: directory, with: archive(of: account))
+      return live.checkpoints.save(attempt, directory: directory, with: archive)
     } catch { return "\(error)" }
   }
 

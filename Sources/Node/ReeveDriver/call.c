@@ -2,6 +2,7 @@
 #include "call.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <grp.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -16,8 +17,23 @@
 
 #define GRACE_SECONDS 1
 
+/// Joins the control groups of a running task, whose first process is `task`.
+static void join_task(pid_t task, struct words groups) {
+  // The task's signals reach all members of its groups. Only SIGKILL may end a checkpoint halfway.
+  for (int number = 1; number < NSIG; number++) {
+    if (number != SIGCHLD && number != SIGPIPE) signal(number, SIG_IGN);
+  }
+  for (size_t i = 0; i < groups.count; i++) {
+    int file = open(formatted("%s/cgroup.procs", groups.items[i]), O_WRONLY | O_CLOEXEC);
+    if (file < 0 || write(file, "0", 1) != 1) fail(REASON_DRIVER, "cannot join %s: %s", groups.items[i], strerror(errno));
+  }
+  // The groups of an ended task may already belong to another one.
+  if (kill(task, 0) != 0) fail(REASON_DRIVER, "the task has ended");
+}
+
 static noreturn void become_program(char **words, bool is_for_user) {
   setpgid(0, 0);
+  if (*setting("TASK_CGROUPS") != 0) join_task(atoi(setting("TASK_PID")), words_split(setting("TASK_CGROUPS"), "\n"));
   if (is_for_user) {
     struct task_user user = setting_user();
     if (setgroups(user.group_count, user.groups) != 0 || setgid(user.gid) != 0 || setuid(user.uid) != 0 ||

@@ -17,6 +17,19 @@ struct ControlGroups {
     }
   }
 
+  /// The directories of the groups that the first process of a task doesn't share with its supervisor.
+  static func directories(ofTask pid: Int32) -> [String] {
+    guard let parent = ProcessStatus(of: pid)?.parent else { return [] }
+    let lines = [pid, parent].map { (Files.text("/proc/\($0)/cgroup") ?? "").split(separator: "\n") }
+    let mounts = mounts("")
+    return lines[0].filter { !lines[1].contains($0) }.compactMap { line in
+      let fields = line.split(separator: ":", maxSplits: 2, omittingEmptySubsequences: false)
+      guard fields.count == 3 else { return nil }
+      let controllers = fields[1].split(separator: ",").map(String.init)
+      return mounts.first { $0.serves(controllers) }?.groups(from: String(fields[2])).dropFirst().first
+    }
+  }
+
   private mutating func take(_ group: String, _ controllers: [String]) {
     if controllers.isEmpty {
       let parts = (Files.text("\(group)/cpu.max") ?? "").split(whereSeparator: \.isWhitespace)

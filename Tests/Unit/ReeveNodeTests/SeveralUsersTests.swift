@@ -2,6 +2,7 @@ import Foundation
 import Glibc
 import ReeveModel
 import ReeveNode
+import ReeveProcess
 import ReeveTestSupport
 import Testing
 
@@ -51,6 +52,30 @@ struct `A node with several users` {
       let lines = try String(contentsOfFile: copy, encoding: .utf8).split(separator: "\n")
       #expect(lines.contains("NoNewPrivs:\t1") && lines.contains { $0.hasPrefix("Uid:\t\(first.user)\t") })
       #expect(lines.contains { $0.hasPrefix("NSsid:") && !$0.hasSuffix("\t\(getsid(0))") })
+    }
+  }
+
+  @Test(.enabled(if: access("/sys/fs/cgroup/pids", W_OK) == 0, "needs the controller pids of cgroup v1"))
+  func `a user's tar has the limits of its running task`() async throws {
+    try await TestNode.run { node in
+      chmod(node.directory, 0o755)
+      var archive = CheckpointArchive(of: first, below: try builtProgram("reeve-driver"))
+      try archive.makeCopyDirectory("own", in: node.directory)
+      let task = try RunningProgram(HelperProgram(["/bin/sleep", "600"], timeLimit: .total(.seconds(600))))
+      let group = "/sys/fs/cgroup/pids/reeve-test-\(task.pid)"
+      mkdir(group, 0o755)
+      defer {
+        _ = task.finish { true }
+        rmdir(group)
+      }
+      func write(_ value: Int32, to file: String) {
+        _ = ShellCommand("echo \(value) >\(group)/\(file)", environment: [:], timeout: .seconds(60)).run()
+      }
+      write(task.pid, to: "cgroup.procs")
+      archive.taskProcess = task.pid
+      try archive.pack("\(node.directory)/own", into: "/dev/null")
+      write(1, to: "pids.max")
+      #expect(throws: DataError.self) { try archive.pack("\(node.directory)/own", into: "/dev/null") }
     }
   }
 

@@ -15,6 +15,8 @@ package struct CheckpointArchive: Sendable {
 
   private let account: Account?
   private let wrapper: String
+  /// The first process of the running task. Packing as another user counts towards its limits. `nil`: none.
+  package var taskProcess: Int32?
 
   /// Works with the rights of this process.
   package init() { (account, wrapper) = (nil, "") }
@@ -30,12 +32,38 @@ package struct CheckpointArchive: Sendable {
   ///
   /// If a file changes meanwhile, the archive may contain a mixture of old and new content.
   package func pack(_ directory: String, into archive: String) throws(DataError) {
+    if account != nil, let pid = taskProcess, case let groups = ControlGroups.directories(ofTask: pid),
+      !groups.isEmpty
+    {
+      let task = [
+        "REEVE_DRIVER_TASK_PID": "\(pid)", "REEVE_DRIVER_TASK_CGROUPS": groups.joined(separator: "\n"),
+      ]
+      // More threads would take tens of MiB from the task's memory.
+      do { return try pack(directory, into: archive, threads: "--single-thread", task) } catch {
+        // The end of a task kills all processes in its groups.
+        if kill(pid, 0) == 0 { throw error }
+      }
+    }
+    try pack(directory, into: archive, threads: "--threads=2", [:])
+  }
+
+  private func pack(
+    _ directory: String,
+    into archive: String,
+    threads: String,
+    _ variables: [String: String]
+  ) throws(DataError) {
     let line = """
       cd "$DIRECTORY" && find . \\( -type f -o -type d -o -type l \\) -print0 | \(Self.tar) --create --file=- \
       --format=posix --sparse --null --no-recursion --files-from=- --warning=no-file-changed \
-      --use-compress-program='zstd --quiet --threads=2'
+      --use-compress-program='zstd --quiet \(threads)'
       """
-    let status = try run(line, in: directory, "> \"$ARCHIVE\"", more: ["ARCHIVE": archive])
+    let status = try run(
+      line,
+      in: directory,
+      "> \"$ARCHIVE\"",
+      more: variables.merging(["ARCHIVE": archive]) { $1 }
+    )
     // Exit code 1: files have changed meanwhile.
     guard status.code > 1 else { return }
     throw DataError(.system, status.message)
