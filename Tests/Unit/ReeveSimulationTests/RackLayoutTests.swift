@@ -151,6 +151,12 @@ private let rackCounts = [1, 2, 4]
     #expect(cluster.starts("small").count == starts)
   }
 
+  @Test func `pack fills one rack first, in whichever order the nodes have joined`() {
+    let cluster = VirtualCluster((0..<12).map { NodeBlueprint(cpus: 4, rack: $0 % 4) })
+    cluster.add("small", count: 12)
+    #expect(Set(cluster.running.map(\.node)) == [0, 4, 8])
+  }
+
   private let preempting = PolicySetting(.priority, backfills: true, preempts: true)
 
   private func makeCluster(_ nodes: [NodeBlueprint], _ racks: Int, _ policy: PolicySetting = .ofNewCluster)

@@ -96,12 +96,15 @@ package struct CapacityIndex: RandomAccessCollection, Sendable {
 }
 
 /// A node with its score. Among equals, the lowest node number wins, so that both levels agree.
+///
+/// When it packs, the master compares racks before that. A job then stays in few racks, and needs few messages.
 struct ScoredNode: Comparable, Sendable {
   var score: Double
+  var rack = RackNumber(0)
   var number: NodeNumber
   var index: Int
 
   static func < (a: ScoredNode, b: ScoredNode) -> Bool {
-    a.score == b.score ? a.number < b.number : a.score < b.score
+    a.score != b.score ? a.score < b.score : a.rack != b.rack ? a.rack < b.rack : a.number < b.number
   }
 }

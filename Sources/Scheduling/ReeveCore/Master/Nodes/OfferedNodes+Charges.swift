@@ -120,7 +120,12 @@ extension OfferedNodes {
   }
 
   func score(_ node: Int, for needs: TaskNeeds, by rule: PlacementRule) -> ScoredNode {
-    ScoredNode(score: rooms[node].score(for: needs, by: rule), number: rooms[node].number, index: node)
+    ScoredNode(
+      score: rooms[node].score(for: needs, by: rule),
+      rack: rule == .pack ? rows[node].rack : RackNumber(0),
+      number: rooms[node].number,
+      index: node
+    )
   }
 }
 
