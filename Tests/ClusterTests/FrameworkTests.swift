@@ -28,6 +28,8 @@ extension ClusterTests.ParallelTests {
       async throws
     {
       try await TemporaryCluster.run(nodes: 2, racks: 1, cpus: 4) { cluster in
+        // With the whole cluster, the framework could finish before it is killed.
+        #expect(try await cluster.reeve("roles", "set", "default", "--limit", "cpus=1").status == 0)
         let first = try cluster.begin(example, role: "default", id: "killed")
         try await waitUntil("some of its tasks run", within: .seconds(120)) {
           try await cluster.started(of: "killed") > 0
@@ -36,6 +38,7 @@ extension ClusterTests.ParallelTests {
         first.endNow()
         let away = try await cluster.reeve("frameworks", "-o", "jsonl").stdout
         #expect(away.contains("killed"))
+        #expect(try await cluster.reeve("roles", "set", "default", "--limit", "cpus=8").status == 0)
         let ended = try await cluster.begin(example, role: "default", id: "killed").end(within: .seconds(240))
         #expect(ended.status == 0, "\(ended)")
         let job = try await cluster.job("killed")
@@ -155,7 +158,7 @@ enum Example: String, CaseIterable, Sendable {
   /// Arguments for a run of a few seconds. The framework keeps its state in `directory`.
   func arguments(role: String, id: String, directory: String) -> [String] {
     switch self {
-    case .swift: ["--role", role, "--id", id, "--state", directory] + Self.texts
+    case .swift: ["--role", role, "--id", id, "--state", directory, "--pause", "0.2"] + Self.texts
     case .c: ["--points", "60", "--seconds", "0.2", "--role", role, "--id", id, "--directory", directory]
     case .python: ["--below", "300000000", "--role", role, "--id", id, "--state", directory]
     }

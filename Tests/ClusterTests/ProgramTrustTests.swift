@@ -19,7 +19,7 @@ extension ClusterTests.ParallelTests {
     ])
     func `a program that another user could replace is rejected`(change: String) async throws {
       try await TemporaryCluster.prepare { files in
-        let path = "\(files.directory)/a/b/p"
+        let path = "\(files.directory)/work/a/b/p"
         #expect(try await files.shell(setup).status == 0)
         try FileTrust.check(program: path, field: "")
         #expect(try await files.shell(change).status == 0)
