@@ -7,12 +7,9 @@ struct ControlGroups {
   /// - Parameter root: the directory that contains `proc` and the paths in its `mountinfo`.
   init(root: String) {
     let mounts = Self.mounts(root)
-    for line in (Files.text("\(root)/proc/self/cgroup") ?? "").split(separator: "\n") {
-      let fields = line.split(separator: ":", maxSplits: 2, omittingEmptySubsequences: false)
-      guard fields.count == 3 else { continue }
-      let controllers = fields[1].split(separator: ",").map(String.init)
+    for (controllers, path) in Self.memberships(in: "\(root)/proc/self/cgroup") {
       for mount in mounts where mount.serves(controllers) {
-        for group in mount.groups(from: String(fields[2])) { take("\(root)\(group)", controllers) }
+        for group in mount.groups(from: path) { take("\(root)\(group)", controllers) }
       }
     }
   }
@@ -20,13 +17,18 @@ struct ControlGroups {
   /// The directories of the groups that the first process of a task doesn't share with its supervisor.
   static func directories(ofTask pid: Int32) -> [String] {
     guard let parent = ProcessStatus(of: pid)?.parent else { return [] }
-    let lines = [pid, parent].map { (Files.text("/proc/\($0)/cgroup") ?? "").split(separator: "\n") }
+    let (own, shared) = (memberships(in: "/proc/\(pid)/cgroup"), memberships(in: "/proc/\(parent)/cgroup"))
     let mounts = mounts("")
-    return lines[0].filter { !lines[1].contains($0) }.compactMap { line in
+    return own.filter { group in !shared.contains { $0 == group } }.compactMap { controllers, path in
+      mounts.first { $0.serves(controllers) }?.groups(from: path).dropFirst().first
+    }
+  }
+
+  /// The group of a process in each hierarchy, from its file `cgroup`.
+  private static func memberships(in file: String) -> [(controllers: [String], path: String)] {
+    (Files.text(file) ?? "").split(separator: "\n").compactMap { line in
       let fields = line.split(separator: ":", maxSplits: 2, omittingEmptySubsequences: false)
-      guard fields.count == 3 else { return nil }
-      let controllers = fields[1].split(separator: ",").map(String.init)
-      return mounts.first { $0.serves(controllers) }?.groups(from: String(fields[2])).dropFirst().first
+      return fields.count == 3 ? (fields[1].split(separator: ",").map(String.init), String(fields[2])) : nil
     }
   }
 

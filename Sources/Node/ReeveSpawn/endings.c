@@ -57,15 +57,10 @@ uint64_t endings_next_look(void) {
 /// Whether a process catches or ignores SIGTERM. Only such a process can exit normally in response to it.
 /// This also works for a zombie.
 static bool answers_term(pid_t pid) {
-  char path[32], text[4096];
-  snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
-  read_file(AT_FDCWD, path, text, sizeof text);
-  uint64_t answered = 0;
-  for (int i = 0; i < 2; i++) {
-    const char *mask = strstr(text, i == 0 ? "\nSigIgn:" : "\nSigCgt:");
-    if (mask != NULL) answered |= strtoull(mask + 8, NULL, 16);
-  }
-  return (answered >> (SIGTERM - 1) & 1) != 0;
+  char status[4096];
+  process_read(pid, "status", status, sizeof status);
+  uint64_t term = SIGNAL_BIT(SIGTERM);
+  return status_has_signals(status, "\nSigIgn:", term) || status_has_signals(status, "\nSigCgt:", term);
 }
 
 /// Whether the supervisor has received SIGTERM and hasn't read it yet.
