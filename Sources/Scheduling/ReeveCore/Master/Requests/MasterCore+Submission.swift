@@ -187,10 +187,9 @@ extension MasterCore {
     guard !spec.mayWaitForNodes else { return nil }
     var nodes = NodeFeasibility(of: cluster)
     let templates = needsTimeLeft(spec) ? spec.templates.map(\.needingTimeLeft) : spec.templates
-    var firstTasks: [UInt32: Int] = [:]
-    for (task, t) in spec.taskTemplates.enumerated() where firstTasks[t] == nil { firstTasks[t] = task }
-    for (t, template) in templates.enumerated() {
-      let task = firstTasks[UInt32(t)] ?? 0
+    // Only a refusal needs the task's index, whose search can examine all tasks.
+    for (t, template) in templates.enumerated() where neverFits(template, field: "", &nodes) != nil {
+      let task = spec.taskTemplates.firstIndex(of: UInt32(t)) ?? 0
       guard var refusal = neverFits(template, field: "tasks[\(task)]", &nodes) else { continue }
       refusal.hint += "; to wait for such a node, use --allow-pending"
       return refusal
