@@ -119,10 +119,15 @@ extension OfferedNodes {
     return best?.index
   }
 
+  /// The rack that decides between equal scores. When tasks spread, all racks are alike.
+  func tieBreakingRack(of node: Int, by rule: PlacementRule) -> RackNumber {
+    rule == .pack ? rows[node].rack : RackNumber(0)
+  }
+
   func score(_ node: Int, for needs: TaskNeeds, by rule: PlacementRule) -> ScoredNode {
     ScoredNode(
       score: rooms[node].score(for: needs, by: rule),
-      rack: rule == .pack ? rows[node].rack : RackNumber(0),
+      rack: tieBreakingRack(of: node, by: rule),
       number: rooms[node].number,
       index: node
     )

@@ -81,7 +81,7 @@ extension OfferedNodes {
       guard matching?[node] ?? true else { return }
       found.append(ScoredNode(score: room.score(for: needs, by: rule), number: room.number, index: node))
     }
-    for i in found.indices where rule == .pack { found[i].rack = rows[found[i].index].rack }
+    for i in found.indices { found[i].rack = tieBreakingRack(of: found[i].index, by: rule) }
     if found.isEmpty { suitability.failedAt[shape.index] = rooms.growth }
     return found
   }
