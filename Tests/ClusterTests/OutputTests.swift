@@ -80,7 +80,7 @@ extension ClusterTests.ParallelTests {
         for arguments in [["logs", "there"], ["logs", "-f", "there"]] {
           let logs = try await cluster.reeve(arguments)
           #expect(
-            logs.status == 6 && logs.stdout.isEmpty && logs.stderr.contains("there/sh is incomplete"),
+            logs.status == 6 && logs.stdout.isEmpty && logs.stderr.contains("there/sh can't be read"),
             "\(logs)"
           )
         }

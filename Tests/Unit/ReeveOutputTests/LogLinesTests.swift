@@ -55,6 +55,13 @@ import Testing
     #expect(shown(text, by: try lines(tail: 10)) == [text])
   }
 
+  @Test func `each state of a progress bar is a line if several tasks are followed`() throws {
+    var shared = try lines(prefix: "t: ", isShared: true)
+    #expect(shown("\r1%\r2%\r\n\nend\r\n", by: shared) == ["t: 1%\nt: 2%\nt: \nt: end\n"])
+    #expect(shared.take(Array("\r1%\r2%".utf8)) == Array("t: 1%\n".utf8))
+    #expect(shown("1%\r2%\n", by: try lines(prefix: "t: ")) == ["t: 1%\r2%\n"])
+  }
+
   @Test func `after the existing output, new lines come at once`() throws {
     var alone = try lines(tail: 1)
     #expect(alone.take(Array("a\nb\nhalf".utf8)).isEmpty)

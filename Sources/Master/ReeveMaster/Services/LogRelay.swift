@@ -155,17 +155,21 @@ struct LogRelay: Sendable {
     if source.hasStarted, !relayed.isWhole { try await relay(source, &relayed) }
     guard source.isOver || !follows else { return false }
     let name = "\(source.task.job)/\(source.task.name)"
+    let hasSent = relayed.offsets != [0, 0]
     var missing: Refusal?
     if source.hasStarted, !relayed.isWhole {
       if source.address.isEmpty, await runtime.isGone(node: source.node) { relayed.tries = Self.triesMax }
       guard relayed.tries >= Self.triesMax else { return false }
       missing = Refusal(
         .unavailable,
-        "the output of \(name) is incomplete, because its node is unreachable",
+        "\(hasSent ? "the rest of " : "")the output of \(name) can't be read, because its node is unreachable",
         hint: "run `reeve logs \(name)` when the node is back"
       )
     } else if !relayed.problem.isEmpty {
-      missing = Refusal(relayed.code, "the output of \(name) is incomplete: \(relayed.problem)")
+      missing = Refusal(
+        relayed.code,
+        "the output of \(name) \(hasSent ? "is incomplete" : "can't be read"): \(relayed.problem)"
+      )
     } else if source.task.state == .succeeded, source.attempt == .none {
       missing = Refusal(
         .unavailable,
@@ -173,7 +177,7 @@ struct LogRelay: Sendable {
         hint: "if the master's disk was full, free some space and restart it"
       )
     }
-    if missing != nil { try await standIn(source, relayed) }
+    if missing != nil, try await standIn(source, relayed) { missing = nil }
     if source.couldNotStart { missing = reasonForNoOutput(of: source) }
     try await told(.ended(source.task, missing: missing))
     return true
@@ -193,7 +197,8 @@ struct LogRelay: Sendable {
   /// Reads both streams from their last offsets: in parallel to follow them, otherwise one after the other.
   @concurrent private func relay(_ source: SourceAttempt, _ relayed: inout Relayed) async throws {
     let (offsets, tail) = (relayed.offsets, relayed.tail)
-    relayed.tries += 1
+    // An earlier outage must not use up the tries for the end of the output.
+    if source.isOver || !follows { relayed.tries += 1 }
     relayed.isWhole = true
     await withTaskGroup(of: StreamResult.self) { group in
       for (stream, isWanted) in isWanted(of: source).enumerated() where isWanted {
@@ -259,15 +264,27 @@ struct LogRelay: Sendable {
   }
 
   /// Sends the last lines that were stored with the result, for streams without any other output.
-  @concurrent private func standIn(_ source: SourceAttempt, _ relayed: Relayed) async throws {
-    guard source.attempt == source.task.attempt, let end = source.task.details?.end else { return }
+  /// - Returns: Whether these lines complete the output.
+  @concurrent private func standIn(_ source: SourceAttempt, _ relayed: Relayed) async throws -> Bool {
+    guard source.attempt == source.task.attempt, let end = source.task.details?.end else { return false }
     let tails = [end.stdoutTail, end.stderrTail]
+    // The tail of a chosen file is also empty if it couldn't be read.
+    let areReliable = source.task.outputFiles == .none && tails != [[], []]
+    var isComplete = true
     for (stream, isWanted) in isWanted(of: source).enumerated() where isWanted {
-      guard relayed.offsets[stream] == 0, !tails[stream].isEmpty else { continue }
-      let tail = tails[stream]
-      let piece = LogPiece(of: source.attempt, offset: 0, bytes: tail, size: UInt64(tail.count))
+      let (tail, isWhole) = (tails[stream], areReliable && tails[stream].count < Limits.tail)
+      isComplete = isComplete && isWhole
+      guard relayed.offsets[stream] == 0 || isWhole, relayed.offsets[stream] < tail.count else { continue }
+      let offset = relayed.offsets[stream]
+      let piece = LogPiece(
+        of: source.attempt,
+        offset: offset,
+        bytes: Array(tail[Int(offset)...]),
+        size: UInt64(tail.count)
+      )
       try await told(.output(isStderr: stream == 1, piece))
     }
+    return isComplete
   }
 }
 

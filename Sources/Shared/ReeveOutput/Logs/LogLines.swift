@@ -19,6 +19,8 @@ package struct LogLines: Sendable {
   private var kept: LastLines?
   /// The beginning of an incomplete line.
   private var rest: [UInt8] = []
+  /// Whether a carriage return has ended the last line.
+  private var isAfterReturn = false
   /// Number of lines that the pattern has selected.
   package private(set) var count = 0
 
@@ -34,14 +36,23 @@ package struct LogLines: Sendable {
   /// Whether bytes can be printed as they come.
   private var isPlain: Bool { prefix.isEmpty && format.pattern == nil && !format.isShared }
 
+  /// Each state of a progress bar becomes a line if lines are shared. Otherwise the bar would appear at its end.
+  private func endsLine(_ byte: UInt8) -> Bool {
+    byte == UInt8(ascii: "\n") || byte == UInt8(ascii: "\r") && format.isShared
+  }
+
   /// Takes the next part of the stream.
   /// - Returns: the text to print now.
   package mutating func take(_ bytes: [UInt8]) -> [UInt8] {
     if isPlain, kept == nil { return bytes }
     var shown: [UInt8] = []
     var start = bytes.startIndex
-    while let end = bytes[start...].firstIndex(of: UInt8(ascii: "\n")) {
-      select(rest + bytes[start...end], into: &shown)
+    while let end = bytes[start...].firstIndex(where: endsLine) {
+      rest += bytes[start..<end]
+      let isReturn = bytes[end] == UInt8(ascii: "\r")
+      // A carriage return makes no empty line, and neither does a line feed after it.
+      if !rest.isEmpty || !isReturn && !isAfterReturn { select(rest + [UInt8(ascii: "\n")], into: &shown) }
+      isAfterReturn = isReturn && (isAfterReturn || !rest.isEmpty)
       rest.removeAll(keepingCapacity: true)
       start = end + 1
     }
