@@ -124,11 +124,22 @@ struct RefusalTests {
     #expect(refusal { try Query(wire: Reeve_V1_Query()) } == "question: missing, or unknown to this version")
   }
 
+  @Test func `absurd figures and long messages of a result are limited, not refused`() throws {
+    var long = ends
+    long[0].detail = TaskEnd.Detail(message: String(repeating: "ä", count: 9_000) + " Try again.")
+    var wire = Reeve_V1_EndColumns(long)
+    (wire.memoryPeak, wire.writeBytes) = ([0, -1, 0], [0, .max, 0])
+    let decoded = try [TaskEnd](wire: wire)
+    #expect(decoded[1].usage.memoryPeak == 0 && decoded[1].usage.writeBytes == Limits.bytes)
+    let message = decoded[0].detail?.message ?? ""
+    #expect(message.utf8.count <= Limits.tail && message.hasSuffix("ä Try again."))
+  }
+
   @Test func `negative sizes and numbers out of range are refused`() {
     var wire = Reeve_V1_EndColumns(ends)
-    wire.memoryPeak = [0, -1, 0]
+    wire.endedMicros = [0, -1, 0]
     #expect(
-      refusal { try [TaskEnd](wire: wire) } == "memory_peak[1]: -1 is not between 0 and 1152921504606846976"
+      refusal { try [TaskEnd](wire: wire) } == "ended_micros[1]: -1 is not between 0 and 1152921504606846976"
     )
     wire = Reeve_V1_EndColumns(ends)
     wire.tasks[2] = .max

@@ -35,10 +35,7 @@ extension Array where Element == TaskEnd {
     let (attempts, tasks, nodes, statuses) = (wire.attempts, wire.tasks, wire.nodes, wire.statuses)
     let started = try check("started_micros", amounts: wire.startedMicros)
     let ended = try check("ended_micros", amounts: wire.endedMicros)
-    let cpu = try check("cpu_micros", amounts: wire.cpuMicros)
-    let memory = try check("memory_peak", amounts: wire.memoryPeak)
-    let read = try check("read_bytes", amounts: wire.readBytes)
-    let written = try check("write_bytes", amounts: wire.writeBytes)
+    let (cpu, memory, read, written) = (wire.cpuMicros, wire.memoryPeak, wire.readBytes, wire.writeBytes)
     self = attempts.indices.map { i in
       TaskEnd(
         attempt: AttemptID(attempts[i]),
@@ -49,10 +46,10 @@ extension Array where Element == TaskEnd {
         started: WallTime(microseconds: started[i]),
         ended: WallTime(microseconds: ended[i]),
         usage: TaskEnd.Usage(
-          cpu: TimeSpan(microseconds: entry(i, of: cpu)),
-          memoryPeak: entry(i, of: memory),
-          readBytes: entry(i, of: read),
-          writeBytes: entry(i, of: written)
+          cpu: TimeSpan(microseconds: shown(entry(i, of: cpu))),
+          memoryPeak: shown(entry(i, of: memory)),
+          readBytes: shown(entry(i, of: read)),
+          writeBytes: shown(entry(i, of: written))
         )
       )
     }
@@ -129,7 +126,7 @@ extension Reeve_V1_EndDetail {
 
 extension TaskEnd.Detail {
   init(wire: Reeve_V1_EndDetail) throws(WireError) {
-    try self.init(message: wire.message, stdoutTail: wire.stdoutTail, stderrTail: wire.stderrTail)
+    self.init(message: wire.message, stdoutTail: wire.stdoutTail, stderrTail: wire.stderrTail)
     if wire.hasImage { image = ImageUse(wire: wire.image) }
     if wire.hasLocality { locality = try LocalityCounts("locality", wire: wire.locality) }
     past = try parts("past", wire.past, PastAttempt.init(wire:))
@@ -137,16 +134,23 @@ extension TaskEnd.Detail {
   }
 
   /// Decodes the parts that ends and task views have in common.
-  init(message: String, stdoutTail: Data, stderrTail: Data) throws(WireError) {
-    try Self.check("message", message.utf8.count)
-    try Self.check("stdout_tail", stdoutTail.count)
-    try Self.check("stderr_tail", stderrTail.count)
-    self.init(message: message, stdoutTail: [UInt8](stdoutTail), stderrTail: [UInt8](stderrTail))
+  ///
+  /// Long texts are shortened, not rejected. A node repeats a result in each session, and users choose parts of
+  /// the message.
+  init(message: String, stdoutTail: Data, stderrTail: Data) {
+    self.init(
+      message: Self.shortened(message),
+      stdoutTail: [UInt8](stdoutTail.suffix(Limits.tail)),
+      stderrTail: [UInt8](stderrTail.suffix(Limits.tail))
+    )
   }
 
-  private static func check(_ field: String, _ count: Int) throws(WireError) {
-    guard count <= Limits.tail || OwnRecords.areRead else {
-      throw WireError(field, "\(count) bytes exceed the limit of \(Limits.tail)")
-    }
+  /// Leaves out the middle, because the end has the reason or the next step.
+  private static func shortened(_ message: String) -> String {
+    guard message.utf8.count > Limits.tail else { return message }
+    // The rest is for the ellipsis, and for replacements of divided characters.
+    let half = Limits.tail / 2 - 16
+    return String(decoding: message.utf8.prefix(half), as: UTF8.self) + "…"
+      + String(decoding: message.utf8.suffix(half), as: UTF8.self)
   }
 }

@@ -27,7 +27,7 @@ extension Reeve_V1_TaskDetails {
 extension TaskView.Details {
   /// Decodes details. `end` is `nil` if all its fields are empty.
   init(wire: Reeve_V1_TaskDetails) throws(WireError) {
-    var end = try TaskEnd.Detail(
+    var end = TaskEnd.Detail(
       message: wire.message,
       stdoutTail: wire.stdoutTail,
       stderrTail: wire.stderrTail

@@ -34,7 +34,7 @@ extension NodeUse {
 }
 
 /// Clamps an amount that is only displayed. A bad value must not end the connection.
-private func shown(_ amount: Int64) -> Int64 { amount.clamped(to: Limits.amounts) }
+func shown(_ amount: Int64) -> Int64 { amount.clamped(to: Limits.amounts) }
 
 extension Reeve_V1_LiveUse {
   init(_ use: LiveUse) {
