@@ -1,17 +1,24 @@
+import Foundation
 import ReeveCore
-import ReeveNode
 import ReeveModel
+import ReeveNode
+import ReeveRuntime
 
-/// Measures the disk usage of tasks that have a disk limit.
+/// Measures the node's disk regularly, and reports to the agent's core.
 struct DiskUsageMonitor: Sendable {
   let processes: ProcessExecutor
-  let sandboxes: Sandboxes
+  let cleaner: FileCleaner
   let post: @Sendable (AgentEvent) -> Void
 
-  private static let interval = Duration.seconds(1)
+  private static let interval = Duration.milliseconds(500)
   /// The pause after a measurement, as a multiple of its duration. Measuring therefore takes at most a
   /// twentieth of a CPU.
   private static let rest = 20
+  /// The interval at which the short path of the slots is renewed.
+  private static let renewal = Duration.seconds(60)
+
+  /// Reports the free space before the node registers.
+  func start() { if let sample = processes.disk.sample() { post(.diskMeasured(sample)) } }
 
   /// Measures until cancelled.
   @concurrent func keep() async {
@@ -19,14 +26,32 @@ struct DiskUsageMonitor: Sendable {
   }
 
   @concurrent private func watch() async {
-    let clock = ContinuousClock()
+    let (clock, shortPath) = (ContinuousClock(), processes.environment.shortPath)
+    // The slots of another node may be on a file system that doesn't answer.
+    Thread.detachNewThread { shortPath.removeStaleLinks() }
+    var (attemptsDue, renewalDue) = (clock.now, clock.now)
+    var wasLow = false
     while !Task.isCancelled {
-      let took = clock.measure {
-        for (attempt, name) in processes.withDisk {
-          post(.filled(attempt, SandboxUse.bytes(in: sandboxes.directory(of: attempt, name: name))))
-        }
+      if renewalDue <= clock.now, !processes.live.running.isEmpty {
+        shortPath.renew()
+        renewalDue = clock.now + Self.renewal
       }
-      do { try await Task.sleep(for: max(Self.interval, took * Self.rest)) } catch { return }
+      // No task is stopped for space that old files can free.
+      if processes.disk.sample()?.isLow == true { cleaner.removeOldFiles() }
+      let (start, isLow) = (clock.now, processes.disk.sample()?.isLow ?? false)
+      var uses: [AttemptID: DiskUse] = [:]
+      if attemptsDue <= start || isLow && !wasLow {
+        uses = processes.disk.measure(processes.started.filter { isLow || $0.value.resources.disk > 0 })
+        attemptsDue = clock.now + (clock.now - start) * Self.rest
+      }
+      wasLow = isLow
+      if var sample = processes.disk.sample() {
+        sample.uses = uses
+        // Without all attempts, the largest consumer is unknown.
+        if isLow || !sample.isLow { post(.diskMeasured(sample)) }
+        processes.disk.noteLargestConsumer(in: sample)
+      }
+      do { try await Task.sleep(for: Self.interval) } catch { return }
     }
   }
 }

@@ -19,7 +19,7 @@ struct FileCleaner: Sendable {
   private let node: LatestValue<NodeNumber>
   /// The node's directory.
   private let directory: NodeDirectory
-  private let minFreeDisk: Int64?
+  private let health: HealthOptions
   private let log: Logger
   private let post: @Sendable (AgentEvent) -> Void
 
@@ -48,7 +48,7 @@ struct FileCleaner: Sendable {
     membership = options.membership
     self.node = node
     directory = NodeDirectory(options.data)
-    minFreeDisk = options.health.minFreeDisk
+    health = options.health
     self.log = log
     self.post = post
   }
@@ -113,7 +113,7 @@ struct FileCleaner: Sendable {
   /// Whether the disk will soon be too full for tasks.
   private var isNearlyFull: Bool {
     guard let room = try? directory.room() else { return false }
-    let least = minFreeDisk.map { UInt64($0) } ?? HealthOptions.usualMinFreeDisk(of: room.total)
+    let least = health.reserve(of: room)
     return room.available < 2 * least || least > 0 && room.hasFewInodes
   }
 
@@ -125,6 +125,9 @@ struct FileCleaner: Sendable {
     try? await removeOldestData()
     removeOldest(hasFailed: true)
   }
+
+  /// Frees space without asking the master.
+  func removeOldFiles() { for hasFailed in [false, true] { removeOldest(hasFailed: hasFailed) } }
 
   /// Files that have changed later stay, even if space is low.
   private var latestRemoval: WallTime {

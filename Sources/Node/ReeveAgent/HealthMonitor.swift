@@ -24,8 +24,10 @@ package struct HealthOptions: Sendable {
     self.minFreeDisk = minFreeDisk
   }
 
-  /// The default for the minimum free disk space: 1 GiB or 5 % of the disk, whichever is less.
-  static func usualMinFreeDisk(of total: UInt64) -> UInt64 { min(1 << 30, total / 20) }
+  /// The bytes that should stay free. The default is 1 GiB or 5 % of the disk, whichever is less.
+  func reserve(of room: NodeDirectory.FreeSpace) -> UInt64 {
+    minFreeDisk.map { UInt64($0) } ?? min(1 << 30, room.total / 20)
+  }
 }
 
 /// Checks the node regularly, and reports the results to the agent's core.
@@ -44,6 +46,7 @@ final class HealthMonitor: Sendable {
 
   private let options: HealthOptions
   private let directory: NodeDirectory
+  private let disk: NodeDisk
   private let probe: HealthProbe?
   private let path: String
   private let state = Mutex(HealthMonitorState())
@@ -54,11 +57,13 @@ final class HealthMonitor: Sendable {
     _ options: HealthOptions,
     node: String,
     directory path: String,
+    _ disk: NodeDisk,
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) {
     self.options = options
     self.path = path
+    self.disk = disk
     directory = NodeDirectory(path)
     probe = options.probe.map {
       HealthProbe(
@@ -113,7 +118,8 @@ final class HealthMonitor: Sendable {
     state.withLock { $0.began = BootClock.boot() }
     do throws(FileError) {
       // The free space is checked first, so that a full disk gets a clear message instead of a write error.
-      tell(.disk, lackOfRoom(try directory.room()))
+      let consumer = disk.largestConsumer.map { "; the largest consumer is \($0)" } ?? ""
+      tell(.disk, lackOfRoom(try directory.room()).map { $0 + consumer })
       try directory.write()
       tell(.directory, nil)
     } catch {
@@ -123,7 +129,7 @@ final class HealthMonitor: Sendable {
   }
 
   private func lackOfRoom(_ room: NodeDirectory.FreeSpace) -> String? {
-    let least = options.minFreeDisk.map { UInt64($0) } ?? HealthOptions.usualMinFreeDisk(of: room.total)
+    let least = options.reserve(of: room)
     guard room.available >= least else {
       return "disk full: \(Self.size(room.available)) free for \(path), less than \(Self.size(least))"
     }

@@ -55,6 +55,8 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
     } catch let error as FileError where error.errno == EACCES {
       // The master doesn't ask again after this code.
       throw RPCError(code: .notFound, message: "\(error)")
+    } catch let error as PathThreads.Timeout {
+      throw RPCError(code: .failedPrecondition, message: "\(error)")
     } catch is TaskAccounts.Unusable {
       throw RPCError(code: .notFound, message: "the node doesn't run tasks of \(request.user.quoted)")
     }
@@ -67,16 +69,17 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
   ) async throws {
     let attempt = AttemptID(request.attempt)
     var offset = request.offset
-    if request.last > 0 {
-      let size = sandboxes.size(of: source)
-      offset = max(offset, size - min(size, request.last))
-    }
+    let wantsTail = request.last > 0 || request.lastLines > 0
+    let size = wantsTail ? try await sandboxes.access(source) { sandboxes.size(of: source) } : 0
+    if request.last > 0 { offset = max(offset, size - min(size, request.last)) }
     if request.lastLines > 0 {
-      let size = sandboxes.size(of: source)
       // Each line has at least one byte.
       if size > request.lastLines {
         let lines = Int(clamping: request.lastLines)
-        offset = max(offset, try sandboxes.start(ofLast: lines, in: source))
+        offset = max(
+          offset,
+          try await sandboxes.access(source) { try sandboxes.start(ofLast: lines, in: source) }
+        )
       }
       // An empty part says that all output is new. The reader shows only the last lines of existing output.
       if request.follow, size == 0 { try await response.write(Reeve_V1_LogChunk()) }
@@ -94,10 +97,15 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
       clock.cancel()
       sandboxes.unfollow(attempt, changes)
     }
-    try await send(source, request, to: response, from: &offset)
+    changes.post(false)
     while let news = await changes.next() {
-      try await send(source, request, to: response, from: &offset)
-      if news.contains(true) { return }
+      let hasEnded = news.contains(true)
+      do { try await send(source, request, to: response, from: &offset) } catch is PathThreads.Timeout
+        where !hasEnded
+      {
+        // The task waits for the same file system.
+      }
+      if hasEnded { return }
     }
   }
 
@@ -108,17 +116,17 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
     to response: RPCWriter<Reeve_V1_LogChunk>,
     from offset: inout UInt64
   ) async throws {
+    let count = request.limit == 0 ? Self.chunk : min(Self.chunk, Int(request.limit))
     while true {
-      let piece = try sandboxes.read(
-        source,
-        from: offset,
-        count: request.limit == 0 ? Self.chunk : min(Self.chunk, Int(request.limit))
-      )
+      let (piece, size) = try await sandboxes.access(source) { [offset] in
+        let piece = try sandboxes.read(source, from: offset, count: count)
+        return (piece, piece.bytes.isEmpty && request.limit == 0 ? 0 : sandboxes.size(of: source))
+      }
       guard !piece.bytes.isEmpty || request.limit > 0 else { return }
       var chunk = Reeve_V1_LogChunk()
       chunk.offset = piece.offset
       chunk.data = Data(piece.bytes)
-      chunk.size = sandboxes.size(of: source)
+      chunk.size = size
       try await response.write(chunk)
       if request.limit > 0 { return }
       offset = piece.offset + UInt64(piece.bytes.count)
@@ -179,6 +187,18 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
       readers.count.withLock { $0 -= 1 }
       if offset > start { post(.served(offset - start)) }
     }
+    // The file system of a shared directory may not answer. `readersMax` limits the blocked threads.
+    try await withTaskExecutorPreference(FileThreads.shared) {
+      try await send(name, checksum, to: response, from: &offset)
+    }
+  }
+
+  @concurrent private func send(
+    _ name: DataName,
+    _ checksum: DataChecksum,
+    to response: RPCWriter<Reeve_V1_DataChunk>,
+    from offset: inout Int64
+  ) async throws {
     do throws(DataError) {
       var chunk = Reeve_V1_DataChunk()
       let reader = try store.read(name, checksum)

@@ -36,15 +36,16 @@ extension ProcessExecutor {
   /// - Returns: `nil` if the result is reported later.
   private func ended(_ process: ProcessEnd) -> TaskEnd? {
     let attempt = AttemptID(process.attempt)
-    let tag = live.running.remove(attempt)
+    let known = live.running.remove(attempt)
     live.inputs.ended(attempt)
     live.desk.ended(attempt)
-    guard let tag = tag ?? AttemptMetadata(bytes: process.tag) else { return nil }
+    guard let tag = known ?? AttemptMetadata(bytes: process.tag) else { return nil }
     live.supervision.ended(attempt)
     let verdict = tag.image.map { drivers.verdict(on: attempt, $0) }
     // Ends from before the agent's start don't wait for the driver, because the registration must have them.
     let waitsForDriver = verdict != nil && drivers.attempts.isActive(attempt)
-    guard tag.hasFiles || tag.outputFiles != .none || waitsForDriver else {
+    let readsSlot = known != nil && (process.hasTemporaryFiles || disk.needsReview(process, tag))
+    guard tag.hasFiles || tag.outputFiles != .none || waitsForDriver || readsSlot else {
       return end(of: process, tag, verdict)
     }
     // Reading the outputs may take long, and other attempts end meanwhile.
@@ -70,6 +71,7 @@ extension ProcessExecutor {
     var end = TaskEnd(process, tag: tag)
     verdict?.explain(&end)
     if end.reason == .driverFailed, let verdict { drivers.monitor.checkSoon(verdict.use.driver) }
+    let mustFreeDisk = disk.review(&end, of: process, tag)
     if tag.hasData {
       let problem = data.collect(
         attempt,
@@ -77,6 +79,10 @@ extension ProcessExecutor {
         publishing: end.reason == .none
       )
       if let problem { (end.reason, end.detail) = (.dataMissing, TaskEnd.Detail(message: problem)) }
+      if problem != nil, let reason = data.stopReason(of: attempt) {
+        end.reason = reason
+        end.detail = TaskEnd.Detail(message: "The command had succeeded, but its outputs weren't published yet.")
+      }
     }
     if let rule = tag.checkpoint { keepState(of: process, tag, rule, &end) }
     if end.reason != .none {
@@ -97,7 +103,10 @@ extension ProcessExecutor {
       if end.reason != .none || !verdict.isClean { changes = .all }
     }
     end.locality = tag.locality
-    sandboxes.giveBack(attempt, changes, name: tag.name, hasFailed: end.reason != .none)
+    if mustFreeDisk { sandboxes.clear(attempt) }
+    sandboxes.giveBack(attempt, mustFreeDisk ? .all : changes, name: tag.name, hasFailed: end.reason != .none)
+    // The core learns the free space before it gives the attempt's request to another one.
+    if tag.resources.disk > 0 || mustFreeDisk, let sample = disk.sample() { post([.diskMeasured(sample)]) }
     return end
   }
 
@@ -122,10 +131,7 @@ extension ProcessExecutor {
     if let failure = live.checkpoints.saveFailure(of: attempt) {
       words.append("The last checkpoint couldn't be saved: \(failure).")
     }
-    guard !words.isEmpty else { return }
-    end.detail = TaskEnd.Detail(
-      message: ([end.detail?.message].compactMap(\.self) + words).joined(separator: " ")
-    )
+    for sentence in words { end.append(sentence: sentence) }
   }
 
   /// - Returns: `nil` if the result is reported later.
@@ -160,7 +166,7 @@ extension ProcessEnd {
   fileprivate func hasSavedItself(by reason: FailureReason) -> Bool {
     switch self.reason {
     case Self.shutdown: true
-    case Self.outOfMemory, Self.machineFull, Self.unknown: false
+    case Self.outOfMemory, Self.machineFull, Self.unknown, Self.outputLost: false
     default: reason.leavesUnfinished
     }
   }

@@ -7,9 +7,40 @@ import Synchronization
 
 // Puts large files into sandboxes before the start of their attempts.
 extension ProcessExecutor {
+  /// Checks that inputs in shared directories are unchanged, and then starts the attempt.
+  /// - Returns: `false` if it has no such inputs, and nothing was done.
+  func checkSharedInputs(of spawn: AgentEffect.Spawn, on node: NodeNumber) -> Bool {
+    let names = spawn.inputs.filter { data.store.sharedPath(of: $0) != nil }
+    guard let path = names.first.flatMap(data.store.sharedPath) else { return false }
+    restoring.withLock { $0[spawn.attempt] = FailureReason.none }
+    shareChecks.withLock { checks in
+      checks[spawn.attempt] = Task(executorPreference: FileThreads.shared) { [self] in
+        do {
+          defer { shareChecks.withLock { $0[spawn.attempt] = nil } }
+          let lost = try await PathThreads.shared.run(on: path, of: "") { [data] in
+            data.store.dropChanged(names)
+          }
+          if !lost.isEmpty { post([.dataLost(lost)]) }
+          if let request = try prepare(spawn, on: node) {
+            return fillSandbox(of: spawn, on: node, for: request)
+          }
+          restoring.withLock { $0[spawn.attempt] = nil }
+        } catch {
+          let order = restoring.withLock { $0.removeValue(forKey: spawn.attempt) } ?? .none
+          guard order == .none else { return abandon(spawn, on: node, order, "") }
+          guard error is PathThreads.Timeout else {
+            return abandon(spawn, on: node, .couldNotStart, "\(error)")
+          }
+          abandon(spawn, on: node, .dataUnavailable, "An input can't be read: \(error).")
+        }
+      }
+    }
+    return true
+  }
+
   /// Unpacks uploaded files and the checkpoint of an earlier attempt, and then starts the new one.
   func fillSandbox(of spawn: AgentEffect.Spawn, on node: NodeNumber, for request: SpawnRequest) {
-    restoring.withLock { $0[spawn.attempt] = FailureReason.none }
+    restoring.withLock { $0[spawn.attempt] = $0[spawn.attempt] ?? FailureReason.none }
     guard spawn.inputs.contains(where: \.isUpload) else { return restore(spawn, on: node, for: request) }
     data.queue.async { [self] in
       do {
@@ -85,7 +116,7 @@ extension ProcessExecutor {
     let work = sandboxes.workDirectory(of: spawn.attempt, name: name)
     _ = data.collect(spawn.attempt, in: work, publishing: false)
     UploadMark.removeUploads(from: work)
-    sandboxes.giveBack(spawn.attempt, .all, name: name, hasFailed: true)
+    sandboxes.giveBack(spawn.attempt, [.stdout, .stderr, .work], name: name, hasFailed: true)
     let now = WallTime(Date())
     let end = TaskEnd(
       attempt: spawn.attempt,

@@ -15,10 +15,13 @@ final class ProcessExecutor: Executor {
   let data: TaskData
   let live: RunningTasks
   let drivers: NodeDrivers
-  private let environment: TaskEnvironment
+  let disk: NodeDisk
+  let environment: TaskEnvironment
   private let hasBash = access("/bin/bash", X_OK) == 0
   /// Attempts that wait for uploaded files or a checkpoint. If one is killed meanwhile, the value is the reason.
   let restoring = Mutex<[AttemptID: FailureReason]>([:])
+  /// The tasks that check inputs in shared directories.
+  let shareChecks = Mutex<[AttemptID: Task<Void, Never>]>([:])
   let post: @Sendable ([AgentEvent]) -> Void
   private let log: Logger
 
@@ -46,6 +49,7 @@ final class ProcessExecutor: Executor {
     self.data = data
     self.live = live
     self.drivers = drivers
+    disk = NodeDisk(options, sandboxes, data, live, drivers, log)
     environment = TaskEnvironment(
       node: options.membership.node,
       in: options.data,
@@ -62,18 +66,18 @@ final class ProcessExecutor: Executor {
     supervisor.close()
   }
 
-  /// Running attempts with a disk limit, and their names.
+  /// The attempts that were sent to the supervisor, and haven't ended.
   ///
-  /// While files are unpacked, an uploaded standard input is in the sandbox, and doesn't count.
-  var withDisk: [(AttemptID, String)] {
+  /// While files are unpacked, an uploaded standard input is in the sandbox, and must not count as disk use.
+  var started: [AttemptID: AttemptMetadata] {
     let starting = restoring.withLock { $0 }
-    return live.running.all.filter { $0.value.resources.disk > 0 && starting[$0.key] == nil }
-      .map { ($0.key, $0.value.name) }
+    return live.running.all.filter { starting[$0.key] == nil }
   }
 
   func spawn(_ spawns: [AgentEffect.Spawn], on node: NodeNumber) {
     supervisor.spawn(
       spawns.compactMap { spawn in
+        if !options.shares.isEmpty, checkSharedInputs(of: spawn, on: node) { return nil }
         do {
           guard let request = try prepare(spawn, on: node) else { return nil }
           guard spawn.needsFiles else { return request }
@@ -89,7 +93,7 @@ final class ProcessExecutor: Executor {
   /// Prepares the sandbox of an attempt.
   /// - Returns: `nil` if inputs are missing. The core then prepares the attempt again.
   /// - Throws: The reason why the attempt can't be started.
-  private func prepare(_ spawn: AgentEffect.Spawn, on node: NodeNumber) throws -> SpawnRequest? {
+  func prepare(_ spawn: AgentEffect.Spawn, on node: NodeNumber) throws -> SpawnRequest? {
     let account = try sandboxes.accounts.account(of: spawn.shared.user)
     let hasFiles = TaskData.concerns(spawn.template) || spawn.template.checkpoint != nil
     let slot = try sandboxes.take(for: spawn.attempt, of: account, isOwn: hasFiles && account != nil)
@@ -123,7 +127,11 @@ final class ProcessExecutor: Executor {
       restoring[attempt] = reason
       return true
     }
-    guard !isRestoring else { return live.checkpoints.abandon(attempt) }
+    guard !isRestoring else {
+      shareChecks.withLock { $0[attempt] }?.cancel()
+      return live.checkpoints.abandon(attempt)
+    }
+    data.stop(attempt, reason, grace: grace)
     live.desk.warn(attempt, reason, grace: grace)
     supervisor.kill([order(attempt, reason, grace: grace)])
   }
@@ -265,6 +273,11 @@ final class ProcessExecutor: Executor {
     )
     request.limits.processors = tag.processors
     request.rights = ProcessRights(account: account, hasOwnTmp: options.rights.hasOwnTmp)
+    // The task must see the paths that it was given.
+    let paths = [directoryOnNode, files.stdout, files.stderr, request.arguments.first].compactMap(\.self)
+    request.rights.hasOwnSharedMemory = !(paths + options.shares.map(\.directory)).contains {
+      $0.hasPrefix("/dev/shm")
+    }
     request.outputFiles = files
     request.umask = template.umask
     return request

@@ -19,6 +19,9 @@ package func discoverMachine(data: String) throws -> Resources {
   )
 }
 
+/// The bytes that are free now on the disk of a data directory.
+package func freeDisk(data: String) throws -> Int64 { Int64(clamping: try Machine.availableBytes(in: data)) }
+
 /// The GPUs of this machine as a custom resource, which an agent offers by default. `nil`: there are none.
 package func discoverGPUs() -> CustomResourceAmount? {
   guard let gpus = GPUs.discover(), !gpus.ids.isEmpty else { return nil }
@@ -46,11 +49,11 @@ package func numberGPUs(count: Int) throws(Refusal) -> CustomResourceAmount {
 /// one. The node's directory may be on a smaller file system, which the health checks monitor.
 package func machineLimits(data: String) throws -> Resources {
   let machine = try discoverMachine(data: data)
-  let disk = max(try Machine.capacityBytes(of: data), try Machine.capacityBytes(of: "/"))
+  let disk = max(machine.disk, Int64(clamping: try Machine.capacityBytes(of: "/")))
   return Resources(
     cpuMillis: machine.cpuMillis * 32,
     memory: machine.memory,
-    disk: Int64(clamping: disk)
+    disk: disk
   )
 }
 
@@ -87,8 +90,15 @@ private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal
   let runtime = AgentRuntime(options.membership, tasks: processes, fence: opened.fence, log: log, post: post)
   let cleaner = FileCleaner(sandboxes, store, options, node: runtime.node, log: log, post: post)
   let listener = options.listener(for: live, sandboxes, opened.data.fetcher, cleaner, log: log, post: post)
-  let watch = HealthMonitor(options.health, node: node, directory: options.data, log: log, post: post)
-  let sandboxWatch = DiskUsageMonitor(processes: processes, sandboxes: sandboxes, post: post)
+  let watch = HealthMonitor(
+    options.health,
+    node: node,
+    directory: options.data,
+    processes.disk,
+    log: log,
+    post: post
+  )
+  let sandboxWatch = DiskUsageMonitor(processes: processes, cleaner: cleaner, post: post)
   let socketDirectories = [options.data, drivers.caller.files.sockets]
   try await serve(
     listener,
@@ -105,6 +115,7 @@ private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal
     for directory in socketDirectories { logins.serve(in: directory, log: log) }
     await live.interruptions.poll()
     await watch.start()
+    sandboxWatch.start()
     await drivers.monitor.awaitFirstResults()
     await withDiscardingTaskGroup { group in
       keep(opened.shared, watch, sandboxWatch, post, in: &group)

@@ -25,47 +25,56 @@ struct MissingOutput: Error, CustomStringConvertible {
 
 // Reads the output of tasks, during and after their run.
 extension Sandboxes {
-  /// Reads up to `count` bytes.
+  /// Runs a call that reads a stream. A file that the task has chosen is read with a deadline.
+  /// - Throws: `PathThreads.Timeout`, or the error of `body`.
+  func access<Value: Sendable>(
+    _ source: AttemptStream,
+    within deadline: Duration = PathThreads.usualDeadline,
+    _ body: @escaping @Sendable () throws -> Value
+  ) async throws -> Value {
+    guard let file = source.file else { return try body() }
+    // A relative path may lead anywhere, too.
+    let path = file.hasPrefix("/") ? file : "\(source.name)/\(file)"
+    return try await PathThreads.shared.run(on: path, of: source.account?.name ?? "", within: deadline, body)
+  }
+
+  /// Reads up to `count` bytes. Call it through `access`, like `size` and `start`.
   func read(_ source: AttemptStream, from offset: UInt64, count: Int) throws -> OutputLog.Piece {
     guard let file = source.file else {
       // The slot can't be given to another attempt meanwhile.
-      return try withLocation(of: source.attempt, name: source.name) { location, isRunning in
-        let piece = try output.read(source.stream, at: location, from: offset, atMost: count)
-        // It may also have been removed since the last piece was read.
-        let isMissing = piece.bytes.isEmpty && !isRunning && output.size(of: source.stream, at: location) == 0
-        if isMissing, let reason = absence(ofOutput: source) { throw MissingOutput(description: reason) }
-        return piece
+      let piece = try withLocation(of: source.attempt, name: source.name) { location, _ in
+        try output.read(source.stream, at: location, from: offset, atMost: count)
       }
-    }
-    // The lock isn't held for other file systems, which may not answer.
-    if file.hasPrefix("/") {
-      let isRunning = withLocation(of: source.attempt, name: source.name) { _, isRunning in isRunning }
-      return try read(
-        OutputLog.ChosenFile(file, of: source.account),
-        from: offset,
-        count: count,
-        isRunning: isRunning
-      )
-    }
-    return try withLocation(of: source.attempt, name: source.name) { location, isRunning in
-      let chosen = OutputLog.ChosenFile(file, in: output.workDirectory(at: location), of: source.account)
-      do { return try read(chosen, from: offset, count: count, isRunning: isRunning) } catch is MissingOutput
-      {
-        throw MissingOutput(description: absence(ofOutput: source) ?? "\(file) no longer exists")
+      // It may also have been removed since the last piece was read.
+      if piece.bytes.isEmpty, !hasFiles(of: source), let reason = absence(ofOutput: source) {
+        throw MissingOutput(description: reason)
       }
+      return piece
     }
+    let isRunning = isRunning(source.attempt)
+    if let piece = try withChosen(file, of: source, { try OutputLog.read($0, from: offset, atMost: count) }) {
+      return piece
+    }
+    // A task that has just started may not have made the file.
+    guard !isRunning else { return OutputLog.Piece(offset: offset, bytes: []) }
+    let reason = file.hasPrefix("/") ? nil : absence(ofOutput: source)
+    throw MissingOutput(description: reason ?? "\(file) no longer exists")
   }
 
-  private func read(
-    _ file: OutputLog.ChosenFile,
-    from offset: UInt64,
-    count: Int,
-    isRunning: Bool
-  ) throws -> OutputLog.Piece {
-    if let piece = try OutputLog.read(file, from: offset, atMost: count) { return piece }
-    // A task that has just started may not have made the file.
-    guard isRunning else { throw MissingOutput(description: "\(file.path) no longer exists") }
-    return OutputLog.Piece(offset: offset, bytes: [])
+  /// The lock isn't held during `body`, because even a relative path may lead to another file system.
+  private func withChosen<R>(
+    _ file: String,
+    of source: AttemptStream,
+    _ body: (OutputLog.ChosenFile) throws -> R
+  )
+    rethrows -> R
+  {
+    guard !file.hasPrefix("/") else { return try body(OutputLog.ChosenFile(file, of: source.account)) }
+    let sandbox = withLocation(of: source.attempt, name: source.name) { location, _ in
+      open(output.workDirectory(at: location), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+    }
+    defer { if sandbox >= 0 { close(sandbox) } }
+    return try body(OutputLog.ChosenFile(file, in: "/proc/self/fd/\(sandbox)", of: source.account))
   }
 
   /// Whether an ended attempt has left any output or file on this node.
@@ -99,13 +108,9 @@ extension Sandboxes {
 
   /// The current size in bytes.
   func size(of source: AttemptStream) -> UInt64 {
-    if let file = source.file, file.hasPrefix("/") {
-      return OutputLog.size(of: OutputLog.ChosenFile(file, of: source.account))
-    }
+    if let file = source.file { return withChosen(file, of: source) { OutputLog.size(of: $0) } }
     return withLocation(of: source.attempt, name: source.name) { location, _ in
-      guard let file = source.file else { return output.size(of: source.stream, at: location) }
-      let sandbox = output.workDirectory(at: location)
-      return OutputLog.size(of: OutputLog.ChosenFile(file, in: sandbox, of: source.account))
+      output.size(of: source.stream, at: location)
     }
   }
 
@@ -118,6 +123,9 @@ extension Sandboxes {
     }
     return search.start
   }
+
+  /// The result of an attempt waits for each tail, and is useful without it.
+  private static let tailDeadline = Duration.seconds(1)
 
   /// The last bytes of each stream of an ended attempt.
   func tails(of attempt: AttemptID, _ tag: AttemptMetadata) -> (stdout: [UInt8], stderr: [UInt8]) {
@@ -133,9 +141,14 @@ extension Sandboxes {
       }
       var source = AttemptStream(attempt: attempt, name: tag.name, stream: stream, file: file)
       do { source.account = try accounts.account(startedWith: tag) } catch { return [] }
-      let size = size(of: source)
-      let length = min(size, UInt64(OutputLog.tailBytes))
-      return (try? read(source, from: size - length, count: Int(length)).bytes) ?? []
+      let tail = try? FileThreads.wait { [self, source] in
+        try await access(source, within: Self.tailDeadline) { [self] in
+          let size = size(of: source)
+          let length = min(size, UInt64(OutputLog.tailBytes))
+          return try read(source, from: size - length, count: Int(length)).bytes
+        }
+      }
+      return tail ?? []
     }
     return (tail(.stdout, tag.outputFiles.stdout), tail(.stderr, tag.outputFiles.stderr))
   }

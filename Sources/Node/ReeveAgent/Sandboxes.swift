@@ -112,11 +112,26 @@ final class Sandboxes: Sendable {
     }
   }
 
+  /// Whether an attempt still has its slot.
+  func isRunning(_ attempt: AttemptID) -> Bool { slot(of: attempt) != nil }
+
+  private func slot(of attempt: AttemptID) -> Slot? { state.withLock { $0.running[attempt] } }
+
+  /// Deletes the files and most of the output of an ended attempt, before `giveBack`.
+  func clear(_ attempt: AttemptID) {
+    guard let slot = slot(of: attempt) else { return }
+    let work = "\(directory)/\(slot.path)/work"
+    archive.delete(work)
+    mkdir(work, 0o700)
+    slot.cutOutput(in: directory)
+  }
+
   private func location(of attempt: AttemptID, name: String) -> OutputLog.Location {
     state.withLock { $0.location(of: attempt, name: name) }
   }
 
-  /// Releases the slot of an ended attempt. Output and files are moved to the archive.
+  /// Releases the slot of an ended attempt. Output and files are moved to the archive, and temporary files
+  /// are deleted.
   /// - Parameters:
   ///   - attempt: The attempt.
   ///   - changes: The parts of the slot that were written to.
@@ -124,6 +139,9 @@ final class Sandboxes: Sendable {
   ///   - hasFailed: Whether the attempt has failed.
   func giveBack(_ attempt: AttemptID, _ changes: SlotChanges, name: String, hasFailed: Bool) {
     let ended = WallTime(Date())
+    if changes.contains(.temporary), let slot = slot(of: attempt) {
+      archive.delete("\(directory)/\(slot.temporary)")
+    }
     let readers = state.withLock { state -> [Outbox<Bool>] in
       guard let slot = state.running.removeValue(forKey: attempt) else { return [] }
       let isTold = state.told.remove(attempt) != nil

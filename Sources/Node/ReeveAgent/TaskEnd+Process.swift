@@ -48,9 +48,11 @@ extension TaskEnd {
         isNodeFull: process.reason == ProcessEnd.machineFull
       )
       detail = Detail(message: shortage.message)
-    case FailureReason.outOfDisk.rawValue:
+    case ProcessEnd.outputLost:
       reason = .outOfDisk
-      detail = Detail(message: "The task used more disk space than it requested. Request more with --disk.")
+      detail = Detail(
+        message: "The end of the task's output is lost, because the node couldn't write it to its disk."
+      )
     default: reason = FailureReason(rawValue: process.reason) ?? .nodeLost
     }
   }
@@ -115,13 +117,14 @@ extension Date {
 }
 
 extension TaskEnd.Usage {
-  /// Converts the units of the supervisor.
+  /// Converts the units of the supervisor. Absurd figures are limited, so that sums of them can't overflow.
   init(cpuMicros: UInt64, peakBytes: UInt64, readBytes: UInt64, writtenBytes: UInt64) {
+    func limited(_ figure: UInt64) -> Int64 { Int64(clamping: figure).clamped(to: Limits.nodeAmounts) }
     self.init(
-      cpu: TimeSpan(microseconds: Int64(clamping: cpuMicros)),
-      memoryPeak: Int64(clamping: peakBytes),
-      readBytes: Int64(clamping: readBytes),
-      writeBytes: Int64(clamping: writtenBytes)
+      cpu: TimeSpan(microseconds: limited(cpuMicros)),
+      memoryPeak: limited(peakBytes),
+      readBytes: limited(readBytes),
+      writeBytes: limited(writtenBytes)
     )
   }
 }

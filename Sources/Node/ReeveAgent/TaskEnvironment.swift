@@ -11,6 +11,7 @@ struct TaskEnvironment {
   /// Variables that replace inherited ones.
   private let common: [String]
   private let directory: String
+  let shortPath: ShortSlotsPath
   private let slurm: SlurmCommands
   /// The GPUs of the machine. `nil`: there are none.
   private let gpus: GPUs?
@@ -64,6 +65,7 @@ struct TaskEnvironment {
       ["REEVE_NODE=\(node)", "REEVE_LOGIN_SOCKET=\(TaskLogins.path(in: directory))"]
       + (socket.map { ["REEVE_SOCKET=\($0)"] } ?? [])
     self.directory = directory
+    shortPath = ShortSlotsPath(in: directory)
     slurm = SlurmCommands(in: directory, cpuMillis: cpuMillis)
     // The operator may know of GPUs that aren't found.
     gpus = GPUs.discover() ?? (units["gpu"] == nil ? nil : GPUs(.cuda))
@@ -82,6 +84,9 @@ struct TaskEnvironment {
     as account: Account?
   ) -> [String] {
     let sandbox = "\(directory)/\(slot.path)/work"
+    // A container doesn't have the link.
+    let isOnNode = spawn.template.container == nil
+    let temporary = isOnNode ? shortPath.temporary(of: slot) : "\(directory)/\(slot.temporary)"
     let cores = max(1, spawn.template.resources.cpuMillis / 1_000)
     let inherited = shared(inheriting: spawn.template.inheritedEnvironment, as: account)
     var variables = inherited.variables
@@ -89,6 +94,7 @@ struct TaskEnvironment {
       "REEVE_JOB_ID=\(spawn.job)", "REEVE_TASK_ID=\(spawn.name)", "REEVE_ATTEMPT=\(spawn.attempt)",
       "REEVE_SANDBOX=\(sandbox)", "REEVE_MESSAGES=\(directory)/\(slot.messages)", "REEVE_CPUS=\(cores)",
       "PWD=\(spawn.template.directory.map(placeholders.expand) ?? sandbox)",
+      "TMPDIR=\(temporary)",
     ]
     // A task with a node for itself may use all of its CPUs.
     if !inherited.hasThreads, !spawn.template.placement.isExclusive {
@@ -111,7 +117,8 @@ struct TaskEnvironment {
   private func shared(inheriting inherited: [TaskTemplate.Variable], as account: Account?) -> SharedVariables
   {
     if let latest = latest.value, latest.inherited == inherited, latest.account == account { return latest }
-    let texts = inherited.filter { !$0.name.hasPrefix("REEVE_") && $0.name != "PWD" }.map { variable in
+    let texts = inherited.filter { !$0.name.hasPrefix("REEVE_") && !["PWD", "TMPDIR"].contains($0.name) }.map
+    { variable in
       "\(variable.name)=\(variable.name == "PATH" ? Self.searchPath(variable.value) : variable.value)"
     }
     let identity = account.map { ["HOME=\($0.home)", "USER=\($0.name)", "LOGNAME=\($0.name)"] } ?? []

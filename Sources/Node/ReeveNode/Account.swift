@@ -6,6 +6,8 @@ package struct ProcessRights: Equatable, Sendable {
   package var account: Account?
   /// Whether the program gets an empty `/tmp` in memory, which is deleted at its end.
   package var hasOwnTmp: Bool
+  /// Whether the program gets an empty `/dev/shm`, if the supervisor can provide one.
+  package var hasOwnSharedMemory = false
   /// Whether the account only counts for the slot, the working directory and the output files. The program
   /// then runs as the supervisor's user.
   package var isForFiles = false

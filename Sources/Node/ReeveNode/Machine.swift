@@ -6,7 +6,7 @@ package struct Machine: Equatable, Sendable {
   package var cpuMillis: Int
   /// The machine's memory, or the cgroup's limit if that is lower.
   package var memoryBytes: UInt64
-  /// Free space on the file system of the node's directory.
+  /// The size of the file system of the node's directory. The part that is free changes.
   package var diskBytes: UInt64
   /// Changes with every boot. PIDs are only valid together with it.
   package var bootID: String
@@ -14,7 +14,7 @@ package struct Machine: Equatable, Sendable {
 
   /// Reads the resources from the kernel. A limit that can't be read doesn't apply.
   /// - Parameters:
-  ///   - directory: a directory on the file system whose free space counts.
+  ///   - directory: a directory on the file system whose size counts.
   ///   - root: the directory that contains `proc` and `sys`.
   /// - Returns: the resources, limited by the cgroups of this process.
   /// - Throws: if the size of the memory or the disk can't be read.
@@ -25,7 +25,7 @@ package struct Machine: Equatable, Sendable {
     return Machine(
       cpuMillis: max(1, min(allowed, groups.cpuMillis ?? allowed)),
       memoryBytes: min(memory, groups.memoryBytes ?? memory),
-      diskBytes: try availableBytes(in: directory),
+      diskBytes: try capacityBytes(of: directory),
       bootID: trimmed(Files.text("\(root)/proc/sys/kernel/random/boot_id") ?? ""),
       hostname: trimmed(Files.text("\(root)/proc/sys/kernel/hostname") ?? "localhost")
     )

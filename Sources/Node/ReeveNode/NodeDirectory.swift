@@ -6,6 +6,8 @@ package struct NodeDirectory: Sendable {
   package struct FreeSpace: Equatable, Sendable {
     package var available: UInt64
     package var total: UInt64
+    /// The number of files that the file system can have. 0: it doesn't count them.
+    package var inodes: UInt64
     /// Whether no more files can be created, even if bytes are free.
     package var hasNoInodes: Bool
     /// Whether fewer than 5 % of all inodes are left.
@@ -66,7 +68,7 @@ package struct NodeDirectory: Sendable {
     return FreeSpace(
       available: UInt64(found.f_bavail) * unit,
       total: UInt64(found.f_blocks) * unit,
-      // Some file systems don't count inodes.
+      inodes: UInt64(found.f_files),
       hasNoInodes: found.f_files > 0 && found.f_favail == 0,
       hasFewInodes: found.f_files > 0 && found.f_favail < found.f_files / 20
     )

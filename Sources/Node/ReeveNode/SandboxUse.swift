@@ -1,35 +1,118 @@
+import CGlibc
 import Glibc
+package import ReeveModel
 
 /// Measures the disk space of a directory that a task writes to.
+///
+/// Other file systems in it are left out. They take none of the node's space, and may not answer.
 package enum SandboxUse {
-  /// Deeper directories are ignored, because each level needs an open descriptor.
-  private static let depthMax = 500
-
-  /// Returns the bytes on disk. Files with several hard links don't count, because inputs link to the node's
-  /// store.
-  package static func bytes(in path: String) -> Int64 {
-    var sum: Int64 = 0
-    visit(path) { found in
-      if found.st_mode & S_IFMT == S_IFDIR || found.st_nlink == 1 { sum += Int64(found.st_blocks) * 512 }
+  /// Measures a directory like `du`: a file with several links counts once.
+  /// - Parameters:
+  ///   - path: the directory.
+  ///   - inputs: the inodes of files that belong to the node's store.
+  ///   - process: the task's first process. Deleted files count while the task has them open for writing.
+  /// - Returns: the bytes on disk, and the number of files.
+  package static func measure(_ path: String, except inputs: Set<UInt64> = [], of process: Int32? = nil)
+    -> DiskUse
+  {
+    var (use, counted) = (DiskUse(), Set<UInt64>())
+    func add(_ file: cached_status) {
+      use.bytes = use.bytes.saturatingAdd(Int64(clamping: file.bytes))
+      use.files += 1
     }
-    return sum
+    walk(path) { _, _, file in
+      let hasOtherNames = file.links > 1 && !file.isDirectory
+      if !hasOtherNames || !inputs.contains(file.inode) && counted.insert(file.inode).inserted { add(file) }
+    }
+    var root = cached_status()
+    guard let process, get_cached_status(AT_FDCWD, path, false, &root) else { return use }
+    for pid in TaskProcesses.all(ofTask: process) {
+      for file in deletedFiles(of: pid) where file.device == root.device {
+        if counted.insert(file.inode).inserted { add(file) }
+      }
+    }
+    return use
+  }
+
+  /// The bytes on disk of all files below a directory.
+  package static func bytes(in path: String) -> Int64 { measure(path).bytes }
+
+  /// The files without a name that a process has open for writing.
+  private static func deletedFiles(of pid: Int32) -> [cached_status] {
+    let directory = open("/proc/\(pid)/fd", O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+    guard directory >= 0 else { return [] }
+    var files: [cached_status] = []
+    Files.visit(directory) { name in
+      var (link, file) = (cached_status(), cached_status())
+      // The mode of the link shows how the file was opened.
+      guard get_cached_status(directory, name, false, &link), link.mode & S_IWUSR != 0,
+        get_cached_status(directory, name, true, &file), file.links == 0
+      else { return }
+      files.append(file)
+    }
+    return files
   }
 
   /// Calls `body` for each entry below a directory, in any order. Links are not followed.
   static func visit(_ path: String, _ body: (stat) -> Void) {
-    let directory = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
-    if directory >= 0 { visit(directory, depth: 0, body) }
-  }
-
-  /// Closes `directory`.
-  private static func visit(_ directory: Int32, depth: Int, _ body: (stat) -> Void) {
-    Files.visit(directory) { name in
+    walk(path) { directory, name, _ in
       var found = stat()
-      guard fstatat(directory, name, &found, AT_SYMLINK_NOFOLLOW) == 0 else { return }
-      body(found)
-      guard found.st_mode & S_IFMT == S_IFDIR, depth < depthMax else { return }
-      let next = openat(directory, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
-      if next >= 0 { visit(next, depth: depth + 1, body) }
+      if fstatat(directory, name, &found, AT_SYMLINK_NOFOLLOW) == 0 { body(found) }
     }
   }
+
+  private typealias Visitor = (_ directory: Int32, _ name: UnsafePointer<CChar>, cached_status) -> Void
+  private static let flags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC
+
+  /// Keeps only one directory open, so that the depth has no limit. Stops if a task moves that directory.
+  private static func walk(_ path: String, _ body: Visitor) {
+    var current = open(path, flags)
+    guard current >= 0 else { return }
+    defer { close(current) }
+    var levels = [(inode: inode(of: current), unvisited: list(current, body))]
+    while true {
+      let next: Int32
+      if let name = levels[levels.count - 1].unvisited.popLast() {
+        next = openat(current, name, flags)
+        guard next >= 0 else { continue }
+        let below = list(next, body)
+        guard !below.isEmpty else {
+          close(next)
+          continue
+        }
+        levels.append((inode(of: next), below))
+      } else {
+        levels.removeLast()
+        guard !levels.isEmpty else { return }
+        next = openat(current, "..", flags)
+      }
+      close(current)
+      current = next
+      guard current >= 0, inode(of: current) == levels.last?.inode else { return }
+    }
+  }
+
+  /// Calls `body` for each entry of an open directory.
+  /// - Returns: the names of its directories, as C strings.
+  private static func list(_ directory: Int32, _ body: Visitor) -> [[CChar]] {
+    var directories: [[CChar]] = []
+    Files.visit(fcntl(directory, F_DUPFD_CLOEXEC, 0)) { name in
+      var file = cached_status()
+      guard get_cached_status(directory, name, false, &file), !file.is_mount else { return }
+      body(directory, name, file)
+      if file.isDirectory {
+        directories.append(Array(UnsafeBufferPointer(start: name, count: strlen(name) + 1)))
+      }
+    }
+    return directories
+  }
+
+  private static func inode(of file: Int32) -> ino_t {
+    var found = stat()
+    return fstat(file, &found) == 0 ? found.st_ino : 0
+  }
+}
+
+extension cached_status {
+  fileprivate var isDirectory: Bool { mode & S_IFMT == S_IFDIR }
 }

@@ -1,8 +1,9 @@
+import CGlibc
 import Glibc
 
 /// A directory that tasks run in, one after the other.
 ///
-/// The path is `slots/K` in the node's directory. A slot contains `work/`, `stdout` and `stderr`.
+/// The path is `slots/K` in the node's directory. A slot contains `work/`, `tmp/`, `stdout` and `stderr`.
 package struct Slot: Hashable, Sendable {
   package let number: Int
 
@@ -19,6 +20,10 @@ package struct Slot: Hashable, Sendable {
 
   /// Relative to the node's directory.
   package var path: String { "slots/\(number)" }
+
+  /// The task's directory for temporary files. The supervisor creates it.
+  package var temporary: String { "\(path)/\(Self.temporaryName)" }
+  static let temporaryName = "tmp"
 
   /// Replaces `work/` with a new directory that this process owns.
   ///
@@ -44,6 +49,17 @@ package struct Slot: Hashable, Sendable {
       try Files.makeEmptyFile(file)
     }
     try Files.makePassage("\(directory)/\(path)")
+  }
+
+  /// Frees the space of long output, except its beginning and its end. Readers say that a part is missing.
+  package func cutOutput(in directory: String) {
+    let kept: Int64 = 64 << 10
+    for name in ["stdout", "stderr"] {
+      let file = Files.open(name, in: "\(directory)/\(path)", O_WRONLY)
+      guard file >= 0 else { continue }
+      if let size = FileStamp(file: file)?.size, size > 4 * kept { punch_hole(file, kept, size - 2 * kept) }
+      close(file)
+    }
   }
 
   /// The file with messages to the task, one per line.
@@ -141,7 +157,7 @@ enum KeptAttempt {
   }
 
   /// FNV-1a. `Hasher` gives different results in each process.
-  private static func hash(_ name: String) -> UInt64 {
+  static func hash(_ name: String) -> UInt64 {
     name.utf8.reduce(0xCBF2_9CE4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }
   }
 }

@@ -30,6 +30,7 @@ package struct SlotPool {
     let found = Set(try Files.list("\(directory)/slots").compactMap { Slot(path: "slots/\($0)") })
     next = (found.union(inUse).map(\.number).max() ?? -1) + 1
     for slot in found.subtracting(inUse).sorted(by: { $0.number > $1.number }) {
+      archive.discard("\(directory)/\(slot.temporary)")
       if isClean(slot) {
         free.append(slot)
       } else {
@@ -75,6 +76,7 @@ package struct SlotPool {
   private mutating func prepare(_ slot: Slot, for user: UInt32, isOwn: Bool) throws(FileError) {
     guard users[slot.number] == user else {
       try slot.replaceFiles(in: directory)
+      archive.discard("\(directory)/\(slot.temporary)")
       users[slot.number] = user
       return
     }
@@ -134,7 +136,7 @@ package struct SlotPool {
     guard isSound(slot), hasStreams(slot), let entries = try? Files.list("\(directory)/\(slot.path)") else {
       return false
     }
-    return entries.allSatisfy(["work", "stdout", "stderr"].contains)
+    return entries.allSatisfy(["work", Slot.temporaryName, "stdout", "stderr"].contains)
   }
 
   private func isClean(_ slot: Slot) -> Bool {

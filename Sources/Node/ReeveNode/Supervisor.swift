@@ -214,6 +214,7 @@ extension ProcessRights {
     let groups = (account?.groups ?? []).map { (key: LimitKey.group, value: UInt64($0) + 1) }
     let flags: [(key: LimitKey, value: UInt64)] = [
       (.ownTmp, hasOwnTmp ? 1 : 0), (.keepRights, isForFiles ? 1 : 0),
+      (.ownSharedMemory, hasOwnSharedMemory ? 1 : 0),
     ]
     return [(.user, UInt64(account?.user ?? 0))] + flags + groups
   }

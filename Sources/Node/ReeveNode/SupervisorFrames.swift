@@ -10,11 +10,12 @@ enum FrameKind: UInt8 {
 enum LimitKey: UInt8 {
   case memory = 1
   case cpu, cpuMost, processes, time, timeReason, timeGrace, output, user, group, ownTmp, input, keepRights
+  case ownSharedMemory
   case pin = 40
   case umask
 }
 
-let supervisorProtocolVersion: UInt32 = 2
+let supervisorProtocolVersion: UInt32 = 3
 /// The `SUPERVISOR_REVISION` of `protocol.h`.
 let supervisorRevision: UInt32 = 1
 let longestFrame = 4 << 20
@@ -108,7 +109,8 @@ extension ProcessEnd {
     writtenBytes = try frame.take()
     stdoutBytes = try frame.take()
     stderrBytes = try frame.take()
-    workTouched = try frame.take(UInt8.self) != 0
+    let changes: UInt8 = try frame.take()
+    (workTouched, hasTemporaryFiles) = (changes & 1 != 0, changes & 2 != 0)
     tag = try frame.takeBytes()
     slot = try frame.takeString()
     killed = try frame.takeString()

@@ -192,6 +192,8 @@ package struct ProcessEnd: Equatable, Sendable {
   package static let unknown: UInt8 = 253
   /// The kernel killed a process because the machine or its container had no memory left.
   package static let machineFull: UInt8 = 252
+  /// The last output couldn't be written to the slot.
+  package static let outputLost: UInt8 = 251
   package var startedMicros: UInt64
   package var endedMicros: UInt64
   package var cpuMicros: UInt64
@@ -201,6 +203,7 @@ package struct ProcessEnd: Equatable, Sendable {
   package var stdoutBytes: UInt64
   package var stderrBytes: UInt64
   package var workTouched: Bool
+  package var hasTemporaryFiles: Bool
   package var tag: [UInt8]
   package var slot: String
   /// The process that the kernel killed for lack of memory, such as `python3 (process 4711)`. Empty: none or
@@ -208,7 +211,7 @@ package struct ProcessEnd: Equatable, Sendable {
   package var killed: String
 
   /// Whether the slot contains output or files.
-  package var touchedSlot: Bool { workTouched || stdoutBytes > 0 || stderrBytes > 0 }
+  package var touchedSlot: Bool { !changes.isEmpty }
 }
 
 /// An attempt whose program couldn't be started.

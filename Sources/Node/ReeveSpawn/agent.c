@@ -83,6 +83,7 @@ static void take_limits(struct reader *r, struct command *command) {
       case LIMIT_GROUP: add_group(&command->account, value); break;
       case LIMIT_KEEP_RIGHTS: command->account.is_for_files = value != 0; break;
       case LIMIT_OWN_TMP: command->own_tmp = value != 0; break;
+      case LIMIT_OWN_SHM: command->own_shm = value != 0; break;
       case LIMIT_INPUT: command->input = (uint8_t)value; break;
       case LIMIT_UMASK: command->umask_plus_one = (uint32_t)value; break;
       case LIMIT_PIN: pins_add(&command->pins, value); break;

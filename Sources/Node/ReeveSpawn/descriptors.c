@@ -8,10 +8,10 @@
 #include "table.h"
 
 // Enough for a start with its child, and afterwards for a new agent and for reading /proc.
-#define RESERVE 24
+#define RESERVE 32
 // Upper bounds for the descriptors of one task, and for all others, such as those of idle slots and spare groups.
-#define PER_TASK_MAX 16
-#define OTHERS_MAX 1024
+#define PER_TASK_MAX 24
+#define OTHERS_MAX 1536
 
 static bool is_reserve_free(void) {
   int files[RESERVE], count = 0;

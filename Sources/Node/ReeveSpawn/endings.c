@@ -28,6 +28,8 @@
 #define DRAIN_LOOK_MIN_MS 1
 #define DRAIN_LOOK_MAX_MS 100
 #define ADOPTED_LOOK_MS 1000
+// The time in which the agent can make room for a task's last output, if the disk is full.
+#define OUTPUT_PATIENCE_MS 10000
 // `reboot` and service managers send SIGTERM to all processes, and it may reach a task before the supervisor.
 // Results that this could explain are delayed until the supervisor would have received its own SIGTERM.
 // The delay is longest if the status shows a signal. In other cases it is a fraction of the run time.
@@ -159,6 +161,17 @@ static void look_for_killing(struct task *task) {
   task->tell_at_ms = 0;
 }
 
+/// Stores the last output, and frees the files in /dev/shm. False: call again.
+static bool settle(struct task *task) {
+  enum output_state state = output_finish(&task->output);
+  if (!shared_memory_give_back(&task->shm) || state == OUTPUT_COPYING) return false;
+  if (state == OUTPUT_STORED || task->reason != 0) return true;
+  if (task->output_due_ms == 0) task->output_due_ms = boot_ms() + OUTPUT_PATIENCE_MS;
+  if (boot_ms() < task->output_due_ms && tasks_shutting_down() == 0) return false;
+  task->reason = REASON_OUTPUT_LOST;
+  return true;
+}
+
 static struct text victim_of(const struct task *task) {
   bool is_short = task->reason == REASON_OUT_OF_MEMORY || task->reason == REASON_MACHINE_FULL;
   // Without a control group, the agent enforces the memory limit, so the kernel has no victim to name.
@@ -178,6 +191,7 @@ static void finish(struct task *task, struct buffer *out) {
   struct text killed = victim_of(task);
   usage_complete(task);
   tasks_end_input(task->attempt);
+  output_close(&task->output);
   tasks_leave_group(task);
   if (error != 0) {
     report_failure(task, error, step, (struct text){(const unsigned char *)slot->path, (uint32_t)strlen(slot->path)}, out);
@@ -188,7 +202,7 @@ static void finish(struct task *task, struct buffer *out) {
   uint64_t most = task->output_most;
   if (most > 0 && (use.stdout_size > most || use.stderr_size > most)) slot_trim(slot, most);
   report_end(task, &use, killed, out);
-  slot_release(slot, use.stdout_size == 0 && use.stderr_size == 0 && !use.touched);
+  slot_release(slot, use.stdout_size == 0 && use.stderr_size == 0 && !use.touched && !use.has_temporary_files);
 }
 
 /// Reports the results of draining tasks that have no processes left.
@@ -204,7 +218,7 @@ static void drain(struct buffer *out) {
       task->is_gone = is_gone(task);
       if (task->is_gone) look_for_killing(task);
     }
-    if (!task->is_gone) {
+    if (!task->is_gone || !settle(task)) {
       is_any_left = true;
       continue;
     }

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "daemon.h"
+#include "held_pipes.h"
 #include "log.h"
 #include "senders.h"
 
@@ -141,12 +142,14 @@ static int watch_over(pid_t supervisor) {
   sigaddset(&heard, SIGCHLD);
   sigaddset(&heard, SIGTERM);
   sigaddset(&heard, SIGINT);
+  sigaddset(&heard, HELD_PIPES_SIGNAL);
   static const struct timespec soon = {.tv_nsec = 1000000};
   // The first wait has a timeout, because tasks may have exited with the last supervisor and their SIGCHLDs were merged.
   for (bool is_done = false;;) {
     siginfo_t info = {0};
     int number = sigtimedwait(&heard, &info, is_done ? NULL : &soon);
     if (number == SIGTERM || number == SIGINT) pass_on(supervisor, sender_of(info.si_pid));
+    held_pipes_receive();
     resume(supervisor);
     int status;
     if (waitpid(supervisor, &status, WNOHANG) == supervisor) return status;
@@ -178,12 +181,15 @@ void guard_stand(void) {
   if (births == MAP_FAILED) die("mmap: %s", strerror(errno));
   adopt_orphans();
   if (pipe2(notices, O_CLOEXEC | O_NONBLOCK) != 0) die("pipe: %s", strerror(errno));
+  held_pipes_prepare();
   for (pid_t own = getpid();;) {
+    held_pipes_receive();
     pid_t child = fork();
     if (child < 0) die("fork: %s", strerror(errno));
     if (child == 0) {
       guard = own;
       close(notices[1]);
+      held_pipes_leave_guard();
       adopt_orphans();
       return;
     }

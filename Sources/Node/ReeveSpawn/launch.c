@@ -24,6 +24,8 @@
 #define STACK_SIZE (16u << 10)
 #define BLOCK_SIZE (64u << 10)
 #define LAUNCHING_MAX 64
+// A child that needs longer waits for a file system, and no longer counts towards LAUNCHING_MAX.
+#define LAUNCHING_MAX_MS 100
 #define DEFAULT_PATH "/usr/local/bin:/usr/bin:/bin"
 
 /// The memory that a child needs until execve: a stack and the arguments for execve.
@@ -33,12 +35,13 @@ struct launch {
   struct launch **owner;  // the task's pointer to this launch; NULL once the task is done with it
   size_t size;
   pid_t on_its_way;       // cleared by the kernel when the child has left this memory
+  uint64_t started_ms;
   bool collected;         // it has been removed from `under_way`
   int error;
   uint8_t step;
   struct surroundings around;
-  const char *program;    // NULL: the child looks for it in `search_path`
-  const char *search_path;
+  const char *search_path;  // NULL: the program is given by its path
+  const char *work;       // absolute path of the slot's `work`
   const char *directory;  // path of the working directory; NULL: the slot's `work`
   char *output_file, *error_file;  // NULL: the slot's
   bool appends;
@@ -48,13 +51,14 @@ struct launch {
 };
 
 static struct launch *spare, *under_way;
-static int launching;
+static char node_directory[PATH_BYTES_MAX];
 static int null_file;
 static bool plainly;
 static struct rlimit files_limit;
 
 void launch_prepare(bool fork_plainly) {
   plainly = fork_plainly;
+  if (getcwd(node_directory, sizeof node_directory) == NULL) die("cannot find the node's directory: %s", strerror(errno));
   null_file = open("/dev/null", O_RDONLY | O_CLOEXEC);
   if (null_file < 0) die("cannot open /dev/null: %s", strerror(errno));
   if (getrlimit(RLIMIT_NOFILE, &files_limit) != 0) die("getrlimit: %s", strerror(errno));
@@ -74,31 +78,33 @@ static void block_return(struct launch *l) {
 static bool has_left(const struct launch *l) { return __atomic_load_n(&l->on_its_way, __ATOMIC_ACQUIRE) == 0; }
 
 /// Reclaims the blocks that children no longer use. A block with an error stays with its task.
-static void collect(void) {
+/// Returns the number of recent launches that are still under way.
+static int collect(void) {
+  uint64_t now = boot_ms();
+  int launching = 0;
   struct launch **link = &under_way;
   while (*link != NULL) {
     struct launch *l = *link;
     if (!has_left(l)) {
+      launching += now - l->started_ms < LAUNCHING_MAX_MS;
       link = &l->next;
       continue;
     }
     *link = l->next;
-    launching--;
     l->collected = true;
     if (l->owner != NULL && l->error != 0) continue;
     if (l->owner != NULL) *l->owner = NULL;
     block_return(l);
   }
+  return launching;
 }
 
 static struct launch *block_take(size_t size) {
-  collect();
-  // Limit concurrent launches, because more of them gain nothing. The wait for a free one is bounded.
-  for (int tries = 0; launching >= LAUNCHING_MAX && tries < 20; tries++) {
+  // Limit concurrent launches, because more of them gain nothing.
+  while (collect() >= LAUNCHING_MAX) {
     struct timespec patience = {.tv_nsec = 5000000};
     pid_t seen = __atomic_load_n(&under_way->on_its_way, __ATOMIC_ACQUIRE);
     if (seen != 0) syscall(SYS_futex, &under_way->on_its_way, FUTEX_WAIT, seen, &patience, NULL, 0);
-    collect();
   }
   if (size <= BLOCK_SIZE && spare != NULL) {
     struct launch *l = spare;
@@ -135,47 +141,17 @@ static char *copy_text(struct launch *l, struct text text) {
   return copy;
 }
 
+static const char *copy_work_path(struct launch *l, struct text slot) {
+  char *copy = l->strings;
+  l->strings += sprintf(copy, "%s/%.*s/work", slot.bytes[0] == '/' ? "" : node_directory, (int)slot.length, slot.bytes) + 1;
+  return copy;
+}
+
 static const char *path_of(char *const *environment) {
   for (; *environment != NULL; environment++) {
     if (strncmp(*environment, "PATH=", 5) == 0) return *environment + 5;
   }
   return DEFAULT_PATH;
-}
-
-/// Looks the program up as a shell would, from the task's directory and with the task's PATH.
-static int find_program(struct launch *l) {
-  const char *name = l->arguments[0];
-  int error = ENOENT;
-  if (*name == 0) return ENOENT;
-  // For another user, the child does the search, because the supervisor's rights say nothing about that user's.
-  if (l->around.account.group_count > 0) {
-    l->program = strchr(name, '/') != NULL ? name : NULL;
-    l->search_path = path_of(l->environment);
-    return 0;
-  }
-  if (strchr(name, '/') != NULL) {
-    l->program = name;
-    return faccessat(l->around.work, name, X_OK, 0) == 0 ? 0 : errno;
-  }
-  const char *entry = path_of(l->environment);
-  for (;;) {
-    size_t length = strcspn(entry, ":");
-    struct stat found;
-    if (length + strlen(name) + 2 <= PATH_BYTES_MAX) {
-      int written = snprintf(l->strings, PATH_BYTES_MAX, "%.*s%s%s", (int)length, entry, length > 0 ? "/" : "", name);
-      if (written > 0 && faccessat(l->around.work, l->strings, X_OK, 0) == 0) {
-        if (fstatat(l->around.work, l->strings, &found, 0) == 0 && S_ISREG(found.st_mode)) {
-          l->program = l->strings;
-          return 0;
-        }
-        error = EACCES;
-      } else if (errno == EACCES) {
-        error = EACCES;
-      }
-    }
-    if (entry[length] == 0) return error;
-    entry += length + 1;
-  }
 }
 
 static void child_fail(struct launch *l, long result, uint8_t step) {
@@ -194,6 +170,16 @@ static void child_join(struct launch *l) {
   }
 }
 
+/// Enters the slot's `work`. In another namespace, its descriptor would lead to a mount that the task can't reach.
+static void child_enter_slot(struct launch *l) {
+  if (l->around.namespace < 0) {
+    child_fail(l, bare_call(SYS_fchdir, l->around.work, 0, 0, 0, 0), STEP_DIRECTORY);
+    return;
+  }
+  child_fail(l, bare_call(SYS_setns, l->around.namespace, CLONE_NEWNS, 0, 0, 0), STEP_FORK);
+  child_fail(l, bare_call(SYS_chdir, (long)l->work, 0, 0, 0, 0), STEP_SLOT);
+}
+
 /// Mounts a private /tmp. The task still sees new mounts of the host, but its own mounts stay invisible to others.
 static void child_hide_tmp(struct launch *l) {
   child_fail(l, bare_call(SYS_unshare, CLONE_NEWNS, 0, 0, 0, 0), STEP_FORK);
@@ -209,7 +195,6 @@ static void child_become(struct launch *l, const struct account *who) {
   child_fail(l, bare_call(SYS_setresgid, group, group, group, 0, 0), STEP_FORK);
   child_fail(l, bare_call(SYS_setresuid, user, user, user, 0, 0), STEP_FORK);
   child_fail(l, bare_call(SYS_prctl, PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0), STEP_FORK);
-  if (l->directory != NULL) child_fail(l, bare_call(SYS_chdir, (long)l->directory, 0, 0, 0, 0), STEP_DIRECTORY);
 }
 
 /// Takes a user's rights for opening files, until `child_return`.
@@ -218,7 +203,6 @@ static void child_borrow(struct launch *l, const struct account *who) {
   child_fail(l, bare_call(SYS_setgroups, who->group_count, (long)who->groups, 0, 0, 0), STEP_FORK);
   child_fail(l, bare_call(SYS_setresgid, -1, who->groups[0], -1, 0, 0), STEP_FORK);
   child_fail(l, bare_call(SYS_setresuid, -1, who->user, -1, 0, 0), STEP_FORK);
-  if (l->directory != NULL) child_fail(l, bare_call(SYS_chdir, (long)l->directory, 0, 0, 0, 0), STEP_DIRECTORY);
 }
 
 static void child_return(struct launch *l) {
@@ -280,13 +264,16 @@ static long child_search(struct launch *l) {
 /// The child's code until execve. It must not call the C library: see system.h.
 static int child_run(void *pointer) {
   struct launch *l = pointer;
-  unsigned long no_signals = 0;
+  unsigned long no_signals = 0, term = 1ul << (SIGTERM - 1);
   if (l->around.door != NULL) child_join(l);
   child_fail(l, bare_call(SYS_setsid, 0, 0, 0, 0, 0), STEP_FORK);
   child_fail(l, bare_call(SYS_dup3, l->around.input < 0 ? null_file : l->around.input, 0, 0, 0, 0), STEP_EXEC);
   child_fail(l, bare_call(SYS_dup3, l->around.output, 1, 0, 0, 0), STEP_EXEC);
   child_fail(l, bare_call(SYS_dup3, l->around.error, 2, 0, 0, 0), STEP_EXEC);
-  child_fail(l, bare_call(SYS_fchdir, l->around.work, 0, 0, 0, 0), STEP_DIRECTORY);
+  child_enter_slot(l);
+  // The next steps may wait for a file system. The child must not keep other tasks' pipes open, or ignore a kill command.
+  bare_call(SYS_close_range, 3, ~0u, 0, 0, 0);
+  bare_call(SYS_rt_sigprocmask, SIG_UNBLOCK, (long)&term, 0, sizeof term, 0);
   const struct pins *pins = &l->around.pins;
   // Errors are ignored. If these processors are gone, the task runs unpinned, which is slower but correct.
   if (pins->any) bare_call(SYS_sched_setaffinity, 0, sizeof pins->mask, (long)pins->mask, 0, 0);
@@ -294,15 +281,16 @@ static int child_run(void *pointer) {
   const struct account *who = &l->around.account;
   if (who->group_count > 0 && who->is_for_files) child_borrow(l, who);
   if (who->group_count > 0 && !who->is_for_files) child_become(l, who);
+  if (l->directory != NULL) child_fail(l, bare_call(SYS_chdir, (long)l->directory, 0, 0, 0, 0), STEP_DIRECTORY);
   if (l->umask_plus_one != 0) bare_call(SYS_umask, l->umask_plus_one - 1, 0, 0, 0, 0);
   child_redirect(l, l->output_file, 1);
   child_redirect(l, l->error_file, 2);
   if (who->group_count > 0 && who->is_for_files) child_return(l);
-  // This comes last, because the child has all of the supervisor's descriptors until execve.
+  // This comes last, because old kernels close the supervisor's descriptors only at execve.
   bare_call(SYS_prlimit64, 0, RLIMIT_NOFILE, (long)&files_limit, 0, 0);
   bare_call(SYS_rt_sigprocmask, SIG_SETMASK, (long)&no_signals, 0, sizeof no_signals, 0);
-  if (l->program == NULL) child_fail(l, child_search(l), STEP_EXEC);
-  child_fail(l, bare_call(SYS_execve, (long)l->program, (long)l->arguments, (long)l->environment, 0, 0), STEP_EXEC);
+  if (l->search_path != NULL) child_fail(l, child_search(l), STEP_EXEC);
+  child_fail(l, bare_call(SYS_execve, (long)l->arguments[0], (long)l->arguments, (long)l->environment, 0, 0), STEP_EXEC);
   return 127;
 }
 
@@ -326,7 +314,7 @@ static struct launch_result failed(int error, uint8_t step, struct launch *l) {
 
 struct launch_result launch(const struct command *command, const struct surroundings *around, struct launch **owner) {
   size_t pointers = ((size_t)command->argument_count + command->environment_count + 2) * sizeof(char *);
-  size_t size = sizeof(struct launch) + pointers + command->bytes + 2 * PATH_BYTES_MAX + STACK_SIZE;
+  size_t size = sizeof(struct launch) + pointers + command->bytes + 4 * PATH_BYTES_MAX + 16 + STACK_SIZE;
   struct launch *l = block_take(size);
   if (l == NULL) return failed(errno, STEP_FORK, NULL);
   l->around = *around;
@@ -339,15 +327,15 @@ struct launch_result launch(const struct command *command, const struct surround
   l->error_file = copy_text(l, command->error_file);
   l->appends = command->appends;
   l->umask_plus_one = command->umask_plus_one;
-  int missing = find_program(l);
-  if (missing != 0) return failed(missing, STEP_EXEC, l);
+  l->work = copy_work_path(l, command->slot);
+  if (*l->arguments[0] != 0 && strchr(l->arguments[0], '/') == NULL) l->search_path = path_of(l->environment);
   pid_t pid = child_make(l);
   if (pid < 0) return failed(errno, STEP_FORK, l);
   l->owner = owner;
   *owner = l;
   l->next = under_way;
   under_way = l;
-  launching++;
+  l->started_ms = boot_ms();
   return (struct launch_result){.pid = pid};
 }
 

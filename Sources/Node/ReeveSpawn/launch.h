@@ -2,6 +2,7 @@
 //
 // The child shares the supervisor's memory until execve. Unlike vfork and posix_spawn, the supervisor doesn't wait for that.
 // Otherwise a busy machine would start only one task per pass through the kernel's run queue.
+// Only the child touches the paths that a user has chosen, because their file system may not answer.
 #pragma once
 
 #include <stdbool.h>
@@ -30,7 +31,7 @@ struct command {
   uint32_t grace_ms;                     // grace of the kill after `time_ms`
   uint8_t reason;
   struct account account;
-  bool own_tmp;
+  bool own_tmp, own_shm;
   struct pins pins;
   uint8_t input;                         // enum input
   uint32_t umask_plus_one;               // 0: the supervisor's umask
@@ -51,9 +52,10 @@ struct launch_result {
 /// `fork_plainly` is for memory checkers, because they can't follow a child that shares memory.
 void launch_prepare(bool fork_plainly);
 
-/// The setup of a child: four descriptors, the file for joining its control group, and its rights.
+/// The setup of a child: its descriptors, the file for joining its control group, and its rights.
 struct surroundings {
   int work, input, output, error;  // no input: -1
+  int namespace;     // its mount namespace; -1: that of the supervisor
   const char *door;  // see `group_door`; NULL: no control group
   struct account account;
   bool own_tmp;

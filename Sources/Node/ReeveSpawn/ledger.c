@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -39,6 +38,7 @@ void ledger_begin(const struct task *task) {
   put_u32(&record, task->over_grace_ms);
   put_u8(&record, task->over_reason);
   put_u64(&record, task->output_most);
+  put_u64(&record, task->output.inode);
   put_string(&record, task->tag, task->tag_length);
   put_string(&record, task->slot->path, strlen(task->slot->path));
   group_put(&record, task->group);
@@ -192,23 +192,22 @@ static bool is_left(pid_t pid, pid_t ignored) {
 }
 
 static struct {
-  struct stat output;
+  char pipe[40];
   pid_t session;
 } sought;
 
 static void compare_output(pid_t pid) {
-  char path[40];
-  struct stat found;
+  char path[40], found[sizeof sought.pipe] = "";
   snprintf(path, sizeof path, "/proc/%d/fd/1", (int)pid);
-  bool is_sought = stat(path, &found) == 0 && found.st_dev == sought.output.st_dev && found.st_ino == sought.output.st_ino;
-  if (is_sought) sought.session = getsid(pid);
+  if (readlink(path, found, sizeof found - 1) > 0 && strcmp(found, sought.pipe) == 0) sought.session = getsid(pid);
 }
 
-/// Finds a task's session by its standard output file. 0: not found.
+/// Finds a task's session by the pipe for its standard output. 0: not found.
 /// This is for a task that started just before its supervisor was killed, so that its pid wasn't recorded.
 static pid_t find_by_output(const struct task *task) {
   sought.session = 0;
-  if (fstat(task->slot->output, &sought.output) == 0) each_process(compare_output);
+  snprintf(sought.pipe, sizeof sought.pipe, "pipe:[%llu]", (unsigned long long)task->output.inode);
+  each_process(compare_output);
   return sought.session;
 }
 
@@ -242,6 +241,7 @@ static void restore(struct task *task) {
   task->over_grace_ms = take_u32(&r);
   task->over_reason = take_u8(&r);
   task->output_most = take_u64(&r);
+  task->output.inode = take_u64(&r);
   struct text tag = take_string(&r, TAG_MAX), slot = take_name(&r, PATH_BYTES_MAX);
   if (!r.bad && slot.length > 0) {
     task->started_ms = started_ms;
@@ -298,6 +298,7 @@ void ledger_load(void) {
     }
   }
   if (adopted > 0) note("tasks of previous supervisor adopted count=%u", adopted);
+  outputs_clear();
   groups_clear();
   put_boot();
   exits_flush();

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "agent.h"
+#include "copying.h"
 #include "daemon.h"
 #include "deferred.h"
 #include "endings.h"
@@ -24,8 +25,10 @@
 #include "launch.h"
 #include "ledger.h"
 #include "log.h"
+#include "outputs.h"
 #include "protocol.h"
 #include "senders.h"
+#include "shared_memory.h"
 #include "strays.h"
 #include "tasks.h"
 #include "victims.h"
@@ -42,7 +45,7 @@ static struct {
   bool foreground, fork_plainly;
 } options = {.linger_ms = 10000};
 
-static int poll_set, signals, timer, listener;
+static int poll_set, signals, timer, listener, outputs, mounts;
 static uint64_t idle_since_ms, armed_for_ms = UINT64_MAX;
 
 static void usage(FILE *to) {
@@ -89,20 +92,23 @@ static void parse(int count, char **arguments) {
   }
 }
 
-static void watch(int file) {
-  struct epoll_event interest = {.events = EPOLLIN, .data.fd = file};
+static void watch_for(uint32_t events, int file) {
+  struct epoll_event interest = {.events = events, .data.fd = file};
   if (file < 0 || epoll_ctl(poll_set, EPOLL_CTL_ADD, file, &interest) != 0) die("epoll: %s", strerror(errno));
 }
+
+static void watch(int file) { watch_for(EPOLLIN, file); }
 
 static void start(void) {
   settle_in(options.directory);
   lock_directory();
   if (!options.foreground) become_daemon();
+  // This raises the limit of open files, which the guard needs as well.
+  launch_prepare(options.fork_plainly);
+  copying_prepare();
   guard_stand();
   write_pid();
   hierarchies_prepare();
-  // This raises the limit of open files first, because adopting tasks may need many descriptors.
-  launch_prepare(options.fork_plainly);
   ledger_load();
   victims_follow();
   sigset_t handled;
@@ -115,6 +121,8 @@ static void start(void) {
   watch(timer = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK));
   watch(listener = listen_for_agents());
   watch(guard_file());
+  watch(outputs = outputs_prepare());
+  if ((mounts = shared_memory_prepare()) >= 0) watch_for(EPOLLPRI, mounts);
   guard_note_ready();
   report_ready();
   idle_since_ms = boot_ms();
@@ -203,6 +211,8 @@ static bool turn(void) {
     if (file == signals) take_signals();
     else if (file == timer) take_timer();
     else if (file == guard_file()) endings_take_reaped(&agent_out);
+    else if (file == outputs) outputs_serve();
+    else if (file == mounts) shared_memory_drop_outdated();
     else if (file == listener) connecting = true;
     else readable |= (events[i].events & ~(uint32_t)EPOLLOUT) != 0;
   }

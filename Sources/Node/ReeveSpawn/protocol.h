@@ -35,13 +35,13 @@
 //             list of running attempts: u64 attempt, u32 pid, u64 started, u8 reason, string tag, string slot;
 //             u8 bits of the control groups: memory limit (1), CPU shares (2), CPU time accounting (4), process limit (8);
 //             u32 SUPERVISOR_REVISION.
-//   STARTED   u64 attempt, u32 pid, u64 started. The process exists. FAILED may still follow if the kernel refuses the
-//             program. A missing program fails without STARTED, unless the task has a LIMIT_USER.
+//   STARTED   u64 attempt, u32 pid, u64 started. The process exists. FAILED may still follow, because the process itself
+//             looks for its directory and its program. Their file system may not answer.
 //   ENDED     u64 attempt, i32 status as of wait(2), u8 reason (0: it ended by itself), u64 started, u64 ended,
 //             u64 cpu µs, u64 peak memory, u64 read, u64 written, u64 stdout size, u64 stderr size (bytes),
-//             u8 whether the sandbox was touched, string tag, string slot,
+//             u8 bits: the sandbox was touched (1), the slot's `tmp` has files (2); string tag, string slot,
 //             string name of a process that the OOM killer killed (empty: none, or unknown).
-//             Sent when no process is left in the attempt's process group and session.
+//             Sent when none of the attempt's processes is left, its output is in the slot, and its /dev/shm is freed.
 //   FAILED    u64 attempt, i32 errno, u8 step, string tag, string slot. The program never ran. Counts as a result.
 //   USAGE     list of u64 attempt (the running ones), then six columns with one u64 per attempt:
 //             cpu µs, memory, peak memory, read, written (bytes), processes.
@@ -52,10 +52,10 @@
 // The supervisor also skips requests of unknown kinds below WELCOME, so that different versions stay compatible.
 //
 // Times are wall-clock µs. ENDED and FAILED are repeated on each new connection until FORGET acknowledges them.
-// A slot is a directory holding work/, stdout and stderr. A relative slot path starts at DIR.
+// A slot is a directory holding work/, tmp/, stdout and stderr. A relative slot path starts at DIR.
 #pragma once
 
-#define PROTOCOL_VERSION 2u
+#define PROTOCOL_VERSION 3u
 // Rises with each release that changes the supervisor. An agent replaces an idle supervisor with a lower revision.
 #define SUPERVISOR_REVISION 1u
 
@@ -93,6 +93,7 @@ enum limit {
   LIMIT_OWN_TMP = 11,     // 1: the task gets a private, empty /tmp in memory, which disappears with the task
   LIMIT_INPUT = 12,       // standard input is DIR/input/ATTEMPT; 1: a file, deleted once opened, 2: a pipe
   LIMIT_KEEP_RIGHTS = 13, // 1: LIMIT_USER applies only to the slot, the working directory and the output files
+  LIMIT_OWN_SHM = 14,     // 1: the task gets a private, empty /dev/shm if the supervisor can provide one
   LIMIT_PIN = 40,         // number of a processor plus 1; once for each allowed processor. None: all are allowed
   LIMIT_UMASK = 41,       // the task's umask plus 1. None: that of the supervisor
 };
@@ -104,6 +105,7 @@ enum failed_step { STEP_SLOT = 1, STEP_DIRECTORY = 2, STEP_EXEC = 3, STEP_FORK =
 #define REASON_OUT_OF_MEMORY 254u  // the kernel killed a process, because the task had reached its memory limit
 #define REASON_UNKNOWN 253u        // the result is unknown, because the supervisor was killed or the machine went down
 #define REASON_MACHINE_FULL 252u   // the kernel killed a process, because the machine or its container ran out of memory
+#define REASON_OUTPUT_LOST 251u    // the last output couldn't be written to the slot
 
 // A longer frame is an error, because Linux by default refuses more than 2 MiB of arguments and environment.
 #define FRAME_MAX (4u << 20)

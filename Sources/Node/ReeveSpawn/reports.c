@@ -65,7 +65,7 @@ void report_end(struct task *task, const struct slot_use *use, struct text kille
   put_u64(end_of, task->usage.written_bytes);
   put_u64(end_of, use->stdout_size);
   put_u64(end_of, use->stderr_size);
-  put_u8(end_of, use->touched);
+  put_u8(end_of, (use->touched ? 1 : 0) | (use->has_temporary_files ? 2 : 0));
   put_string(end_of, task->tag, task->tag_length);
   put_string(end_of, task->slot->path, strlen(task->slot->path));
   put_string(end_of, killed.bytes, killed.length);

@@ -1,6 +1,7 @@
 #define _GNU_SOURCE
 #include "slots.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -13,6 +14,7 @@
 
 #define BUCKETS 1024u
 #define IDLE_MAX 128
+#define PRIVATE_MODE 0700
 
 static struct slot *buckets[BUCKETS];
 static struct slot *newest, *oldest;  // idle ones
@@ -43,6 +45,7 @@ static void slot_free(struct slot *slot) {
   while (*link != NULL && *link != slot) link = &(*link)->next;
   if (*link == slot) *link = slot->next;
   if (slot->work >= 0) close(slot->work);
+  if (slot->temporary >= 0) close(slot->temporary);
   if (slot->output >= 0) close(slot->output);
   if (slot->error >= 0) close(slot->error);
   free(slot->path);
@@ -84,12 +87,9 @@ static int open_directory(int at, const char *name, mode_t mode) {
 /// Otherwise a link could lead anywhere, and a pipe would block the supervisor.
 static int open_output(int place, const char *name) {
   for (int tries = 0; tries < 2; tries++) {
-    int file = open_somehow(place, name, O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_NONBLOCK);
+    int file = open_somehow(place, name, O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK);
     struct stat found;
-    if (file >= 0 && fstat(file, &found) == 0 && S_ISREG(found.st_mode) && found.st_nlink == 1) {
-      fcntl(file, F_SETFL, O_APPEND);
-      return file;
-    }
+    if (file >= 0 && fstat(file, &found) == 0 && S_ISREG(found.st_mode) && found.st_nlink == 1) return file;
     if (file >= 0) close(file);
     else if (errno != ELOOP && errno != ENXIO && errno != EACCES) break;
     if (unlinkat(place, name, 0) != 0) break;
@@ -97,22 +97,14 @@ static int open_output(int place, const char *name) {
   return -1;
 }
 
-/// Opens the file of a stream that a running task writes to. Never removes it. -1: not an accessible regular file.
-static int reopen_output(int place, const char *name) {
-  int file = open_somehow(place, name, O_WRONLY | O_APPEND | O_NOFOLLOW | O_NONBLOCK);
-  struct stat found;
-  if (file < 0 || (fstat(file, &found) == 0 && S_ISREG(found.st_mode))) return file;
-  close(file);
-  return -1;
-}
-
 static int slot_open(struct slot *slot, uint8_t *step) {
   *step = STEP_SLOT;
   int place = open_directory(AT_FDCWD, slot->path, 0711);
   if (place < 0) return errno;
-  slot->work = open_directory(place, "work", 0700);
+  slot->work = open_directory(place, "work", PRIVATE_MODE);
   if (slot->work < 0) *step = STEP_DIRECTORY;
-  else if ((slot->output = open_output(place, "stdout")) >= 0) slot->error = open_output(place, "stderr");
+  else slot->temporary = open_directory(place, "tmp", PRIVATE_MODE);
+  if (slot->temporary >= 0 && (slot->output = open_output(place, "stdout")) >= 0) slot->error = open_output(place, "stderr");
   int error = slot->error < 0 ? errno : 0;
   close(place);
   return error;
@@ -163,7 +155,7 @@ static struct slot *slot_new(const char *path) {
   struct slot *slot = must_allocate(sizeof *slot);
   slot->path = strdup(path);
   if (slot->path == NULL) abort();
-  slot->work = slot->output = slot->error = -1;
+  slot->work = slot->temporary = slot->output = slot->error = -1;
   struct slot **bucket = bucket_of(path);
   slot->next = *bucket;
   *bucket = slot;
@@ -191,10 +183,14 @@ struct slot *slot_adopt(struct text path) {
   int place = open_somehow(AT_FDCWD, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
   if (place >= 0) {
     slot->work = open_somehow(place, "work", O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
-    slot->output = reopen_output(place, "stdout");
-    slot->error = reopen_output(place, "stderr");
+    slot->temporary = open_somehow(place, "tmp", O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
+    slot->output = open_output(place, "stdout");
+    slot->error = open_output(place, "stderr");
     close(place);
   }
+  // A task that has removed its slot must not wait for a file forever.
+  if (slot->output < 0) slot->output = open_somehow(AT_FDCWD, "/dev/null", O_WRONLY);
+  if (slot->error < 0) slot->error = open_somehow(AT_FDCWD, "/dev/null", O_WRONLY);
   // The slot will count as touched, because there is no recorded mtime to compare with.
   slot->used = true;
   return slot;
@@ -227,10 +223,7 @@ struct slot *slot_take(struct text path, int *error, uint8_t *step) {
 bool slot_give(struct slot *slot, uint32_t owner) {
   // Skip this only for the supervisor's own user, because the agent may have changed the owner of `work` alone.
   if (slot->owner == owner && owner == geteuid()) return true;
-  int files[] = {slot->work, slot->output, slot->error};
-  for (int i = 0; i < 3; i++) {
-    if (fchown(files[i], owner, (gid_t)-1) != 0) return false;
-  }
+  if (fchown(slot->work, owner, (gid_t)-1) != 0 || fchown(slot->temporary, owner, (gid_t)-1) != 0) return false;
   slot->owner = owner;
   return true;
 }
@@ -250,8 +243,23 @@ void slot_trim(struct slot *slot, uint64_t most) {
   trim(slot->error, most, &slot->cut[1]);
 }
 
+/// Whether the next task can get a directory as it is.
+static bool is_empty(int directory) {
+  struct stat found;
+  if (fstat(directory, &found) != 0 || (found.st_mode & 0777) != PRIVATE_MODE || lseek(directory, 0, SEEK_SET) != 0) return false;
+  // This has room for `.`, `..` and one entry of any length.
+  union {
+    struct dirent64 first;
+    char bytes[3 * sizeof(struct dirent64)];
+  } entries;
+  ssize_t length = getdents64(directory, &entries, sizeof entries);
+  int count = 0;
+  for (ssize_t at = 0; at < length; at += ((struct dirent64 *)(entries.bytes + at))->d_reclen) count++;
+  return count == 2;
+}
+
 struct slot_use slot_look(const struct slot *slot) {
-  struct slot_use use = {0};
+  struct slot_use use = {.has_temporary_files = !is_empty(slot->temporary)};
   struct stat found;
   if (fstat(slot->output, &found) == 0) use.stdout_size = (uint64_t)found.st_size;
   if (fstat(slot->error, &found) == 0) use.stderr_size = (uint64_t)found.st_size;

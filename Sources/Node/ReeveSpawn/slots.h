@@ -1,5 +1,5 @@
 // The directories that tasks run in. Recently used slots stay open as long as no task has written to them.
-// This is because reopening a slot's three descriptors costs more than the rest of a start.
+// This is because reopening a slot's four descriptors costs more than the rest of a start.
 #pragma once
 
 #include <stdbool.h>
@@ -12,8 +12,8 @@ struct slot {
   struct slot *next;               // next in the hash bucket
   struct slot *newer, *older;      // neighbors in the list of idle slots
   char *path;
-  int work, output, error;
-  uint32_t owner;                  // owner of the work directory and the output files
+  int work, temporary, output, error;
+  uint32_t owner;                  // owner of the work directory
   uint32_t mode;                   // mode of the work directory
   uint64_t device, inode;          // identify the slot directory, to notice that the agent moved the slot away
   struct timespec changed;         // mtime of the slot directory, which changes if an entry is replaced
@@ -24,16 +24,16 @@ struct slot {
 
 struct slot_use {
   uint64_t stdout_size, stderr_size;
-  bool touched;
+  bool touched, has_temporary_files;
 };
 
 /// Opens a slot for a new task, and creates missing directories. NULL: failure, with `*error` and `*step` set.
 struct slot *slot_take(struct text path, int *error, uint8_t *step);
 
-/// Opens the slot of a task that is already running. Parts that the task has removed stay closed.
+/// Opens the slot of a task that is already running. Directories that the task has removed stay closed.
 struct slot *slot_adopt(struct text path);
 
-/// Makes a user the owner of the work directory and the output files. Returns false with errno on failure.
+/// Makes a user the owner of the directories `work` and `tmp`. Returns false with errno on failure.
 bool slot_give(struct slot *slot, uint32_t owner);
 
 /// Frees the disk space in the middle of each stream that is longer than `most` bytes.

@@ -7,6 +7,8 @@
 
 #include "groups.h"
 #include "launch.h"
+#include "outputs.h"
+#include "shared_memory.h"
 #include "slots.h"
 
 enum task_state { TASK_RUNNING, TASK_DRAINING, TASK_ENDED };
@@ -51,6 +53,9 @@ struct task {
   struct usage now;              // the latest sample
   uint64_t output_most;          // bytes to keep of each stream; 0: all
   int input;                     // write end that keeps its standard input open; -1: closed, or not a pipe
+  struct output output;
+  uint64_t output_due_ms;        // its last output counts as lost after this time; 0: no write has failed
+  struct shared_memory *shm;     // NULL: it has none of its own, or an earlier supervisor has provided it
   struct launch *launch;
   struct slot *slot;
   struct group *group;           // NULL: the task has no control group

@@ -2,7 +2,6 @@
 #include "tasks.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -38,6 +37,7 @@ bool tasks_none_running(void) { return living.count == 0; }
 uint64_t tasks_next_tick(void) {
   uint64_t next = next_kill_ms < next_trim_ms ? next_kill_ms : next_trim_ms;
   if (oom_scores_next_tick() < next) next = oom_scores_next_tick();
+  if (outputs_next_tick() < next) next = outputs_next_tick();
   return next < endings_next_look() ? next : endings_next_look();
 }
 
@@ -46,16 +46,6 @@ uint64_t tasks_next_tick(void) {
 void tasks_leave_group(struct task *task) {
   if (task->group != NULL) group_give_back(task->group);
   task->group = NULL;
-}
-
-/// Returns a descriptor of the task's working directory, or -1 with errno if it can't be opened.
-static int working_directory(const struct command *command, const struct slot *slot) {
-  // A task of another user enters the directory itself, with its own rights.
-  if (command->directory.length == 0 || command->account.group_count > 0) return slot->work;
-  char path[PATH_BYTES_MAX + 1];
-  memcpy(path, command->directory.bytes, command->directory.length);
-  path[command->directory.length] = '\0';
-  return open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 }
 
 static void end_input(struct task *task) {
@@ -68,23 +58,8 @@ void tasks_end_input(uint64_t attempt) {
   if (task != NULL) end_input(task);
 }
 
-static struct launch_result start(struct task *task, const struct command *command) {
-  struct surroundings around = {.input = -1, .output = task->slot->output, .error = task->slot->error};
-  around.account = command->account;
-  around.own_tmp = command->own_tmp;
-  around.pins = command->pins;
-  uint32_t owner = command->account.group_count > 0 ? command->account.user : geteuid();
-  if (!slot_give(task->slot, owner)) return (struct launch_result){.error = errno, .step = STEP_SLOT};
-  if (command->input != INPUT_NONE) {
-    around.input = input_open(task->attempt, command->input, &task->input);
-    if (around.input < 0) return (struct launch_result){.error = errno, .step = STEP_SLOT};
-  }
-  around.work = working_directory(command, task->slot);
-  if (around.work < 0) {
-    struct launch_result failure = {.error = errno, .step = STEP_DIRECTORY};
-    if (around.input >= 0) close(around.input);
-    return failure;
-  }
+/// Creates the process, in its control group.
+static struct launch_result start_limited(struct task *task, const struct command *command, struct surroundings around) {
   const struct limits *limits = &command->limits;
   bool is_limited = limits->memory + limits->cpu + limits->cpu_most + limits->processes > 0 && hierarchy_count > 0;
   if (is_limited) task->group = group_take(limits);
@@ -99,9 +74,30 @@ static struct launch_result start(struct task *task, const struct command *comma
     exits_flush();
     result = launch(command, &around, &task->launch);
   }
-  if (around.work != task->slot->work) close(around.work);
-  if (around.input >= 0) close(around.input);
   if (result.pid == 0) tasks_leave_group(task);
+  return result;
+}
+
+static struct launch_result start(struct task *task, const struct command *command) {
+  struct surroundings around = {.work = task->slot->work, .input = -1, .namespace = -1};
+  around.account = command->account;
+  around.own_tmp = command->own_tmp;
+  around.pins = command->pins;
+  uint32_t owner = command->account.group_count > 0 ? command->account.user : geteuid();
+  int pipes[2];
+  if (!slot_give(task->slot, owner) || !output_open(&task->output, task->attempt, task->slot, owner, pipes)) {
+    return (struct launch_result){.error = errno, .step = STEP_SLOT};
+  }
+  around.output = pipes[0];
+  around.error = pipes[1];
+  if (command->own_shm) task->shm = shared_memory_take();
+  if (task->shm != NULL) around.namespace = shared_memory_namespace(task->shm);
+  if (command->input != INPUT_NONE) around.input = input_open(task->attempt, command->input, &task->input);
+  struct launch_result result = {.error = errno, .step = STEP_SLOT};
+  if (command->input == INPUT_NONE || around.input >= 0) result = start_limited(task, command, around);
+  if (around.input >= 0) close(around.input);
+  close(pipes[0]);
+  close(pipes[1]);
   return result;
 }
 
@@ -170,6 +166,8 @@ void tasks_spawn(const struct command *command, const uint8_t *kill_reason, stru
   struct launch_result result = start(task, command);
   if (result.pid == 0) {
     end_input(task);
+    output_close(&task->output);
+    shared_memory_give_back(&task->shm);
     slot_release(task->slot, true);
     report_failure(task, result.error, result.step, command->slot, out);
     return;
@@ -186,6 +184,8 @@ void tasks_spawn(const struct command *command, const uint8_t *kill_reason, stru
 
 void tasks_adopt(struct task *task) {
   task->input = input_hold(task->attempt);
+  // Without a reader, the task's next write fails. It must then run again.
+  if (!output_adopt(&task->output, task->attempt, task->slot) && task->reason == 0) task->reason = REASON_UNKNOWN;
   table_add_pid(task);
   endings_adopt(task);
   watch(task);
@@ -297,6 +297,7 @@ static void trim_output(uint64_t now) {
 void tasks_tick(struct buffer *out) {
   uint64_t now = boot_ms();
   if (next_trim_ms <= now) trim_output(now);
+  outputs_tick(now);
   oom_scores_tick(now);
   if (next_kill_ms <= now) {
     tasks_reap(out);

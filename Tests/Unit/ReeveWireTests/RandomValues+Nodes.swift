@@ -42,6 +42,7 @@ extension RandomValues {
     report.attributes = some { _ in [TaskTemplate.Variable(name: "driver", value: "jail")] }
     report.awaitingDriver = some { $0.list { $0.attempt() } }
     report.use = some { $0.nodeUse() }
+    report.usableDisk = some { Int64($0.count(1...9)) << 30 }
     report.sharedGPUs = list { SharedGPUGrant(attempt: $0.attempt(), device: $0.count(1...9)) }
     report.resized = list { ResizedAttempt(attempt: $0.attempt(), resources: $0.resources()) }
     return report

@@ -83,7 +83,7 @@ struct AgentRole: Verb {
   var memory: Int64?
 
   @Option(
-    help: ArgumentHelp("Disk space to offer (default: all that is free)", valueName: "size"),
+    help: ArgumentHelp("Most disk space to offer (default: all that is free)", valueName: "size"),
     transform: { try Quantity.bytes($0, field: "") }
   )
   var disk: Int64?

@@ -175,7 +175,8 @@ struct Up: Verb {
     let share = Resources(
       cpuMillis: cpus ?? max(1_000, machine.cpuMillis / Int64(nodeCount)),
       memory: memory ?? machine.memory / Int64(nodeCount),
-      disk: machine.disk / Int64(nodeCount)
+      // Each node sees all free space. Several ones must not promise the same bytes.
+      disk: nodeCount == 1 ? machine.disk : try freeDisk(data: directory.path) / Int64(nodeCount)
     )
     if virtual.count == nil { try share.validate(on: machineLimits(data: directory.path)) }
     return share

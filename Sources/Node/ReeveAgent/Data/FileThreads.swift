@@ -4,13 +4,14 @@ import ReeveRuntime
 /// Runs tasks that read and write whole files on separate threads. Otherwise they would block the few threads
 /// that serve streams.
 final class FileThreads: TaskExecutor {
-  private let queue = DispatchQueue(label: "reeve.files", attributes: .concurrent)
-
   static let shared = FileThreads()
+
+  /// A new serial queue gets a thread of its own. A concurrent one would share the threads of async functions.
+  static func newQueue() -> DispatchQueue { DispatchQueue(label: "reeve.files") }
 
   func enqueue(_ job: consuming ExecutorJob) {
     let job = UnownedJob(job)
-    queue.async { job.runSynchronously(on: self.asUnownedTaskExecutor()) }
+    Self.newQueue().async { job.runSynchronously(on: self.asUnownedTaskExecutor()) }
   }
 
   /// Runs `body` on these threads, and blocks the calling thread until it has ended.

@@ -13,9 +13,11 @@ import ReeveRuntime
 /// restarted agent finds it.
 final class TaskData: Sendable {
   let store: DataStore
-  /// The queue on which outputs are read. The thread that handles the ends of attempts must not wait for
+  /// A queue on which outputs are read. The thread that handles the ends of attempts must not wait for
   /// that.
-  let queue = DispatchQueue(label: "reeve.data", attributes: .concurrent)
+  var queue: DispatchQueue { FileThreads.newQueue() }
+  /// The attempts that were told to stop, and the time at which the reading of their outputs ends.
+  private let stops = LockedDictionary<AttemptID, (reason: FailureReason, at: ContinuousClock.Instant)>()
   /// Outputs that tasks have set for their dependents.
   let outputs: PendingOutputs
   let objects: ObjectFetcher
@@ -78,7 +80,7 @@ final class TaskData: Sendable {
       return true
     case .failure(let error):
       guard error.kind != .system else { throw error }
-      post(.dataLost(store.dropChanged(spawn.inputs)))
+      post(.dataLost(store.dropChanged(spawn.inputs.filter { store.sharedPath(of: $0) == nil })))
       post(.inputsLost(spawn))
       return false
     }
@@ -93,12 +95,37 @@ final class TaskData: Sendable {
     store.unlink(manifest.inputs, from: sandbox)
     guard publishing, !manifest.outputs.isEmpty else { return nil }
     do throws(DataError) {
-      let stored = try store.publish(manifest.outputs, from: sandbox, set: manifest.set, origin: attempt)
+      let stored = try store.publish(
+        manifest.outputs,
+        from: sandbox,
+        set: manifest.set,
+        origin: attempt,
+        limit: limit(of: attempt)
+      )
       announce(stored)
       return nil
     } catch {
       return "The command succeeded, but its output couldn't be published: \(error)."
     }
+  }
+
+  /// Ends the reading of an attempt's outputs after its grace period, or at once if it is cancelled.
+  func stop(_ attempt: AttemptID, _ reason: FailureReason, grace: TimeSpan) {
+    stops.insert((reason, .now + .microseconds(reason == .cancelled ? 0 : grace.microseconds)), for: attempt)
+  }
+
+  /// The reason why the outputs of an attempt are no longer read. `nil`: they are.
+  func stopReason(of attempt: AttemptID) -> FailureReason? {
+    stops[attempt].flatMap { $0.at <= .now ? $0.reason : nil }
+  }
+
+  private func limit(of attempt: AttemptID) -> ReadingLimit {
+    ReadingLimit { [self] in stopReason(of: attempt) != nil }
+  }
+
+  /// The inodes of the files that were linked into the sandbox of an attempt.
+  func inputInodes(of attempt: AttemptID) -> Set<UInt64> {
+    Set(manifests.read(attempt)?.inputs.map(\.inode) ?? [])
   }
 
   private func announce(_ published: [HeldData]) {
@@ -125,7 +152,15 @@ final class TaskData: Sendable {
     let reply = Promise<Result<Void, Refusal>>()
     queue.async { [self, patterns] in
       do throws(DataError) {
-        announce(try store.publish(patterns, from: sandbox, set: set.text, origin: attempt))
+        announce(
+          try store.publish(
+            patterns,
+            from: sandbox,
+            set: set.text,
+            origin: attempt,
+            limit: limit(of: attempt)
+          )
+        )
         reply.give(.success(()))
       } catch { reply.give(.failure(Refusal(.invalid, field: "publish", "\(error)"))) }
     }
@@ -134,6 +169,7 @@ final class TaskData: Sendable {
 
   func forget(_ attempts: [AttemptID]) {
     manifests.remove(attempts)
+    if !stops.isEmpty { for attempt in attempts { stops.remove(attempt) } }
     outputs.forget(attempts)
   }
 }

@@ -46,7 +46,10 @@ struct ContainerLaunch {
     request.directory = container.pathOnNode(of: request.directory)
     request.rights.isForFiles = program.usesEngine
     // The container has its own /tmp, and the engine's socket may be in that of the node.
-    if program.usesEngine { request.rights.hasOwnTmp = false }
+    if program.usesEngine { (request.rights.hasOwnTmp, request.rights.hasOwnSharedMemory) = (false, false) }
+    if container.mounts.contains(where: { $0.source.hasPrefix("/dev/shm") }) {
+      request.rights.hasOwnSharedMemory = false
+    }
   }
 
   /// Wraps the variables of the command, so that none of them can affect the driver.

@@ -90,6 +90,20 @@ extension AttemptArchive {
     for name in (try? Files.list(trash)) ?? [] { DirectoryRemoval.remove("\(trash)/\(name)", in: trash) }
   }
 
+  /// Moves a directory of a slot to the trash. Does nothing if a task has replaced the slot with a link.
+  /// - Returns: its new path. `nil`: it wasn't moved.
+  @discardableResult func discard(_ path: String) -> String? {
+    guard let end = path.lastIndex(of: "/"), Files.isUsableDirectory(String(path[..<end])) else { return nil }
+    // Moving a directory requires write permission to it.
+    _ = Files.unlock(path)
+    return state.withLock { moveToTrash(path, &$0) ? "\(trash)/\($0.trashed)" : nil }
+  }
+
+  /// Deletes a directory of a slot now, which may take minutes.
+  package func delete(_ path: String) {
+    if let moved = discard(path) { DirectoryRemoval.remove(moved, in: trash) }
+  }
+
   /// The part of a group that belongs to a job.
   private enum DiscardedFiles {
     case nothing, files

@@ -23,7 +23,8 @@ package struct SlotChanges: OptionSet, Sendable {
   package static let stderr = SlotChanges(rawValue: 2)
   /// The working directory, or anything else in the slot.
   package static let work = SlotChanges(rawValue: 4)
-  package static let all: SlotChanges = [.stdout, .stderr, .work]
+  package static let temporary = SlotChanges(rawValue: 8)
+  package static let all: SlotChanges = [.stdout, .stderr, .work, .temporary]
 
   fileprivate func includes(_ stream: OutputLog.Stream) -> Bool {
     contains(stream == .stdout ? SlotChanges.stdout : SlotChanges.stderr)
@@ -33,6 +34,7 @@ package struct SlotChanges: OptionSet, Sendable {
 extension ProcessEnd {
   package var changes: SlotChanges {
     var changes: SlotChanges = workTouched ? .work : []
+    if hasTemporaryFiles { changes.insert(.temporary) }
     if stdoutBytes > 0 { changes.insert(.stdout) }
     if stderrBytes > 0 { changes.insert(.stderr) }
     return changes

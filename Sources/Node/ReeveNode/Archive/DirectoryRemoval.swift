@@ -28,6 +28,8 @@ enum DirectoryRemoval {
 
     mutating func remove(_ name: UnsafePointer<CChar>, in directory: Int32, depth: Int) {
       guard unlinkat(directory, name, 0) != 0, errno == EISDIR || errno == EPERM else { return }
+      // A mount point is busy. Its files aren't the task's, and their server may not answer.
+      guard unlinkat(directory, name, AT_REMOVEDIR) != 0, errno != EBUSY else { return }
       if depth == depthMax {
         moved += 1
         let target = "deep-\(getpid())-\(moved)"

@@ -12,13 +12,15 @@ extension DataStore {
   ///   - sandbox: the sandbox's directory.
   ///   - set: the job's data set.
   ///   - origin: the attempt that wrote the files.
+  ///   - limit: ends the reading of the files early.
   /// - Returns: the published data.
   /// - Throws: `.missing` if a file doesn't exist or isn't a regular file of this sandbox.
   package func publish(
     _ patterns: [String],
     from sandbox: String,
     set: String,
-    origin: AttemptID
+    origin: AttemptID,
+    limit: ReadingLimit = ReadingLimit()
   ) throws(DataError) -> [HeldData] {
     let files = SandboxFiles(root: sandbox)
     var paths: [String] = []
@@ -28,7 +30,13 @@ extension DataStore {
       paths += found.filter { !paths.contains($0) }
     }
     var rows: [StoreRow] = []
-    for path in paths { rows.append(try stage(path, of: files, set: set, origin: origin)) }
+    var limit = limit
+    do throws(DataError) {
+      for path in paths { rows.append(try stage(path, of: files, set: set, origin: origin, &limit)) }
+    } catch {
+      for row in rows { Glibc.unlink(row.path) }
+      throw error
+    }
     for row in rows { try install(row) }
     return rows.map(\.held)
   }
@@ -44,7 +52,8 @@ extension DataStore {
     _ path: String,
     of files: SandboxFiles,
     set: String,
-    origin: AttemptID
+    origin: AttemptID,
+    _ limit: inout ReadingLimit
   ) throws(DataError) -> StoreRow {
     let name: DataName
     do throws(Refusal) { name = try DataName(set: set, path: path) } catch {
@@ -66,7 +75,7 @@ extension DataStore {
     // Otherwise the tasks' user could make the file writable again.
     _ = fchown(file, geteuid(), gid_t.max)
     var sum = RunningChecksum()
-    let size = try sum.add(all: file, called: path)
+    let size = try limit.read(file, called: path, into: &sum)
     guard let stamp = FileStamp(file: file), stamp.size == size else {
       throw DataError(.damaged, "\(path.quoted) changed while it was read")
     }

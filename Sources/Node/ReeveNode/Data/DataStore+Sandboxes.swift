@@ -18,7 +18,8 @@ package struct SandboxLink: Hashable, Sendable {
 extension DataStore {
   /// Links files of the store into a sandbox under their paths. The files are read-only.
   ///
-  /// Files of shared directories become symbolic links, all others hard links.
+  /// Files of shared directories become symbolic links, all others hard links. Check the former with
+  /// `dropChanged` first, because their file system may not answer.
   /// - Throws: `.missing` or `.damaged` with the name of the first unusable file, or `.system`. All links are
   ///   removed again.
   package func link(_ names: [DataName], into sandbox: String) throws(DataError) -> [SandboxLink] {
@@ -33,9 +34,14 @@ extension DataStore {
     return links
   }
 
+  /// The path of a file that lies in a shared directory. `nil`: the store has it elsewhere, or not at all.
+  package func sharedPath(of name: DataName) -> String? {
+    row(name).flatMap { $0.isShared(in: directory) ? $0.path : nil }
+  }
+
   private func link(_ name: DataName, in files: SandboxFiles) throws(DataError) -> SandboxLink {
     guard let row = row(name) else { throw DataError(.missing, "\(name) not found in the node's store") }
-    guard FileStamp(path: row.path) == row.stamp else { throw changed(name) }
+    guard row.isShared(in: directory) || FileStamp(path: row.path) == row.stamp else { throw changed(name) }
     let (parent, last) = files.openParent(of: name.path, isMade: true)
     defer { if parent >= 0 { close(parent) } }
     var found = stat()

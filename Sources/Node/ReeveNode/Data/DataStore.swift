@@ -154,9 +154,11 @@ package final class DataStore: Sendable {
   /// - Returns: the given names that the store doesn't have any more.
   package func dropChanged(_ names: [DataName]) -> [DataName] {
     names.filter { name in
-      state.withLock { state in
-        guard let row = state.rows[name] else { return true }
-        guard FileStamp(path: row.path) != row.stamp else { return false }
+      guard let row = row(name) else { return true }
+      // The lock isn't held, because the file system of a shared directory may not answer.
+      guard FileStamp(path: row.path) != row.stamp else { return false }
+      return state.withLock { state in
+        guard state.rows[name]?.stamp == row.stamp else { return state.rows[name] == nil }
         state.rows[name] = nil
         if !row.isShared(in: directory) {
           state.index.remove(name)

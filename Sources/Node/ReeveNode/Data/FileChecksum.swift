@@ -18,7 +18,10 @@ struct RunningChecksum {
 
   /// Adds the whole content of an open file.
   /// - Returns: the number of bytes.
-  mutating func add(all file: Int32, called path: String) throws(DataError) -> Int64 {
+  /// - Throws: if the file can't be read, or as soon as `isStopped` returns `true`.
+  mutating func add(all file: Int32, called path: String, isStopped: () -> Bool = { false }) throws(DataError)
+    -> Int64
+  {
     var offset: Int64 = 0
     var failure: Int32?
     withUnsafeTemporaryAllocation(byteCount: Self.chunk, alignment: 4_096) { room in
@@ -26,7 +29,8 @@ struct RunningChecksum {
         let count = pread(file, room.baseAddress, Self.chunk, off_t(offset))
         if count < 0 && errno == EINTR { continue }
         if count < 0 { failure = errno }
-        guard count > 0 else { return }
+        if count > 0, isStopped() { failure = ECANCELED }
+        guard count > 0, failure == nil else { return }
         hash.update(bufferPointer: UnsafeRawBufferPointer(rebasing: room[..<count]))
         offset += Int64(count)
       }

@@ -110,7 +110,7 @@ package struct AgentCore: Core {
     case .served(let bytes): files.cache.served(bytes)
     case .checked(let check, let problem): checked(check, problem)
     case .used(let use): used(use)
-    case .filled(let attempt, let bytes): filled(attempt, bytes)
+    case .diskMeasured(let sample): measured(sample, at: now)
     case .driver(let event): take(event, at: now)
     case .interrupted(let cause, let time): interrupt(cause, within: time, at: now.boot)
     case .interruptionWithdrawn: withdrawInterruption()
@@ -208,6 +208,7 @@ extension AgentCore {
       health: health
     )
     effects.append(.state(session, registration))
+    if attempts.usableDisk != attempts.total.disk { outbox.note(usableDisk: attempts.usableDisk) }
   }
 
   private mutating func welcomed(
@@ -358,12 +359,6 @@ extension AgentCore {
 
 // Events of the supervisor.
 extension AgentCore {
-  /// Stops an attempt that exceeds its disk limit. Attempts without a limit may fill the disk.
-  private mutating func filled(_ attempt: AttemptID, _ bytes: Int64) {
-    guard let most = attempts[attempt]?.resources.disk, most > 0, bytes > most else { return }
-    turn.kills.append(KillCommand(attempt: attempt, reason: .outOfDisk))
-  }
-
   private mutating func started(_ attempt: AttemptID, _ wall: WallTime, at now: Instant) {
     guard let task = attempts.start(attempt, wall, at: now) else { return }
     if let rule = attempts[attempt]?.checkpoint { checkpoints.start(attempt, rule, at: now) }
@@ -378,6 +373,8 @@ extension AgentCore {
     _ = attempts.end(end.attempt)
     checkpoints.end(end.attempt)
     files.cleanUps.end(end.attempt)
+    files.disk.end(end.attempt)
+    updateUsableDisk()
     if end.reason == .imageMissing || end.reason == .driverFailed, let use = end.detail?.image {
       files.images.distrust(use)
     }

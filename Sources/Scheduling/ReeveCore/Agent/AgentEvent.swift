@@ -44,8 +44,7 @@ package enum AgentEvent: Sendable {
   case served(Int64)
   /// The result of a health check, as one line. `nil`: it has passed.
   case checked(HealthCheck, problem: String?)
-  /// The size of an attempt's files, in bytes.
-  case filled(AttemptID, Int64)
+  case diskMeasured(DiskSample)
   /// The resources that the machine uses.
   case used(NodeUse)
   indirect case driver(DriverEvent)

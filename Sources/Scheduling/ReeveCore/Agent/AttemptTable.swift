@@ -3,6 +3,8 @@ package import ReeveModel
 /// The attempts of a node, with their resources and deadlines.
 package struct AttemptTable: Sendable {
   package let total: Resources
+  /// The part of the total disk that attempts can request now. Other files occupy the rest.
+  package private(set) var usableDisk: Int64
   package private(set) var free: Resources
   private var rows: [AttemptID: AgentAttempt] = [:]
   package private(set) var units: CustomResourcePool
@@ -66,7 +68,7 @@ package struct AttemptTable: Sendable {
   package init(total: Resources, units: [CustomResourceAmount] = []) {
     self.total = total
     self.units = CustomResourcePool(units)
-    free = total
+    (free, usableDisk) = (total, total.disk)
   }
 
   package subscript(attempt: AttemptID) -> AgentAttempt? { rows[attempt] }
@@ -102,9 +104,22 @@ package struct AttemptTable: Sendable {
     return units.hasFree(request.units) && (!request.isExclusive || rows.isEmpty)
   }
 
+  private var usable: Resources {
+    Resources(cpuMillis: total.cpuMillis, memory: total.memory, disk: usableDisk)
+  }
+
+  package mutating func limitDisk(to bytes: Int64) {
+    free.disk += bytes - usableDisk
+    usableDisk = bytes
+  }
+
+  package mutating func shortenGrace(of attempt: AttemptID, to most: TimeSpan) {
+    if let grace = rows[attempt]?.grace { rows[attempt]?.grace = min(grace, most) }
+  }
+
   /// Whether an attempt with this template fits on the empty node.
   package func mayFit(_ shared: SharedTemplate) -> Bool {
-    shared.template.resources.fits(in: total) && shared.template.placement.units.fits(in: units.total)
+    shared.template.resources.fits(in: usable) && shared.template.placement.units.fits(in: units.total)
   }
 
   /// Adds an attempt that the supervisor still runs.
@@ -211,7 +226,7 @@ package struct AttemptTable: Sendable {
   package func violations() -> [String] {
     var found: [String] = []
     let held = rows.values.reduce(Resources.zero) { $0 + $1.resources }
-    if free + held != total { found.append("\(free) free and \(held) held are not \(total)") }
+    if free + held != usable { found.append("\(free) free and \(held) held are not \(usable)") }
     found += units.violations()
     let limited = limits.attempts
     for (attempt, row) in rows.sorted(by: { $0.key < $1.key })

@@ -32,7 +32,7 @@ package struct StatusUpdateQueue: Sendable {
   /// report. All other news is due at once.
   package func reportDue(startsWait: TimeSpan, startsInterval: TimeSpan, endsWait: TimeSpan) -> Instant? {
     guard report.refused.isEmpty, report.health == nil, report.use == nil, report.resized.isEmpty,
-      report.attributes == nil, report.sharedGPUs.isEmpty,
+      report.attributes == nil, report.sharedGPUs.isEmpty, report.usableDisk == nil,
       report.starts.count + report.ends.count < Self.gatherMax
     else {
       return Instant(microseconds: .min)
@@ -48,6 +48,7 @@ package struct StatusUpdateQueue: Sendable {
   package mutating func note(_ grant: SharedGPUGrant) { report.sharedGPUs.append(grant) }
   package mutating func note(_ health: NodeHealth) { report.health = health }
   package mutating func note(_ use: NodeUse) { report.use = use }
+  package mutating func note(usableDisk: Int64) { report.usableDisk = usableDisk }
   package mutating func note(attributes: [TaskTemplate.Variable]) { report.attributes = attributes }
 
   /// Adds the end of an attempt. It contains its start, so that an unreported start is dropped.

@@ -72,6 +72,10 @@ extension RackCore {
     }
     if let awaitingDriver = report.awaitingDriver { nodes.note(awaitingDriver: awaitingDriver, of: node) }
     if let use = report.use { nodes.note(use, of: node) }
+    if let bytes = report.usableDisk {
+      nodes.note(usableDisk: bytes, of: node)
+      recheckReservations(on: node)
+    }
     if !report.data.isEmpty { take(report.data, from: node, at: now.boot) }
     for grant in report.sharedGPUs { nodes.confirmSharedGPU(grant, on: node) }
     for start in report.starts { take(start, from: node, at: now) }

@@ -93,6 +93,9 @@ package struct NodeReport: Hashable, Sendable {
   /// All attempts that wait for their images or for a slow clean-up, sorted. `nil`: unchanged. A session
   /// starts with none.
   package var awaitingDriver: [AttemptID]?
+  /// The bytes of disk that all attempts together can request now, including the running ones. `nil`:
+  /// unchanged. A session starts with the node's total.
+  package var usableDisk: Int64?
 
   package init(
     starts: [TaskStart] = [],
@@ -109,6 +112,7 @@ package struct NodeReport: Hashable, Sendable {
   package var isEmpty: Bool {
     starts.isEmpty && ends.isEmpty && refused.isEmpty && data.isEmpty && health == nil
       && use == nil && resized.isEmpty && attributes == nil && awaitingDriver == nil && sharedGPUs.isEmpty
+      && usableDisk == nil
   }
 
   /// Sets the node of all attempts, so that an agent can't speak for another node.

@@ -16,6 +16,7 @@ extension Reeve_V1_NodeReport {
     }
     if let all = report.attributes { attributes.attributes = all.map { Reeve_V1_Variable($0) } }
     if let all = report.awaitingDriver { awaitingDriver.attempts = all.map(\.rawValue) }
+    if let bytes = report.usableDisk { usableDisk = bytes }
   }
 }
 
@@ -65,6 +66,7 @@ extension NodeReport {
     }
     if wire.hasAttributes { attributes = try NodeRegistration.attributes(wire.attributes.attributes) }
     if wire.hasAwaitingDriver { awaitingDriver = wire.awaitingDriver.attempts.map { AttemptID($0) } }
+    if wire.hasUsableDisk { usableDisk = wire.usableDisk.clamped(to: Limits.nodeAmounts) }
   }
 }
 

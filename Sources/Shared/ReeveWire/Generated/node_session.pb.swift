@@ -375,6 +375,16 @@ package nonisolated struct Reeve_V1_NodeReport: @unchecked Sendable {
     set {_uniqueStorage()._sharedGpus = newValue}
   }
 
+  /// bytes that all attempts together can request; a session starts with the total
+  package var usableDisk: Int64 {
+    get {_storage._usableDisk ?? 0}
+    set {_uniqueStorage()._usableDisk = newValue}
+  }
+  /// Returns true if `usableDisk` has been explicitly set.
+  package var hasUsableDisk: Bool {_storage._usableDisk != nil}
+  /// Clears the value of `usableDisk`. Subsequent reads from it will return its default value.
+  package mutating func clearUsableDisk() {_uniqueStorage()._usableDisk = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1515,7 +1525,7 @@ nonisolated extension Reeve_V1_HeldClaim: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeReport"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}starts\0\u{1}ends\0\u{1}refused\0\u{2}\u{11}data\0\u{2}\u{14}health\0\u{1}use\0\u{1}resized\0\u{1}attributes\0\u{3}awaiting_driver\0\u{3}shared_gpus\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}starts\0\u{1}ends\0\u{1}refused\0\u{2}\u{11}data\0\u{2}\u{14}health\0\u{1}use\0\u{1}resized\0\u{1}attributes\0\u{3}awaiting_driver\0\u{3}shared_gpus\0\u{4}\u{5}usable_disk\0")
 
   fileprivate class _StorageClass {
     var _starts: Reeve_V1_StartColumns? = nil
@@ -1528,6 +1538,7 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
     var _attributes: Reeve_V1_ChangedAttributes? = nil
     var _awaitingDriver: Reeve_V1_AwaitingAttempts? = nil
     var _sharedGpus: [Reeve_V1_SharedGpuGrant] = []
+    var _usableDisk: Int64? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1548,6 +1559,7 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
       _attributes = source._attributes
       _awaitingDriver = source._awaitingDriver
       _sharedGpus = source._sharedGpus
+      _usableDisk = source._usableDisk
     }
   }
 
@@ -1576,6 +1588,7 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
         case 43: try { try decoder.decodeSingularMessageField(value: &_storage._attributes) }()
         case 44: try { try decoder.decodeSingularMessageField(value: &_storage._awaitingDriver) }()
         case 45: try { try decoder.decodeRepeatedMessageField(value: &_storage._sharedGpus) }()
+        case 50: try { try decoder.decodeSingularInt64Field(value: &_storage._usableDisk) }()
         default: break
         }
       }
@@ -1618,6 +1631,9 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
       if !_storage._sharedGpus.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._sharedGpus, fieldNumber: 45)
       }
+      try { if let v = _storage._usableDisk {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 50)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1637,6 +1653,7 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._attributes != rhs_storage._attributes {return false}
         if _storage._awaitingDriver != rhs_storage._awaitingDriver {return false}
         if _storage._sharedGpus != rhs_storage._sharedGpus {return false}
+        if _storage._usableDisk != rhs_storage._usableDisk {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -9,6 +9,7 @@ struct AgentFiles: Sendable {
   var images: ImageCache
   var imageStaging = ImageStaging()
   var cleanUps = CleanUpTable()
+  var disk = DiskTracker()
   /// The figures last reported to the rack scheduler, and when.
   private var reportedFigures = DataFigures()
   private var figuresReportedAt = Instant(microseconds: 0)

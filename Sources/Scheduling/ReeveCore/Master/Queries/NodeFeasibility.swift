@@ -16,6 +16,10 @@ struct NodeFeasibility: Sendable {
   mutating func neverFits(_ shape: Shape, field: String) -> Refusal? {
     guard !offered.hasNode(largeEnoughFor: shape) else { return nil }
     if let refusal = neverHasUnits(shape, field: field) { return refusal }
+    // Offers have only the disk space that is free now. A task can wait for more.
+    if shape.resources.disk > 0, totals(of: shape.constraints).contains(where: shape.resources.fits) {
+      return nil
+    }
     guard !shape.constraints.isEmpty else {
       // Racks that haven't reported their nodes yet may have the largest ones.
       let isUnknown = zip(registry.populations, racks.rows).contains { $0 > 0 && !$1.hasOffered }

@@ -32,6 +32,15 @@ extension NodeTable {
     changed(node, .figures)
   }
 
+  /// Changes the disk space that the attempts of a node can request together.
+  mutating func note(usableDisk: Int64, of node: Int) {
+    var total = rooms[node].total
+    total.disk = min(usableDisk, rows[node].diskBytes)
+    rooms[node].resize(to: total, units: rows[node].units)
+    hasGrown = true
+    changed(node, .state)
+  }
+
   /// Replaces the attributes of a node that has lost or regained a driver.
   mutating func note(attributes: [TaskTemplate.Variable], of node: Int) {
     constraints.note(node, name: rows[node].name, attributes: attributes)

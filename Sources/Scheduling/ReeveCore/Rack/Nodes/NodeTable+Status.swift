@@ -68,6 +68,7 @@ extension NodeTable {
     if row.state != .lost {
       status.gpuRemainders = rooms[node].claimed.sharedGPUs.map { max(0, 1_000 - $0.usedMillis) }
     }
+    status.total.disk = row.diskBytes
     status.data = row.data
     status.awaitingDriver = row.state == .lost ? [] : row.awaitingDriver
     status.use = row.state == .lost ? nil : row.use

@@ -72,6 +72,8 @@ package struct NodeTable: Sendable {
     var isRefilled = true
     /// Resources freed by the last end.
     var endShape = Resources.zero
+    /// The registered size of the disk. `rooms` has the part that attempts can request now.
+    var diskBytes: Int64 = 0
     /// Custom resources, as the agent has registered them.
     var units: [CustomResourceAmount] = []
     /// Number of reservations that wait for their victims on this node to end.
@@ -178,7 +180,7 @@ package struct NodeTable: Sendable {
     note(said.health, of: node)
     rooms[node].resize(to: said.total, units: said.units)
     constraints.note(node, name: said.name, attributes: said.attributes)
-    rows[node].units = said.units
+    (rows[node].units, rows[node].diskBytes) = (said.units, said.total.disk)
     become(.up, node)
     return node
   }
