@@ -14,7 +14,9 @@ extension ProcessExecutor {
     data.queue.async { [self] in
       do {
         let work = sandboxes.workDirectory(of: spawn.attempt, name: spawn.keptAs)
-        try data.unpackUploads(of: spawn, into: work, with: archive(of: request.rights.account))
+        try withArchive(of: request.rights.account, request.limits) {
+          try data.unpackUploads(of: spawn, into: work, with: $0)
+        }
         var request = request
         if request.input == .pipe,
           try live.inputs.takeUpload(of: spawn.attempt, from: work, of: request.rights.account)
@@ -28,8 +30,24 @@ extension ProcessExecutor {
     }
   }
 
-  func archive(of account: Account?) -> CheckpointArchive {
-    CheckpointArchive(of: account, below: drivers.caller.builtIn)
+  /// `tar` and `zstd` need this many bytes, even if the task has requested fewer.
+  private static let archiveMemoryMin: UInt64 = 128 << 20
+
+  /// Packs or unpacks with the rights of an attempt, in a control group with its limits.
+  func withArchive<Value>(
+    of account: Account?,
+    _ limits: ProcessLimits,
+    _ body: (CheckpointArchive) throws -> Value
+  ) rethrows -> Value {
+    var archive = CheckpointArchive(of: account, below: drivers.caller.builtIn)
+    // A node without limits has no control groups.
+    guard limits.cpuMillis > 0 else { return try body(archive) }
+    var limits = limits
+    if limits.memory > 0 { limits.memory = max(limits.memory, Self.archiveMemoryMin) }
+    return try supervisor.withGroup(limits) { groups in
+      archive.groups = groups
+      return try body(archive)
+    }
   }
 
   private func restore(_ spawn: AgentEffect.Spawn, on node: NodeNumber, for request: SpawnRequest) {
@@ -39,11 +57,9 @@ extension ProcessExecutor {
       let directory = "\(sandboxes.workDirectory(of: attempt, name: name))/\(rule.directory)"
       do {
         try found.get()
-        try live.checkpoints.restore(
-          attempt,
-          into: directory,
-          with: archive(of: request.rights.account)
-        )
+        try withArchive(of: request.rights.account, request.limits) {
+          try live.checkpoints.restore(attempt, into: directory, with: $0)
+        }
         start(spawn, on: node, request, problem: nil)
       } catch { start(spawn, on: node, request, problem: "The checkpoint couldn't be read: \(error).") }
     }

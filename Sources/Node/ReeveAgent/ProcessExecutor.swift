@@ -158,10 +158,14 @@ final class ProcessExecutor: Executor {
     -> String
   {
     do {
-      var archive = archive(of: try sandboxes.accounts.account(startedWith: tag))
-      archive.taskProcess = process
+      var limits = options.limits.limits(of: tag.resources)
+      if !tag.hasMemoryLimit { limits.memory = 0 }
       let directory = "\(sandboxes.workDirectory(of: attempt, name: tag.name))/\(rule.directory)"
-      return live.checkpoints.save(attempt, directory: directory, with: archive)
+      return withArchive(of: try sandboxes.accounts.account(startedWith: tag), limits) { archive in
+        var archive = archive
+        archive.taskProcess = process
+        return live.checkpoints.save(attempt, directory: directory, with: archive)
+      }
     } catch { return "\(error)" }
   }
 

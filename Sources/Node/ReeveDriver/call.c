@@ -17,7 +17,7 @@
 
 #define GRACE_SECONDS 1
 
-/// Joins the control groups of a running task, whose first process is `task`.
+/// Joins the control groups of a running task, whose first process is `task`. 0: the supervisor has lent them.
 static void join_task(pid_t task, struct words groups) {
   // The task's signals reach all members of its groups. Only SIGKILL may end a checkpoint halfway.
   for (int number = 1; number < NSIG; number++) {
@@ -25,10 +25,12 @@ static void join_task(pid_t task, struct words groups) {
   }
   for (size_t i = 0; i < groups.count; i++) {
     int file = open(formatted("%s/cgroup.procs", groups.items[i]), O_WRONLY | O_CLOEXEC);
-    if (file < 0 || write(file, "0", 1) != 1) fail(REASON_DRIVER, "cannot join %s: %s", groups.items[i], strerror(errno));
+    if (file >= 0 && write(file, "0", 1) == 1) continue;
+    // An ordinary user can't move a process from a login session to a delegated unit.
+    if (geteuid() == 0) fail(REASON_DRIVER, "cannot join %s: %s", groups.items[i], strerror(errno));
   }
   // The groups of an ended task may already belong to another one.
-  if (kill(task, 0) != 0) fail(REASON_DRIVER, "the task has ended");
+  if (task != 0 && kill(task, 0) != 0) fail(REASON_DRIVER, "the task has ended");
 }
 
 static noreturn void become_program(char **words, bool is_for_user) {

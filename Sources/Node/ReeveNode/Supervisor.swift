@@ -151,6 +151,28 @@ package final class Supervisor: Sendable {
     connection.send(writer.bytes)
   }
 
+  /// Calls `body` with the directories of a new control group, and removes it with its processes afterwards.
+  ///
+  /// The list is empty if the node has no control groups, or if the supervisor has exited. Never call this on
+  /// the thread that receives the events.
+  package func withGroup<Value>(_ limits: ProcessLimits, _ body: ([String]) throws -> Value) rethrows -> Value
+  {
+    let (ticket, directories) = connection.loans.borrow { ticket in
+      var writer = SupervisorFrameWriter()
+      writer.frame(.borrow) { frame in
+        frame.put(ticket)
+        frame.put(limits.keyed)
+      }
+      connection.send(writer.bytes)
+    }
+    defer {
+      var writer = SupervisorFrameWriter()
+      writer.frame(.return) { $0.put(ticket) }
+      connection.send(writer.bytes)
+    }
+    return try body(directories)
+  }
+
   /// Ends the standard input of an attempt, which was a pipe.
   package func endInput(_ attempt: UInt64) {
     var writer = SupervisorFrameWriter()

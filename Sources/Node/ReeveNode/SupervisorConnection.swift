@@ -6,6 +6,7 @@ import Synchronization
 final class SupervisorConnection: Sendable {
   private let file: Int32
   let peer: PeerProcess
+  let loans = GroupLoans()
   private let onEvents: @Sendable ([SupervisorEvent]) -> Void
   private let unsent = Mutex(Unsent())
   private let early: Mutex<[UInt8]>
@@ -28,6 +29,7 @@ final class SupervisorConnection: Sendable {
   func close() {
     unsent.withLock { $0.closed = true }
     Glibc.shutdown(file, Int32(SHUT_RDWR))
+    loans.close()
   }
 }
 
@@ -141,7 +143,13 @@ extension SupervisorConnection {
     do {
       repeat {
         var events: [SupervisorEvent] = []
-        while let frame = try inbox.next() { events.append(try SupervisorEvent(frame.kind, frame.body)) }
+        while let frame = try inbox.next() {
+          if frame.kind == .lent {
+            try loans.take(frame.body)
+          } else {
+            events.append(try SupervisorEvent(frame.kind, frame.body))
+          }
+        }
         if !events.isEmpty { onEvents(events) }
       } while try inbox.fill(from: file)
     } catch {

@@ -2,8 +2,11 @@
 enum FrameKind: UInt8 {
   case hello = 1
   case spawn, kill, forget, shutdown, signal, measure, change, ping, endInput
+  case borrow = 20
+  case `return`
   case welcome = 65
   case started, ended, failed, usage, pong
+  case lent = 80
 }
 
 /// The keys of limits, as in `protocol.h`.

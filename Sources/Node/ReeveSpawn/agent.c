@@ -10,6 +10,7 @@
 #include "deferred.h"
 #include "descriptors.h"
 #include "ledger.h"
+#include "loans.h"
 #include "log.h"
 #include "protocol.h"
 #include "reports.h"
@@ -39,6 +40,7 @@ static void disconnect(const char *why) {
   greeted = has_asked = waits_for_room = false;
   in.length = parsed = agent_out.length = 0;
   while (deferred_first() != NULL) deferred_remove(deferred_first());
+  loans_take_back_all();
 }
 
 void agent_accept(int poll, int listener) {
@@ -150,6 +152,13 @@ static bool change(struct reader *r) {
   return true;
 }
 
+static bool lend(struct reader *r) {
+  struct command command = {.attempt = take_u64(r)};
+  take_limits(r, &command);
+  if (!r->bad) loans_lend(command.attempt, &command.limits, &agent_out);
+  return !r->bad;
+}
+
 static bool forget(struct reader *r) {
   uint32_t count = take_u32(r);
   if (r->bad || (size_t)(r->end - r->at) < (size_t)count * 8) return false;
@@ -198,6 +207,8 @@ static bool handle(uint8_t kind, struct reader *r) {
     case FRAME_SHUTDOWN: return shut_down(r);
     case FRAME_CHANGE: return change(r);
     case FRAME_END_INPUT: return end_input(r);
+    case FRAME_BORROW: return lend(r);
+    case FRAME_RETURN: loans_take_back(take_u64(r)); return !r->bad;
     case FRAME_MEASURE: usage_put_all(&agent_out); return true;
     case FRAME_PING:
       has_asked = true;

@@ -319,6 +319,8 @@ void group_give_back(struct group *group) {
   spare_count++;
 }
 
+void group_discard(struct group *group) { discard(group); }
+
 // MARK: Handover to the next supervisor
 
 void group_put(struct buffer *out, const struct group *group) {

@@ -52,6 +52,9 @@ uint64_t group_memory_peak(const struct group *group);
 /// Keeps the group for reuse, or removes it. The group must be empty.
 void group_give_back(struct group *group);
 
+/// Removes the group as soon as it is empty.
+void group_discard(struct group *group);
+
 /// Encodes the state that the next supervisor needs to adopt a group. NULL: the task has no group.
 void group_put(struct buffer *out, const struct group *group);
 

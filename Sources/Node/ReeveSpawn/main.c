@@ -23,6 +23,7 @@
 #include "hierarchies.h"
 #include "launch.h"
 #include "ledger.h"
+#include "loans.h"
 #include "log.h"
 #include "protocol.h"
 #include "senders.h"
@@ -214,7 +215,7 @@ static bool turn(void) {
   exits_flush();
   uint64_t unsaid = agent_send(poll_set);
 
-  if (tasks_shutting_down() != 0 && tasks_none_running() && deferred_first() == NULL) return true;
+  if (tasks_shutting_down() != 0 && tasks_none_running() && deferred_first() == NULL && !loans_any()) return true;
   // Exit when idle without a guard, so that the next supervisor has one again.
   if (guard_pid() == 0 && tasks_none_running() && !exits_unwritten()) return true;
   uint64_t end = linger_end(), tick = tasks_next_tick();

@@ -28,6 +28,8 @@
 //             Also applies the listed limits of memory, cores, processes and pins.
 //             A limit stays unchanged if the kernel refuses the new value, such as less memory than is in use.
 //   END_INPUT u64 attempt. Closes the pipe that is the attempt's standard input.
+//   BORROW    u64 ticket, list of limits as in SPAWN. Requests LENT. A shutdown waits until the group is returned.
+//   RETURN    u64 ticket. Kills the processes of a lent group and removes it. So does the end of the connection.
 //   SHUTDOWN  u32 grace in ms. Kills every task as KILL does, with REASON_SHUTDOWN. Then the supervisor exits.
 //
 // Supervisor to agent
@@ -45,6 +47,7 @@
 //   FAILED    u64 attempt, i32 errno, u8 step, string tag, string slot. The program never ran. Counts as a result.
 //   USAGE     list of u64 attempt (the running ones), then six columns with one u64 per attempt:
 //             cpu µs, memory, peak memory, read, written (bytes), processes.
+//   LENT      u64 ticket, list of string directory: a new control group in each hierarchy. Empty: there is none.
 //   PONG      u8 whether the supervisor is shutting down. Also sent when a signal starts the shutdown, if the agent has
 //             sent a PING before.
 //
@@ -70,6 +73,8 @@ enum frame_kind {
   FRAME_CHANGE = 8,
   FRAME_PING = 9,
   FRAME_END_INPUT = 10,
+  FRAME_BORROW = 20,
+  FRAME_RETURN = 21,
 
   FRAME_WELCOME = 65,
   FRAME_STARTED = 66,
@@ -77,6 +82,7 @@ enum frame_kind {
   FRAME_FAILED = 68,
   FRAME_USAGE = 69,
   FRAME_PONG = 70,
+  FRAME_LENT = 80,
 };
 
 enum limit {

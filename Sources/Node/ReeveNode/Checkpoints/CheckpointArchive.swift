@@ -17,6 +17,11 @@ package struct CheckpointArchive: Sendable {
   private let wrapper: String
   /// The first process of the running task. Packing as another user counts towards its limits. `nil`: none.
   package var taskProcess: Int32?
+  /// The directories of the control group in which all other work runs. Empty: that of this process.
+  package var groups: [String] = []
+
+  /// The `PATH` for other users. They must not get that of this process.
+  private static let searchPath = "/usr/local/bin:/usr/bin:/bin"
 
   /// Works with the rights of this process.
   package init() { (account, wrapper) = (nil, "") }
@@ -143,8 +148,16 @@ package struct CheckpointArchive: Sendable {
   ) throws(DataError) -> (code: Int32, message: String) {
     var variables = ["LINE": line, "DIRECTORY": directory].merging(more) { $1 }
     let shell = "/bin/sh -c \"$LINE\" \(redirection)"
-    guard let account else { return try Self.run(shell, variables) }
     variables["WRAPPER"] = wrapper
+    variables.merge(["REEVE_DRIVER_TASK_CGROUPS": groups.joined(separator: "\n")]) { first, _ in first }
+    guard let account else {
+      let isLimited = !groups.isEmpty && access(wrapper, X_OK) == 0
+      return try Self.run(
+        isLimited ? "exec \"$WRAPPER\" --call \(getpid()) agent \(shell)" : shell,
+        variables
+      )
+    }
+    variables["PATH"] = Self.searchPath
     variables["REEVE_DRIVER_UID"] = "\(account.user)"
     variables["REEVE_DRIVER_GID"] = "\(account.groups[0])"
     variables["REEVE_DRIVER_GROUPS"] = account.groups.map(String.init).joined(separator: ",")
