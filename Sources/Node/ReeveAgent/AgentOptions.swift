@@ -90,7 +90,7 @@ package struct AgentOptions: Sendable {
   package var storage: String?
   /// The S3 URLs of the prefixes that tasks may name as inputs.
   package var allowedInputs: [String] = []
-  let s3 = S3Client()
+  let s3 = S3Client(session: AWSSession(checkCommand: FileTrust.check(credentialProcess:)))
 
   package struct DataShare: Sendable {
     package var set: String

@@ -13,7 +13,7 @@ final class ClusterStorage: Sendable {
   let problem = LatestValue<String>()
   /// Why nodes couldn't store their files when they were last asked, by their names.
   let nodeProblems = LockedDictionary<String, String>()
-  private let session = AWSSession()
+  private let session = AWSSession(checkCommand: FileTrust.check(credentialProcess:))
 
   /// The intervals between two checks.
   private static let interval = (failed: Duration.seconds(5), passed: Duration.seconds(300))

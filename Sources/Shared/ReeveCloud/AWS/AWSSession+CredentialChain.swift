@@ -93,9 +93,21 @@ extension AWSSession {
   }
 
   private func credentials(fromProcess command: String) async throws -> AWSCredentials {
+    var variables = environment
+    if let checkCommand {
+      do { try checkCommand(command) } catch {
+        throw CloudError(
+          .credentials,
+          "the credential_process is rejected: \(error)",
+          hint: "copy the program to a directory that only you or root can change"
+        )
+      }
+      // The process may have removed unsafe directories since this session was made.
+      variables["PATH"] = ProcessInfo.processInfo.environment["PATH"]
+    }
     let program = HelperProgram(
       ["/bin/sh", "-c", command],
-      variables: environment,
+      variables: variables,
       timeLimit: .total(Self.processTimeLimit)
     )
     let result = await program.result()

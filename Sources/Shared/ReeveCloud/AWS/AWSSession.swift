@@ -23,18 +23,22 @@ package final class AWSSession: Sendable {
   let metadata: InstanceMetadata
   /// The profile that the caller named. It takes precedence over keys in the environment.
   let chosenProfile: String?
+  /// Rejects the command of a `credential_process` that another user could change. `nil`: all are accepted.
+  let checkCommand: (@Sendable (String) throws -> Void)?
   private let knownRegion: Mutex<String?>
   private let cache = Mutex(CachedCredentials())
 
   package init(
     environment: [String: String] = ProcessInfo.processInfo.environment,
     profile: String? = nil,
-    region: String? = nil
+    region: String? = nil,
+    checkCommand: (@Sendable (String) throws -> Void)? = nil
   ) {
     self.environment = environment
     http = CloudHTTP(environment: environment)
     metadata = InstanceMetadata(environment: environment)
     chosenProfile = profile
+    self.checkCommand = checkCommand
     knownRegion = Mutex(region ?? environment.setting("AWS_REGION", "AWS_DEFAULT_REGION"))
   }
 

@@ -45,6 +45,11 @@ extension FileTrust {
     }
   }
 
+  /// Checks the `credential_process` of an AWS profile.
+  @Sendable package static func check(credentialProcess command: String) throws {
+    try check(command: command, field: "")
+  }
+
   /// Removes the directories that other users can change from the `PATH` of root or of the system's server.
   ///
   /// An ordinary user keeps them, because the software of a site often belongs to another account.

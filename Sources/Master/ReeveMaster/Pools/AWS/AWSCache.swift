@@ -1,4 +1,5 @@
 import ReeveCloud
+import ReeveRuntime
 import Synchronization
 
 /// Keeps the state of the provider `aws` between its calls. A new leader starts without any.
@@ -18,7 +19,9 @@ final class AWSCache: Sendable {
 
   func session(profile: String?, region: String?) -> AWSSession {
     sessions.withLock { sessions in
-      let session = sessions[[profile, region]] ?? AWSSession(profile: profile, region: region)
+      let session =
+        sessions[[profile, region]]
+        ?? AWSSession(profile: profile, region: region, checkCommand: FileTrust.check(credentialProcess:))
       sessions[[profile, region]] = session
       return session
     }
