@@ -8,7 +8,7 @@ extension ClusterTests.ParallelTests {
       "signal",
       "priority", "cpus", "memory", "disk", "submitted", "started", "ended", "cpuSeconds", "memoryPeak",
       "readBytes", "writeBytes", "labels", "inputs", "outputs", "constraints", "placement",
-      "exclusive", "apart", "apartBy", "resources", "memoryMax",
+      "exclusive", "apart", "apartBy", "resources", "memoryMax", "powerCut",
     ]
     private let details: Set = [
       "time", "begin", "command", "value", "env", "stdoutFile", "stderrFile", "after", "message",
@@ -23,7 +23,7 @@ extension ClusterTests.ParallelTests {
       "completed",
       "failed", "cancelled", "blocked", "queued", "assigned", "open", "reason", "exitCode", "signal",
       "skipped", "keptUntil", "dependencyFailed", "nodeLocalStarts", "rackLocalStarts", "remoteStarts",
-      "remoteBytes",
+      "remoteBytes", "powerCutTasks",
     ]
     private let room: Set = ["cpus", "memory", "disk", "cpusFree", "memoryFree", "diskFree"]
 

@@ -13,7 +13,7 @@
 
 #include "incoming.h"
 
-#define PROTOCOL 2
+#define PROTOCOL 3
 #define FRAMEWORK_BYTES_MAX 64
 
 int fail(reeve *r, int status, const char *format, ...) {

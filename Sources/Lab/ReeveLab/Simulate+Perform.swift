@@ -23,7 +23,7 @@ extension Simulate: Verb {
   }
 
   private func options(_ seed: UInt64) throws -> SimulationOptions {
-    SimulationOptions(
+    var options = SimulationOptions(
       seed: seed,
       nodes: nodes,
       racks: try racks().first,
@@ -31,6 +31,8 @@ extension Simulate: Verb {
       trace: isTraced,
       hasPools: hasPools
     )
+    options.hasPowerCuts = hasPowerCuts
+    return options
   }
 
   /// Runs the seeds one by one, so that the lines of each simulation stay together.

@@ -9,6 +9,7 @@ enum Inbound: Sendable {
   case born(AttemptID, WallTime)
   case ended(TaskEnd)
   case saved(AttemptID)
+  indirect case synced(WriteRecord)
   /// The agent's store has new files.
   case stored([HeldData])
   case fetched(DataItem)
@@ -166,6 +167,7 @@ struct SimulatedMachine: Sendable {
   var running: [Process] = []
   /// Results that aren't acknowledged yet.
   var ends: [TaskEnd] = []
+  var writes = SimulatedWrites()
   var nextSerial = 0
   /// The last start or end of a process.
   var changedAt = Instant(microseconds: 0)

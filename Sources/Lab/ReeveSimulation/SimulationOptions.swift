@@ -16,6 +16,8 @@ package struct SimulationOptions: Sendable {
   package var faults: Bool
   /// Whether the cluster also gets machines from pools.
   package var hasPools: Bool
+  /// Whether a machine that dies loses the files that it hasn't synced.
+  package var hasPowerCuts = false
   /// The number of the event before which the master dies, in addition to other faults.
   package var masterDiesBefore: Int?
   package var bug: PlantedBug?
@@ -65,6 +67,7 @@ package struct SimulationOptions: Sendable {
     if let racks { words += " --racks \(racks)" }
     if let jobs { words += " --jobs \(jobs)" }
     if hasPools { words += " --pools" }
+    if hasPowerCuts { words += " --power-cuts" }
     return words + " --trace"
   }
 }

@@ -23,7 +23,7 @@ extension World {
       units: agents[i].units,
       obeyed: plants(.forgetsGeneration) ? .none : machine.obeyed,
       running: machine.running.map(recovered),
-      ends: machine.ends,
+      ends: options.hasPowerCuts ? [] : machine.ends,
       data: machine.data.values.sorted { $0.item.name < $1.item.name },
       settings: AgentSettings(
         needsInputs: !plants(.startsWithoutInputs),
@@ -32,6 +32,7 @@ extension World {
       ),
       at: clock(of: .agent(i))
     )
+    if options.hasPowerCuts { recoverWrites(of: i) }
     agents[i].failedChecks = 0
     // A node gets no tasks before its first health check.
     var effects: [AgentEffect] = []
@@ -78,6 +79,7 @@ extension World {
     // The boot clock of a machine restarts with it.
     let boot = now + chance.span(.zero, .seconds(30))
     agents[i].life.bootOffset = TimeSpan(microseconds: -boot.microseconds)
+    if options.hasPowerCuts { cutPower(of: i) }
     if wiped { agents[i].machine = SimulatedMachine() }
     see(.nodeDied(agent: i, wiped: wiped))
     promises.tally[.machineDied] += 1
@@ -111,6 +113,7 @@ extension World {
     case .born(let attempt, let wall):
       agents[i].core?.handle(.started(attempt, wall), at: time, into: &effects)
     case .ended(let end): agents[i].core?.handle(.ended(end), at: time, into: &effects)
+    case .synced(let record): agents[i].core?.handle(.synced(record), at: time, into: &effects)
     case .saved(let attempt): agents[i].core?.handle(.checkpointMade(attempt), at: time, into: &effects)
     case .stored(let data): agents[i].core?.handle(.stored(data), at: time, into: &effects)
     case .fetched(let item): agents[i].core?.handle(.fetched(item), at: time, into: &effects)
@@ -280,6 +283,7 @@ extension World {
     case .save(let attempt): post(.saved(attempt), to: .agent(i))
     case .resize(let attempt, let resources): resize(attempt, to: resources, on: i)
     case .handOver: handOver(on: i)
+    case .sync(let sync): beginSync(sync, on: i)
     case .warn, .answer, .driver: break
     case .kill(let attempt, let reason, let grace): kill(attempt, reason, grace, on: i)
     case .forget(let attempts): forget(attempts, on: i)

@@ -70,6 +70,7 @@ extension World {
       ? TaskEnd.Detail(outputs: References.outputs(of: process.spawn))
       : TaskEnd.Detail(message: "as it was told to")
     agents[i].machine.ends.append(end)
+    if options.hasPowerCuts { agents[i].machine.writes.unsynced.append(end.attempt) }
     note(.agent(i), 41, "\(end.attempt) of task \(end.task) ends: \(end.reason)")
     see(.exited(agent: i, end))
     if end.reason == .none { publish(process.spawn, on: i) }

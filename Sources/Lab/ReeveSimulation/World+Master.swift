@@ -186,7 +186,7 @@ extension World {
     case .closed(let id): return masterClosed(id)
     case .providerReplied(let reply): return .providerReplied(reply)
     case .filesSaved(let request, let problem): return .filesSaved(request, problem: problem)
-    case .born, .ended, .saved, .stored, .fetched, .fetchFailed, .foundInStorage: return nil
+    case .born, .ended, .saved, .synced, .stored, .fetched, .fetchFailed, .foundInStorage: return nil
     }
   }
 

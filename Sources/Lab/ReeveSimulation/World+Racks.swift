@@ -74,7 +74,7 @@ extension World {
       noteHeard(id, by: .rack(i))
       return rackEvent(fromNode: message, on: id, i)
     case .closed(let id): return rackClosed(id, i)
-    case .born, .ended, .saved, .stored, .fetched, .fetchFailed, .foundInStorage, .providerReplied,
+    case .born, .ended, .saved, .synced, .stored, .fetched, .fetchFailed, .foundInStorage, .providerReplied,
       .filesSaved:
       return nil
     }

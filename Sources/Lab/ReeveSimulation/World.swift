@@ -35,6 +35,7 @@ struct World {
     case synced(life: Int)
     case born(agent: Int, serial: Int)
     case exit(agent: Int, serial: Int)
+    indirect case writesSynced(agent: Int, life: Int, WriteRecord, [AttemptID])
     case transferred(agent: Int, life: Int, DataItem, from: String)
     case fault(Fault)
     case snapshot
@@ -143,6 +144,8 @@ struct World {
     case .exit(let agent, let serial): exit(agent, serial)
     case .transferred(let agent, let life, let item, let address):
       if lives(.agent(agent), life) { transferred(item, from: address, to: agent) }
+    case .writesSynced(let agent, let life, let record, let attempts):
+      if lives(.agent(agent), life) { endSync(record, of: attempts, on: agent) }
     case .fault(let fault): strike(fault)
     case .snapshot: snapshotNowAndThen()
     case .restart(let process): restart(process)

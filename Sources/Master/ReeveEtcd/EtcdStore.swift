@@ -57,7 +57,7 @@ package struct EtcdStore: Sendable {
     return try await client.transact(request, within: time)
   }
 
-  private static let version = 3
+  private static let version = 4
 
   /// Reads the ID of the cluster, or stores a new one if there is none.
   /// - Parameters:

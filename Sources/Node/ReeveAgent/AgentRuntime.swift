@@ -15,6 +15,8 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
   /// Posts an event to the core.
   let post: @Sendable (AgentEvent) -> Void
   private let tasks: Tasks
+  /// `nil`: the node has no files to lose.
+  private let writes: WriteSyncer?
   private let launches = Metric.launches.counter
   private let refused = Metric.refused.counter
   private let use = (
@@ -27,12 +29,14 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
     _ membership: AgentMembership,
     tasks: Tasks,
     fence: FencingRecord,
+    writes: WriteSyncer? = nil,
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) {
     self.membership = membership
     self.tasks = tasks
     self.fence = fence
+    self.writes = writes
     self.log = log
     self.post = post
   }
@@ -68,6 +72,7 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
     case .dropData(let names): tasks.drop(names)
     case .driver(let effect): tasks.perform(effect)
     case .handOver: tasks.handOver()
+    case .sync(let sync): writes?.perform(sync)
     case .disconnect(let session, let reason):
       refused.increment()
       log.warning("leaving rack scheduler", metadata: ["reason": "\(reason)"])

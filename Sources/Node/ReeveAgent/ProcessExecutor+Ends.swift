@@ -98,6 +98,9 @@ extension ProcessExecutor {
     }
     end.locality = tag.locality
     sandboxes.giveBack(attempt, changes, name: tag.name, hasFailed: end.reason != .none)
+    if end.reason == .none, tag.hasData, data.hasOutputs(attempt) {
+      sandboxes.syncOutput(of: &end, name: tag.name)
+    }
     return end
   }
 

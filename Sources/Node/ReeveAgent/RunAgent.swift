@@ -7,7 +7,6 @@ package import ReeveModel
 import ReeveNode
 import ReeveRuntime
 import ReeveWire
-import Synchronization
 
 /// The resources of this machine. An agent offers them by default.
 package func discoverMachine(data: String) throws -> Resources {
@@ -84,7 +83,14 @@ private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal
   let processes = ProcessExecutor(supervisor, options, sandboxes, opened.data, live, drivers, log) {
     loop.post($0)
   }
-  let runtime = AgentRuntime(options.membership, tasks: processes, fence: opened.fence, log: log, post: post)
+  let runtime = AgentRuntime(
+    options.membership,
+    tasks: processes,
+    fence: opened.fence,
+    writes: opened.writes,
+    log: log,
+    post: post
+  )
   let cleaner = FileCleaner(sandboxes, store, options, node: runtime.node, log: log, post: post)
   let listener = options.listener(for: live, sandboxes, opened.data.fetcher, cleaner, log: log, post: post)
   let watch = HealthMonitor(options.health, node: node, directory: options.data, log: log, post: post)
@@ -93,13 +99,15 @@ private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal
   try await serve(
     listener,
     reachedAt: options.reach,
-    until: { await live.interruptions.awaitEnd(of: live.running) }
+    until: { await live.interruptions.awaitEnd(of: live.running) },
+    finally: { await opened.writes.close() }
   ) { own in
     live.copies?.address.value = own
     let core = options.core(at: own, of: opened, clock.now())
     loop.start("agent core", core: core) { for effect in $0 { runtime.perform(effect) } }
     live.interruptions.recover()
-    processes.handle(found.ended.map { .ended($0) } + found.failed.map { .failed($0) })
+    let ended = opened.writes.withoutDoubtedResults(found.ended)
+    processes.handle(ended.map { .ended($0) } + found.failed.map { .failed($0) })
     early.open { processes.handle($0) }
     let logins = TaskLogins(membership: options.membership, callers: live.desk.callers)
     for directory in socketDirectories { logins.serve(in: directory, log: log) }
@@ -129,6 +137,7 @@ private struct OpenedNode {
   let data: TaskData
   let live: RunningTasks
   let drivers: NodeDrivers
+  let writes: WriteSyncer
 
   init(
     _ options: AgentOptions,
@@ -167,6 +176,9 @@ private struct OpenedNode {
     )
     life = try countStart(options.data + "/incarnation")
     drivers = try NodeDrivers(options, accounts, found, incarnation: life.incarnation, log: log, post: post)
+    let results = found.ended.map { AttemptID($0.attempt) }
+    writes = try WriteSyncer(directory: options.data, results: results, log: log, post: post)
+    try writes.open()
   }
 }
 
@@ -259,7 +271,7 @@ extension AgentOptions {
     settings.workEnd = interruptions.plannedEnd.map {
       now.boot + .microseconds($0.drain.microseconds - now.machineWall.microseconds)
     }
-    return AgentCore(
+    var core = AgentCore(
       name: membership.node,
       address: own.description,
       incarnation: node.life.incarnation,
@@ -275,16 +287,19 @@ extension AgentOptions {
       settings: settings,
       at: now
     )
+    core.trackWrites(from: node.writes.first, at: now)
+    return core
   }
 }
 
 /// Serves until `end` or `body` returns. By default, `end` waits for SIGTERM.
 ///
-/// The argument of `body` is the address for other processes.
+/// The argument of `body` is the address for other processes. `finally` runs after `body` was cancelled.
 @concurrent func serve(
   _ listener: Listener,
   reachedAt reach: AgentReach,
   until end: @escaping @concurrent @Sendable () async -> Void = waitForTermination,
+  finally: @concurrent @Sendable () async -> Void = {},
   _ body: @escaping @concurrent @Sendable (Address) async throws -> Void
 ) async throws {
   try await withThrowingTaskGroup(of: Void.self) { group in
@@ -293,8 +308,10 @@ extension AgentOptions {
     group.addTask { try await body(reach.advertised ?? Address(host: reach.address.host, port: port)) }
     defer { group.cancelAll() }
     try await group.next()
-    leaveSoon()
     listener.beginGracefulShutdown()
+    group.cancelAll()
+    await finally()
+    leaveSoon()
   }
 }
 
@@ -350,33 +367,6 @@ private struct Recovered {
         archive.workDirectory(task: tag.name, attempt: attempt) == nil
       else { continue }
       slots[attempt] = Slot(path: end.slot)
-    }
-  }
-}
-
-/// Keeps the supervisor's events until the agent can handle them.
-private final class StartupEventBuffer: Sendable {
-  private struct StartupEventBufferState {
-    var waiting: [SupervisorEvent] = []
-    var handle: (@Sendable ([SupervisorEvent]) -> Void)?
-  }
-
-  private let state = Mutex(StartupEventBufferState())
-
-  func handle(_ events: [SupervisorEvent]) {
-    let handle = state.withLock { state in
-      if state.handle == nil { state.waiting += events }
-      return state.handle
-    }
-    handle?(events)
-  }
-
-  func open(_ handle: @escaping @Sendable ([SupervisorEvent]) -> Void) {
-    // The reader's thread waits for the lock, so later events can't come first.
-    state.withLock { state in
-      handle(state.waiting)
-      state.waiting = []
-      state.handle = handle
     }
   }
 }

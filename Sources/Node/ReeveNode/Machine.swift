@@ -10,6 +10,9 @@ package struct Machine: Equatable, Sendable {
   package var diskBytes: UInt64
   /// Changes with every boot. PIDs are only valid together with it.
   package var bootID: String
+
+  /// The ID of the running boot.
+  package static let currentBootID = trimmed(Files.text("/proc/sys/kernel/random/boot_id") ?? "")
   package var hostname: String
 
   /// Reads the resources from the kernel. A limit that can't be read doesn't apply.

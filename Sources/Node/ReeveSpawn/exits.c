@@ -72,7 +72,8 @@ void exits_open(record_visitor visit) {
   struct buffer content = {0}, header = {0};
   read_all(&content);
   put_header(&header);
-  if (content.length >= HEADER_SIZE) {
+  // A power cut can leave zeros in place of a header that wasn't synced.
+  if (content.length >= HEADER_SIZE && content.bytes[0] != 0) {
     if (memcmp(content.bytes, header.bytes, HEADER_SIZE) != 0) {
       die(NAME " has another format version; move it away when its results are no longer needed");
     }

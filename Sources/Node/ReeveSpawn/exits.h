@@ -1,5 +1,5 @@
 // DIR/exits: an append-only file for the state that must outlive the supervisor.
-// Writes are not synced, because they only have to survive a process. If the machine dies, its tasks run again anyway.
+// Writes are not synced, because they only have to survive a process. After a power cut, the agent doubts the results.
 //
 //   header  "REEVEXIT", u32 version
 //   record  u32 length (of kind and body), u32 crc32 (of kind and body), u8 kind, body

@@ -27,7 +27,7 @@ package enum JournalEntry: Hashable, Sendable {
   case held([TaskRange])
   case released([TaskRange])
   case prioritySet([TaskRange], Int32)
-  /// A user retries these tasks after they failed or were cancelled.
+  /// A user retries these tasks after they failed, were cancelled, or were hit by a power cut.
   case roundBegan([TaskRange])
   case policySet(PolicySetting)
   /// A new framework, or new settings of a known one.
@@ -51,6 +51,8 @@ package enum JournalEntry: Hashable, Sendable {
   case nodeKept(NodeNumber, Bool)
   /// An operator removed the node. Its name may return as a new node.
   case nodeForgotten(NodeNumber)
+  /// The node has synced files of ended tasks, or has lost them in a power cut.
+  case writesSettled(NodeNumber, NodeWrites)
   case accessChanged(AccessChange)
   case commanded(CommandRecord)
   indirect case poolChanged(PoolChange)

@@ -21,6 +21,8 @@ package enum SnapshotPart: Hashable, Sendable {
   case cancellations([CommandRecord])
   /// Pools with their machines. A cluster that never had a pool or a limit lacks this part.
   case pools(PoolSnapshot)
+  /// Nodes with unsynced or lost files of tasks, in the order of their numbers.
+  case writes([SnapshotWrites])
 }
 
 /// A value that belongs to one task.

@@ -17,6 +17,11 @@ package struct Summary: Sendable {
     addCancellers(job.cancelledBy)
     add("tasks", job.counts.total == 0 ? "none" : Progress.states(of: [job]).joined(separator: ", "))
     addLocality(job.locality)
+    if job.hitByPowerCut > 0 {
+      let tasks = Amounts.count(job.hitByPowerCut, "task")
+      add("warning", "files of \(tasks) may be lost in a power cut or a crash")
+      add("hint", "Repeat them with `reeve retry \(job.id.text.shellWord)`.")
+    }
     add("user", job.user)
     fields.append(Field("labels", .variables(job.labels)))
     addTime("submitted", job.submitted)
@@ -30,7 +35,9 @@ package struct Summary: Sendable {
     add("task", task.fullName)
     add("state", Self.state(of: task, phase: row.phase, at: now))
     add("message", task.details?.end?.message ?? "")
-    add("hint", task.failureHint ?? "")
+    add("warning", task.powerCutNote ?? "")
+    let retry = task.isHitByPowerCut && task.state == .succeeded
+    add("hint", retry ? "Repeat it with `reeve retry \(task.fullName.shellWord)`." : task.failureHint ?? "")
     addCancellers([task.details?.cancelledBy ?? ""].filter { !$0.isEmpty })
     if let progress = task.details?.live?.progress {
       add(

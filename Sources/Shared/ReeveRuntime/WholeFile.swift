@@ -1,8 +1,7 @@
 import Foundation
 package import ReeveModel
 
-/// Replaces a small file atomically. Readers find either the old or the new content, even after a power
-/// failure.
+/// Replaces a small file atomically and durably. Readers find either the old or the new content.
 package func writeWhole(_ text: String, to path: String, mode: UInt32 = 0o600) throws(Refusal) {
   let temporary = path + ".new"
   let descriptor = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode)
@@ -16,6 +15,12 @@ package func writeWhole(_ text: String, to path: String, mode: UInt32 = 0o600) t
     unlink(temporary)
     throw refusal
   }
+  // The new name is durable only with its directory. Users who can't read that get the atomic change alone.
+  let parent = path.lastIndex(of: "/").map { String(path[...$0]) } ?? "."
+  let directory = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+  guard directory >= 0 else { return }
+  defer { close(directory) }
+  guard fsync(directory) == 0 || errno == EINVAL else { throw unwritable(path) }
 }
 
 private func unwritable(_ path: String) -> Refusal {

@@ -11,3 +11,6 @@ int posix_spawn_file_actions_addclosefrom_np(posix_spawn_file_actions_t *actions
 static inline int set_groups_of_thread(size_t count, const gid_t *groups) {
   return (int)syscall(SYS_setgroups, count, groups);
 }
+
+// unistd.h declares this function only with _GNU_SOURCE.
+int syncfs(int file);

@@ -104,7 +104,7 @@ struct Accounts {
       .nodeAwaited, .nodeReturned, .nodeDrained, .nodeResumed, .nodeKept, .nodeForgotten,
       .frameworkSubscribed,
       .frameworkRemoved, .endsAcknowledged,
-      .roleSet, .roleForgotten, .accessChanged, .commanded, .poolChanged:
+      .roleSet, .roleForgotten, .accessChanged, .commanded, .poolChanged, .writesSettled:
       break
     }
   }

@@ -22,7 +22,7 @@ import Testing
     let names =
       "id job name index state phase reason node rack attempts exitCode signal priority cpus memory disk "
       + "submitted started ended cpuSeconds memoryPeak readBytes writeBytes labels inputs outputs constraints "
-      + "placement exclusive apart apartBy resources memoryMax"
+      + "placement exclusive apart apartBy resources memoryMax powerCut"
     #expect(TaskRow(task).fields.map(\.name).joined(separator: " ") == names)
     #expect(
       JSON.line(.object(TaskRow(task, labels: [TaskTemplate.Variable(name: "team", value: "x")]).fields))
@@ -31,7 +31,7 @@ import Testing
         + #""priority":0,"cpus":0.5,"memory":67108864,"disk":0,"submitted":"1970-01-01T00:00:01.000Z","#
         + #""started":"1970-01-01T00:00:01.000Z","ended":"1970-01-01T00:00:03.500Z","cpuSeconds":0,"#
         + #""memoryPeak":0,"readBytes":0,"writeBytes":0,"labels":{"team":"x"},"inputs":[],"outputs":[],"constraints":[],"#
-        + #""placement":null,"exclusive":null,"apart":null,"apartBy":null,"resources":{},"memoryMax":null}"#
+        + #""placement":null,"exclusive":null,"apart":null,"apartBy":null,"resources":{},"memoryMax":null,"powerCut":null}"#
     )
   }
 
@@ -100,7 +100,7 @@ import Testing
     let names =
       "id name user labels state submitted ended tasks pending running completed failed cancelled "
       + "blocked queued assigned open reason exitCode signal skipped keptUntil dependencyFailed "
-      + "nodeLocalStarts rackLocalStarts remoteStarts remoteBytes"
+      + "nodeLocalStarts rackLocalStarts remoteStarts remoteBytes powerCutTasks"
     #expect(JobRow(JobProgress(id: JobID("j"))).fields.map(\.name).joined(separator: " ") == names)
   }
 
@@ -175,7 +175,8 @@ import Testing
             "apart": null,
             "apartBy": null,
             "resources": {},
-            "memoryMax": null
+            "memoryMax": null,
+            "powerCut": null
           }
         ]
 

@@ -131,6 +131,7 @@ extension AgentCore: Narrated {
     case .driver(let effect): "\(effect)"
     case .findObjects(let attempt, let names): "find \(names) for \(attempt)"
     case .handOver: "hand over"
+    case .sync: "sync"
     case .searchStorage(let names): "search\(names.map { " \($0)" }.joined())"
     case .dropData(let names): "drop\(names.map { " \($0)" }.joined())"
     case .disconnect(let session, let why): "disconnect \(session): \(why)"

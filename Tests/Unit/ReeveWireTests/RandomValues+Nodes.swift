@@ -6,7 +6,20 @@ extension RandomValues {
     NodeHealth(problem: word(), interruption: some { $0.one(of: InterruptionStage.allCases) })
   }
 
+  mutating func epochs() -> ClosedRange<WriteEpoch> {
+    let (a, b) = (u32(), u32())
+    return WriteEpoch(min(a, b))...WriteEpoch(max(a, b))
+  }
+
+  mutating func nodeWrites() -> NodeWrites { NodeWrites(unsynced: epochs(), lost: some { $0.epochs() }) }
+
   mutating func nodeStatement() -> NodeRegistration {
+    var statement = statementWithoutWrites()
+    statement.writes = some { $0.nodeWrites() }
+    return statement
+  }
+
+  private mutating func statementWithoutWrites() -> NodeRegistration {
     NodeRegistration(
       node: node(),
       name: name(),
@@ -42,6 +55,7 @@ extension RandomValues {
     report.attributes = some { _ in [TaskTemplate.Variable(name: "driver", value: "jail")] }
     report.awaitingDriver = some { $0.list { $0.attempt() } }
     report.use = some { $0.nodeUse() }
+    report.writes = some { $0.nodeWrites() }
     report.sharedGPUs = list { SharedGPUGrant(attempt: $0.attempt(), device: $0.count(1...9)) }
     report.resized = list { ResizedAttempt(attempt: $0.attempt(), resources: $0.resources()) }
     return report
@@ -53,6 +67,7 @@ extension RandomValues {
     orders.kills = list { $0.kill() }
     orders.acknowledged = list { $0.attempt() }
     orders.recalled = list { $0.attempt() }
+    orders.recordedPowerCut = WriteEpoch(u32())
     orders.messages = messages()
     orders.data = nodeDataOrders()
     return orders

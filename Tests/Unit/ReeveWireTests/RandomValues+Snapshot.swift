@@ -3,6 +3,7 @@ import ReeveModel
 extension RandomValues {
   static let snapshotPartKinds = [
     "head", "jobs", "active", "setbacks", "awaited", "unacknowledged", "outputs", "cancellations", "pools",
+    "writes",
   ]
 
   mutating func snapshotPart(_ kind: String) -> SnapshotPart {
@@ -14,6 +15,17 @@ extension RandomValues {
     case "outputs": .outputs(list { NumberedTask(task: $0.task(), value: $0.outputs()) })
     case "cancellations": .cancellations(list { $0.commandRecord() })
     case "pools": .pools(poolSnapshot())
+    case "writes":
+      .writes(
+        list { random in
+          SnapshotWrites(
+            node: random.node(),
+            unsynced: random.list { EpochTasks(epoch: WriteEpoch($0.u32()), tasks: $0.runs()) },
+            lost: random.some { $0.epochs() },
+            marked: random.runs()
+          )
+        }
+      )
     case "awaited": .awaited(list { NumberedTask(task: $0.task(), value: $0.node()) })
     default:
       .unacknowledged(

@@ -198,6 +198,7 @@ extension RandomValues {
     progress.isStopped = bool()
     progress.cancelledBy = list { $0.word() }
     progress.dependencyFailures = Int(bits(40))
+    progress.hitByPowerCut = Int(bits(40))
     if bool() { progress.locality = locality() }
     return progress
   }
@@ -222,6 +223,7 @@ extension RandomValues {
     view.isHeld = bool()
     view.isInBackOff = bool()
     view.isFetchingImage = bool()
+    view.isHitByPowerCut = bool()
     view.index = some { UInt32($0.bits(31)) }
     view.shortValue = word()
     view.labels = list { $0.variable() }
@@ -255,7 +257,7 @@ extension RandomValues {
     return details
   }
 
-  static let factKinds = 0..<44
+  static let factKinds = 0..<45
   mutating func fact(_ kind: Int) -> JournalEntry {
     switch kind {
     case 0: .termBegan(term())
@@ -302,6 +304,7 @@ extension RandomValues {
     case 34: .accessChanged(.nameBlocked(word(), bool()))
     case 35: .commanded(commandRecord())
     case 36...43: .poolChanged(poolChange(kind - 36))
+    case 44: .writesSettled(node(), nodeWrites())
     default: .roleForgotten(word())
     }
   }

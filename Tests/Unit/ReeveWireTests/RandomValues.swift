@@ -237,6 +237,7 @@ extension RandomValues {
     end.earlier = UInt16(bits(16))
     end.preemptor = task()
     end.memoryStep = UInt8(bits(8))
+    end.epoch = WriteEpoch(u32())
     end.placement = placement()
     end.detail?.past = list { $0.pastAttempt() }
     end.locality = some { $0.locality() }
@@ -315,6 +316,7 @@ extension RandomValues {
     status.use = some { $0.nodeUse() }
     status.images = some { $0.list { $0.nodeImage() } }
     status.awaitingDriver = list { $0.attempt() }
+    status.writes = some { $0.nodeWrites() }
     return status
   }
 
@@ -355,6 +357,7 @@ extension RandomValues {
     orders.arrivals = list { $0.rosterNode() }
     orders.departures = list { $0.node() }
     orders.removals = list { $0.node() }
+    orders.recordedPowerCuts = list { RecordedPowerCut(node: $0.node(), epoch: WriteEpoch($0.u32())) }
     orders.data = dataExchange()
     orders.reservations = list { random in
       ReservationRequest(

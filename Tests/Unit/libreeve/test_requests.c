@@ -17,7 +17,7 @@ static void a_framework_subscribes_with_what_it_was_opened_with(void) {
   master_answer(&s.master);
   CHECK(strcmp(s.master.authorization, "Bearer 0123456789abcdef") == 0);
   Reeve__Internal__V1__FrameworkUp *up = hear(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
-  CHECK(up->subscribe->protocol == 2);
+  CHECK(up->subscribe->protocol == 3);
   CHECK(strcmp(up->subscribe->framework, "sweep") == 0);
   CHECK(strcmp(up->subscribe->role, "science") == 0);
   CHECK(strcmp(up->subscribe->user, "ann") == 0);

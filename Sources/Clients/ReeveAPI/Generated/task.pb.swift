@@ -520,6 +520,13 @@ public nonisolated struct Reeve_Api_V1_Task: @unchecked Sendable {
   /// Clears the value of `details`. Subsequent reads from it will return its default value.
   public mutating func clearDetails() {_uniqueStorage()._details = nil}
 
+  /// True if the node had a power cut or a crash soon after the task ended, so that its files may be lost.
+  /// Tasks that depend on it fail with FAILURE_REASON_DATA_MISSING. RetryJob and RetryTasks repeat it.
+  public var powerCut: Bool {
+    get {_storage._powerCut}
+    set {_uniqueStorage()._powerCut = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -965,7 +972,7 @@ nonisolated extension Reeve_Api_V1_ExplanationCode: SwiftProtobuf._ProtoNameProv
 
 nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Task"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{3}task_id\0\u{3}array_index\0\u{1}state\0\u{3}pending_phase\0\u{1}held\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}node\0\u{1}rack\0\u{3}attempt_id\0\u{3}attempt_count\0\u{1}priority\0\u{1}resources\0\u{1}labels\0\u{3}create_time\0\u{3}start_time\0\u{3}end_time\0\u{1}usage\0\u{1}details\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{3}task_id\0\u{3}array_index\0\u{1}state\0\u{3}pending_phase\0\u{1}held\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}node\0\u{1}rack\0\u{3}attempt_id\0\u{3}attempt_count\0\u{1}priority\0\u{1}resources\0\u{1}labels\0\u{3}create_time\0\u{3}start_time\0\u{3}end_time\0\u{1}usage\0\u{1}details\0\u{3}power_cut\0")
 
   fileprivate class _StorageClass {
     var _jobID: String = String()
@@ -989,6 +996,7 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
     var _endTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _usage: Reeve_Api_V1_TaskUsage? = nil
     var _details: Reeve_Api_V1_TaskDetails? = nil
+    var _powerCut: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1020,6 +1028,7 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
       _endTime = source._endTime
       _usage = source._usage
       _details = source._details
+      _powerCut = source._powerCut
     }
   }
 
@@ -1059,6 +1068,7 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
         case 19: try { try decoder.decodeSingularMessageField(value: &_storage._endTime) }()
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._usage) }()
         case 21: try { try decoder.decodeSingularMessageField(value: &_storage._details) }()
+        case 22: try { try decoder.decodeSingularBoolField(value: &_storage._powerCut) }()
         default: break
         }
       }
@@ -1134,6 +1144,9 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
       try { if let v = _storage._details {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 21)
       } }()
+      if _storage._powerCut != false {
+        try visitor.visitSingularBoolField(value: _storage._powerCut, fieldNumber: 22)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1164,6 +1177,7 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._endTime != rhs_storage._endTime {return false}
         if _storage._usage != rhs_storage._usage {return false}
         if _storage._details != rhs_storage._details {return false}
+        if _storage._powerCut != rhs_storage._powerCut {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -78,8 +78,9 @@ struct Retry: Verb {
         reeve retry nightly              Run the failed tasks of a job again
         reeve retry --cancelled nightly  Also run its cancelled tasks
 
-      Tasks that never ran because of the failures run, too. Completed tasks don't run again. A retried \
-      task keeps its ID, waits for its dependencies again, and gets its full number of retries.
+      Tasks that never ran because of the failures run, too. Completed tasks run again only if a \
+      power cut may have destroyed their files. A retried task keeps its ID, waits for its dependencies \
+      again, and gets its full number of retries.
 
       The command and the settings stay as you submitted them, and so does the text of a submitted script. To \
       change them, submit a new job.

@@ -164,6 +164,7 @@ struct LogReader: Sendable {
     let end = try await client.logs(wanted, outagePolicy: outagePolicy) { await log.show($0) }
     let matches = await log.end()
     let last = end.task ?? task
+    if last.mayLackOutput { summary.notePowerCut(of: last) }
     // Without a chosen attempt, it is enough if other tasks have output.
     let couldNotStart = last.reason.precedesStart && attempt == nil && end.missing != nil
     if last.hasRun, !couldNotStart {

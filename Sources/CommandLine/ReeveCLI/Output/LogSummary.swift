@@ -14,6 +14,8 @@ final class LogSummary: Sendable {
     /// The first reason for missing output, and the number of tasks that have one.
     var missing: (reason: Refusal, count: Int)?
     var isLimitKnown = false
+    /// The first task whose output a power cut may have destroyed, and the number of such tasks.
+    var powerCut: (task: TaskView, count: Int)?
   }
 
   private let state = Mutex(LogSummaryState())
@@ -34,6 +36,10 @@ final class LogSummary: Sendable {
     state.withLock { $0.skipped = $0.skipped ?? reason ?? task.reasonForNoOutput }
   }
 
+  func notePowerCut(of task: TaskView) {
+    state.withLock { $0.powerCut = ($0.powerCut?.task ?? task, ($0.powerCut?.count ?? 0) + 1) }
+  }
+
   /// Tells the user once that the output of some tasks comes later.
   func noticeLimit(_ most: Int) {
     let isKnown = state.withLock { state in
@@ -48,6 +54,13 @@ final class LogSummary: Sendable {
   /// - Throws: If no task had output to show, or some of it is missing.
   func end(_ wanted: String, of what: TaskSelector) throws(Refusal) -> Bool {
     let state = state.withLock { $0 }
+    if let (task, count) = state.powerCut {
+      let others = count > 1 ? " (likewise for \(Amounts.count(count - 1, "other task")))" : ""
+      StandardError.write(
+        "reeve: \(task.fullName): output may be lost, because node \(task.node.quoted) had a power cut or a "
+          + "crash soon after the task ended\(others)\n"
+      )
+    }
     if let (first, count) = state.missing {
       var reason = first
       if count > 1 { reason.message += " (likewise for \(Amounts.count(count - 1, "other task")))" }
@@ -64,6 +77,9 @@ final class LogSummary: Sendable {
 }
 
 extension TaskView {
+  /// Whether a power cut may have destroyed output. Files of `--stdout` and `--stderr` are never synced.
+  var mayLackOutput: Bool { isHitByPowerCut && !(hasDurableOutputs && outputFiles == .none) }
+
   fileprivate var reasonForNoOutput: Refusal {
     guard state.isTerminal else {
       return Refusal(

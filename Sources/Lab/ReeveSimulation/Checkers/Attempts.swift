@@ -34,7 +34,7 @@ struct Attempts: Checker {
     case .endOrdered, .held, .released, .prioritySet, .roundBegan, .policySet, .rackGranted, .nodePlaced,
       .nodeMarked, .nodeReturned, .nodeDrained, .nodeResumed, .nodeKept, .nodeForgotten, .frameworkSubscribed,
       .frameworkRemoved, .endsAcknowledged,
-      .roleSet, .roleForgotten, .accessChanged, .commanded, .poolChanged:
+      .roleSet, .roleForgotten, .accessChanged, .commanded, .poolChanged, .writesSettled:
       return []
     }
   }

@@ -251,7 +251,7 @@ struct ReferenceLedger: Sendable {
       add(framework.openJob(before: TaskNumber(UInt64(tasks.count)), TemplateNumber(0)))
     case .nodeMarked, .nodeAwaited, .nodeReturned, .nodeDrained, .nodeResumed, .nodeKept, .nodeForgotten,
       .frameworkRemoved, .endsAcknowledged,
-      .roleSet, .roleForgotten, .accessChanged, .commanded, .poolChanged:
+      .roleSet, .roleForgotten, .accessChanged, .commanded, .poolChanged, .writesSettled:
       break
     }
   }

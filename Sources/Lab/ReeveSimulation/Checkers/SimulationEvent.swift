@@ -32,6 +32,8 @@ indirect enum SimulationEvent: Sendable {
   /// An agent has copied the files of all its attempts, except the running ones.
   case filesSaved(agent: Int, running: [AttemptID])
   case nodeDied(agent: Int, wiped: Bool)
+  /// A power cut has destroyed the files of these attempts.
+  case filesLost(agent: Int, [AttemptID])
   /// A provider has announced that it will take a machine away.
   case interrupted(agent: Int)
   /// A rack scheduler declares a node lost.
@@ -83,6 +85,10 @@ struct InvariantChecks: Sendable {
       Replay(interval: options.checksEachStep ? 1 : 64),
     ]
     if options.hasPools { checkers += [MachineOrders(), Shrinking(), InterruptionCheck()] as [any Checker] }
+    guard options.hasPowerCuts else { return }
+    // Power cuts delay and stop dependents, and replace results, which these checkers don't expect.
+    checkers.removeAll { $0 is PolicyOrder || $0 is UserOrder || $0 is Cancellation || $0 is TrueEnds }
+    checkers.append(LostFiles())
   }
 
   mutating func see(_ event: SimulationEvent, at time: Instant) {
@@ -134,7 +140,8 @@ extension InvariantChecks {
       tally[.inherited] += tasks.count { urgencies[$0.index - 1] > ledger.tasks[$0.index - 1].priority }
     case .termBegan, .started, .nodePlaced, .nodeMarked, .nodeResumed, .nodeKept, .nodeForgotten,
       .frameworkSubscribed,
-      .frameworkRemoved, .endsAcknowledged, .roleForgotten, .accessChanged, .commanded, .poolChanged:
+      .frameworkRemoved, .endsAcknowledged, .roleForgotten, .accessChanged, .commanded, .poolChanged,
+      .writesSettled:
       break
     case .roleSet: tally[.roleSet] += 1
     }

@@ -58,6 +58,7 @@ struct DataFetcher: Sendable {
         post(.stored([try store.keep(item) ?? HeldData(item, isCopy: false)]))
       }
     }
+    try await withTaskExecutorPreference(FileThreads.shared) { try store.sync(items.map(\.name)) }
   }
 
   @concurrent private func receive(_ item: DataItem, on channel: Channel, isKept: Bool = false) async throws {

@@ -94,14 +94,19 @@ final class TaskData: Sendable {
     guard publishing, !manifest.outputs.isEmpty else { return nil }
     do throws(DataError) {
       let stored = try store.publish(manifest.outputs, from: sandbox, set: manifest.set, origin: attempt)
-      announce(stored)
+      try announce(stored)
       return nil
     } catch {
       return "The command succeeded, but its output couldn't be published: \(error)."
     }
   }
 
-  private func announce(_ published: [HeldData]) {
+  /// Whether the task of an attempt declares outputs.
+  func hasOutputs(_ attempt: AttemptID) -> Bool { manifests.read(attempt)?.outputs.isEmpty == false }
+
+  /// Makes published files durable, and then known.
+  private func announce(_ published: [HeldData]) throws(DataError) {
+    try store.sync(published.map(\.item.name))
     fetcher.saver?.add(published.map(\.item.name))
     post(.stored(published))
   }
@@ -125,7 +130,7 @@ final class TaskData: Sendable {
     let reply = Promise<Result<Void, Refusal>>()
     queue.async { [self, patterns] in
       do throws(DataError) {
-        announce(try store.publish(patterns, from: sandbox, set: set.text, origin: attempt))
+        try announce(try store.publish(patterns, from: sandbox, set: set.text, origin: attempt))
         reply.give(.success(()))
       } catch { reply.give(.failure(Refusal(.invalid, field: "publish", "\(error)"))) }
     }

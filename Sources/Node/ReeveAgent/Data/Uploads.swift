@@ -12,7 +12,9 @@ extension NodeFilesService {
       let offset = Int64(clamping: request.offset)
       // Hashing a whole file must not block the few threads that serve streams.
       let (taken, new) = try await withTaskExecutorPreference(FileThreads.shared) {
-        try store.upload([UInt8](request.data), at: offset, of: archive.item)
+        let result = try store.upload([UInt8](request.data), at: offset, of: archive.item)
+        if result.taken == archive.size { try store.sync([archive.item.name]) }
+        return result
       }
       if taken == archive.size { sandboxes.saver?.add([archive.item.name]) }
       if let new { post(.stored([new])) }

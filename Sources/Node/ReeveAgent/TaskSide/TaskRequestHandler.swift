@@ -64,6 +64,7 @@ final class TaskRequestHandler: Sendable {
         }
         defer { close(sandbox) }
         try await data.publish(files.paths, of: attempt, in: "/proc/self/fd/\(sandbox)/.", set: tag.job)
+        await sandboxes.syncOutput(ofRunning: attempt, name: tag.name)
       case nil: throw Refusal(.invalid, field: "request", "the request is empty, or unknown to this node")
       }
     } catch {

@@ -18,6 +18,7 @@ package struct CheckpointDirectory: CheckpointStore {
   package init(_ root: String) throws {
     self.root = root
     try Files.makeEmptyFile("\(root)/\(Self.mark)")
+    GroupSync.shared.syncParents(of: root)
   }
 
   private func directory(of task: String) -> String { "\(root)/\(Checkpoint.directoryName(of: task))" }
@@ -75,7 +76,7 @@ package struct CheckpointDirectory: CheckpointStore {
     guard rename(part, path) == 0 else {
       throw DataError(.system, "can't rename \(part): \(String(cString: strerror(errno)))")
     }
-    try sync(directory)
+    try sync(directory, "\(root)/.")
     try remove(Self.ending, of: task, after: Checkpoint.keptPerTask) { $0 <= checkpoint }
   }
 
@@ -91,13 +92,8 @@ package struct CheckpointDirectory: CheckpointStore {
     }
   }
 
-  /// Writes a file or directory to the disk.
-  private func sync(_ path: String) throws(DataError) {
-    let file = open(path, O_RDONLY | O_CLOEXEC)
-    defer { if file >= 0 { close(file) } }
-    guard file >= 0, fsync(file) == 0 else {
-      throw DataError(.system, "can't sync \(path): \(String(cString: strerror(errno)))")
-    }
+  private func sync(_ paths: String...) throws(DataError) {
+    do throws(FileError) { try GroupSync.shared.sync(paths) } catch { throw DataError(.system, "\(error)") }
   }
 
   package func read(

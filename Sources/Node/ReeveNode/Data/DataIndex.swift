@@ -27,15 +27,14 @@ struct DataIndex: Sendable {
         entries[name] = nil
       }
     }
-    return (index, Array(entries.values), lines.first.map(String.init) == boot)
+    return (index, Array(entries.values), lines.first.map(String.init) == Machine.currentBootID)
   }
-
-  private static let boot = (Files.text("/proc/sys/kernel/random/boot_id") ?? "").filter { !$0.isNewline }
 
   /// Replaces the file with a new one that contains only these entries.
   mutating func rewrite(_ entries: [IndexedFile]) throws {
-    let text = Self.boot + "\n" + entries.map { "+ \($0.line)\n" }.joined()
+    let text = Machine.currentBootID + "\n" + entries.map { "+ \($0.line)\n" }.joined()
     try write(text, to: path + ".new", O_TRUNC)
+    try GroupSync.shared.sync([path + ".new"])
     guard rename(path + ".new", path) == 0 else {
       throw FileError(action: "move \(path) into place", errno: errno)
     }

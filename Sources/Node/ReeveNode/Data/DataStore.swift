@@ -44,19 +44,21 @@ package final class DataStore: Sendable {
       rows[row.held.item.name] = StoreRow(held: row.held, stamp: row.stamp, path: path)
     }
     try index.rewrite(rows.values.map { DataIndex.IndexedFile(held: $0.held, stamp: $0.stamp) })
+    try GroupSync.shared.sync([self.directory])
     state = Mutex(DataStoreState(rows: rows, index: index))
-    removeOldParts()
+    // A power cut may have left holes in incomplete files, and objects of S3 have no known checksum.
+    removeOldParts(all: !isOfThisBoot)
   }
 
   /// Incomplete files are deleted after this time, in seconds.
   private static let partsAge: Int64 = 86_400
 
   /// Deletes files whose transfer nobody has continued.
-  package func removeOldParts() {
+  package func removeOldParts(all: Bool = false) {
     let directory = "\(directory)/incoming"
     for name in (try? Files.list(directory)) ?? [] {
       guard let stamp = FileStamp(path: "\(directory)/\(name)") else { continue }
-      if stamp.modifiedNanos / 1_000_000_000 < Int64(time(nil)) - Self.partsAge {
+      if all || stamp.modifiedNanos / 1_000_000_000 < Int64(time(nil)) - Self.partsAge {
         Glibc.unlink("\(directory)/\(name)")
       }
     }

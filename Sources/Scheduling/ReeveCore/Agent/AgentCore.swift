@@ -7,9 +7,9 @@ package struct AgentCore: Core {
 
   let settings: AgentSettings
   var identity: AgentIdentity
-  private var rack: RackSchedulerSession
+  var rack: RackSchedulerSession
   var attempts: AttemptTable
-  private var queue = LaunchQueue()
+  var queue = LaunchQueue()
   var outbox: StatusUpdateQueue
   var record = HealthTracker()
   var checkpoints = CheckpointSchedule()
@@ -115,6 +115,10 @@ package struct AgentCore: Core {
     case .interrupted(let cause, let time): interrupt(cause, within: time, at: now.boot)
     case .interruptionWithdrawn: withdrawInterruption()
     case .handedOver: handedOver()
+    case .synced(let stored): synced(stored)
+    case .leaving:
+      rack.close()
+      files.writes?.close()
     }
   }
 
@@ -140,6 +144,7 @@ package struct AgentCore: Core {
     if !turn.forgotten.isEmpty { effects.append(.forget(turn.forgotten)) }
     turn = Turn()
     reportTimeLeft(at: now.boot)
+    syncWrites(at: now.boot, into: &effects)
     report(at: now.boot, into: &effects)
     assert(violations().isEmpty, "\(violations())")
   }
@@ -148,7 +153,7 @@ package struct AgentCore: Core {
     [
       attempts.nextDeadline, checkpoints.nextDeadline, queue.nextDeadline, record.interruption?.nextDeadline,
       rack.isSynchronized ? reportDue : nil, identity.timeLeft?.nextDeadline,
-      files.staging.nextDeadline(after: settings.dataWait),
+      files.staging.nextDeadline(after: settings.dataWait), files.writes?.nextDeadline,
     ].compactMap(\.self).min()
   }
 
@@ -193,7 +198,7 @@ extension AgentCore {
     _ = unprepareAll()
     files.beginSession(at: now.boot)
     identity.serial += 1
-    let registration = NodeRegistration(
+    var registration = NodeRegistration(
       node: node,
       name: identity.name,
       incarnation: identity.incarnation,
@@ -207,6 +212,7 @@ extension AgentCore {
       obeyed: rack.obeyed,
       health: health
     )
+    registration.writes = files.writes?.record.writes
     effects.append(.state(session, registration))
   }
 
@@ -228,6 +234,7 @@ extension AgentCore {
 
   private mutating func apply(_ commands: NodeCommands, at now: Now) {
     if !commands.data.isEmpty { apply(commands.data, at: now.boot) }
+    if commands.recordedPowerCut != .none { acknowledgePowerCut(commands.recordedPowerCut) }
     for template in commands.launches.newTemplates { rack.add(template) }
     for i in commands.launches.launches.indices { launch(i, of: commands.launches, at: now) }
     for order in commands.kills { kill(order, at: now) }
@@ -336,26 +343,6 @@ extension AgentCore {
   }
 }
 
-// Health and use of the node.
-extension AgentCore {
-  private mutating func checked(_ check: HealthCheck, _ problem: String?) {
-    if record.note(check, problem: problem, settings) { healthChanged() }
-  }
-
-  /// Reports the health. If the node is unhealthy, waiting launches return to the rack.
-  mutating func healthChanged() {
-    outbox.note(health)
-    guard !health.isWell else { return }
-    for name in queue.takeAll() + unprepareAll() { outbox.refuse(name) }
-  }
-
-  private mutating func used(_ use: NodeUse) {
-    guard rack.isSynchronized, rack.reportedUse.map({ use.isNews(after: $0) }) ?? true else { return }
-    rack.reportedUse = use
-    outbox.note(use)
-  }
-}
-
 // Events of the supervisor.
 extension AgentCore {
   /// Stops an attempt that exceeds its disk limit. Attempts without a limit may fill the disk.
@@ -384,6 +371,7 @@ extension AgentCore {
     var end = end.on(identity.node ?? end.node)
     // The supervisor has ended the attempt for the shutdown, which is part of the interruption.
     if end.reason == .nodeLost, record.interruption != nil { end.reason = .interrupted }
+    end.epoch = files.writes?.noteEnd(of: end.attempt, at: now.boot) ?? .none
     outbox.end(end, at: now.boot)
     startWaiting(at: now)
   }

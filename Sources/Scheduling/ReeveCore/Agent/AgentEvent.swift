@@ -55,6 +55,10 @@ package enum AgentEvent: Sendable {
   case interruptionWithdrawn
   /// The answer to `handOver`: all files that others need have a second copy.
   case handedOver
+  /// The answer to `sync`: the files and this record are durable.
+  indirect case synced(WriteRecord)
+  /// The agent is about to exit. It reports nothing more, and makes a last sync.
+  case leaving
 }
 
 /// An effect for the agent's runtime.
@@ -91,6 +95,8 @@ package enum AgentEffect: Equatable, Sendable {
   indirect case driver(DriverEffect)
   /// Copies the last files of an interrupted node elsewhere. No attempt is left that could write more.
   case handOver
+  /// Syncs the file systems in the background, and then stores a record.
+  indirect case sync(WriteTracker.Sync)
   /// Closes the stream, with a message for the log.
   case disconnect(SessionNumber, String)
 

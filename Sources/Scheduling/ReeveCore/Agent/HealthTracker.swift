@@ -10,9 +10,11 @@ package enum HealthCheck: UInt8, Sendable, CaseIterable {
   case probe
   /// The supervisor answers.
   case supervisor
+  /// The master has recorded the last power cut.
+  case powerCut
 
   /// A single result is reliable.
-  var isCertain: Bool { self == .supervisor }
+  var isCertain: Bool { self == .supervisor || self == .powerCut }
 }
 
 /// Derives the health of a node from its checks.

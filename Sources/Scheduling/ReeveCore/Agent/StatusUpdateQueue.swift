@@ -18,6 +18,8 @@ package struct StatusUpdateQueue: Sendable {
 
   package func has(_ attempt: AttemptID) -> Bool { ends[attempt] != nil }
   package var count: Int { ends.count }
+  /// The attempts of all unacknowledged results, sorted.
+  var attempts: [AttemptID] { ends.keys.sorted() }
   /// The number of ends in the next report.
   package var unreportedEnds: Int { report.ends.count }
 
@@ -32,7 +34,7 @@ package struct StatusUpdateQueue: Sendable {
   /// report. All other news is due at once.
   package func reportDue(startsWait: TimeSpan, startsInterval: TimeSpan, endsWait: TimeSpan) -> Instant? {
     guard report.refused.isEmpty, report.health == nil, report.use == nil, report.resized.isEmpty,
-      report.attributes == nil, report.sharedGPUs.isEmpty,
+      report.attributes == nil, report.sharedGPUs.isEmpty, report.writes == nil,
       report.starts.count + report.ends.count < Self.gatherMax
     else {
       return Instant(microseconds: .min)
@@ -48,6 +50,7 @@ package struct StatusUpdateQueue: Sendable {
   package mutating func note(_ grant: SharedGPUGrant) { report.sharedGPUs.append(grant) }
   package mutating func note(_ health: NodeHealth) { report.health = health }
   package mutating func note(_ use: NodeUse) { report.use = use }
+  package mutating func note(_ writes: NodeWrites) { report.writes = writes }
   package mutating func note(attributes: [TaskTemplate.Variable]) { report.attributes = attributes }
 
   /// Adds the end of an attempt. It contains its start, so that an unreported start is dropped.

@@ -102,6 +102,7 @@ package struct MasterCore: Core {
     case .rackDisconnected(let session, let silence):
       if let rack = cluster.racks.rack(of: session) { voidOffers(of: rack, at: now.boot, into: &effects) }
       cluster.racks.close(session, disconnectedSince: now.boot - silence)
+      queue.powerCuts.needsReview = true
     case .nodeLocated(let request, let node, let rack, let credential):
       locate(node, rack: rack, credential: credential, for: request, at: now, into: &effects)
     case .holdersSought(let request, let task, let node):
@@ -150,7 +151,9 @@ package struct MasterCore: Core {
     evict(at: now)
     forgetInterruptedNodes(at: now, into: &effects)
     removeLeftFrameworks(at: now, into: &effects)
+    reviewAbsentNodes(at: now.boot)
     enqueueReadyTasks(at: now)
+    failDoomedTasks(at: now.wall, into: &effects)
     // Allocation waits until all ready tasks are queued. Otherwise tasks of lower rank could start first.
     if !leadership.isDiskLow, queue.pending.isEmpty { allocate(at: now, into: &effects) }
     scale(at: now, into: &effects)
@@ -168,7 +171,7 @@ package struct MasterCore: Core {
     [
       subscriptions.nextDeadline, backlogDeadline, acknowledgeDeadline, queue.backoffs.nextDeadline,
       queue.beginTimes.nextDeadline, (nextReassignment?.due).map(leadership.clock.step), frameworkDeadline,
-      allocator.nextDeadline,
+      allocator.nextDeadline, queue.powerCuts.nextDeadline,
       membership.nextEviction, membership.nextLookupDeadline, data.nextDeadline,
       membership.scaler.nextDeadline, queue.pending.isEmpty ? nil : leadership.decidedAt + .microseconds(1),
     ].compactMap { $0 }.filter { $0 > leadership.decidedAt }.min()

@@ -70,6 +70,7 @@ extension RackCore {
     master.count(commands.batch)
     for kill in commands.kills { apply(kill) }
     for attempt in commands.acknowledged { acknowledge(attempt) }
+    for cut in commands.recordedPowerCuts { acknowledge(cut) }
     for suggestion in commands.suggestions { followSuggestion(suggestion, at: now, into: &effects) }
     for recall in commands.recalls { apply(recall) }
     for message in commands.messages.all { pass(message) }
@@ -211,6 +212,12 @@ extension RackCore {
     let node = attempts[index].node
     attempts.remove(index)
     if nodes[node].isConnected { outbox.acknowledge(attempt, on: node) }
+  }
+
+  /// Forwards the acknowledgement of a power cut. A disconnected node reports it again when it registers.
+  private mutating func acknowledge(_ cut: RecordedPowerCut) {
+    guard let node = nodes.index(of: cut.node), nodes[node].isConnected else { return }
+    outbox.acknowledge(powerCut: cut.epoch, on: node)
   }
 
   /// Forwards a message to a running attempt. The message is dropped if the node is disconnected.

@@ -71,6 +71,7 @@ extension RackCore {
       recheckReservations(on: node)
     }
     if let awaitingDriver = report.awaitingDriver { nodes.note(awaitingDriver: awaitingDriver, of: node) }
+    if let writes = report.writes { nodes.note(writes, of: node) }
     if let use = report.use { nodes.note(use, of: node) }
     if !report.data.isEmpty { take(report.data, from: node, at: now.boot) }
     for grant in report.sharedGPUs { nodes.confirmSharedGPU(grant, on: node) }

@@ -19,6 +19,8 @@ package struct NodeRegistration: Hashable, Sendable {
   /// The highest generation that the agent has obeyed.
   package var obeyed: Generation
   package var health: NodeHealth
+  /// `nil`: the node has no files to lose.
+  package var writes: NodeWrites?
 
   /// A running attempt with its resources.
   package struct HeldAttempt: Hashable, Sendable {
@@ -93,6 +95,8 @@ package struct NodeReport: Hashable, Sendable {
   /// All attempts that wait for their images or for a slow clean-up, sorted. `nil`: unchanged. A session
   /// starts with none.
   package var awaitingDriver: [AttemptID]?
+  /// `nil`: unchanged.
+  package var writes: NodeWrites?
 
   package init(
     starts: [TaskStart] = [],
@@ -109,6 +113,7 @@ package struct NodeReport: Hashable, Sendable {
   package var isEmpty: Bool {
     starts.isEmpty && ends.isEmpty && refused.isEmpty && data.isEmpty && health == nil
       && use == nil && resized.isEmpty && attributes == nil && awaitingDriver == nil && sharedGPUs.isEmpty
+      && writes == nil
   }
 
   /// Sets the node of all attempts, so that an agent can't speak for another node.
@@ -150,6 +155,8 @@ package struct NodeCommands: Hashable, Sendable {
   package var recalled: [AttemptID] = []
   package var messages: TaskMessages
   package var data = NodeDataCommands()
+  /// The last lost epoch of a power cut that the master has journaled. `.none`: no news.
+  package var recordedPowerCut = WriteEpoch.none
 
   package init() {
     launches = LaunchBatch()
@@ -160,6 +167,6 @@ package struct NodeCommands: Hashable, Sendable {
 
   package var isEmpty: Bool {
     launches.isEmpty && kills.isEmpty && acknowledged.isEmpty && recalled.isEmpty && messages.isEmpty
-      && data.isEmpty
+      && data.isEmpty && recordedPowerCut == .none
   }
 }

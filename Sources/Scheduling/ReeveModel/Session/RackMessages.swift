@@ -160,6 +160,8 @@ package struct NodeStatus: Hashable, Sendable {
   package var use: NodeUse?
   /// Attempts that wait on the node for their images or for a slow clean-up, sorted.
   package var awaitingDriver: [AttemptID] = []
+  /// `nil`: never reported.
+  package var writes: NodeWrites?
   /// The last reported health.
   package var health: NodeHealth
   /// Why the node is lost, or why the rack avoids it after failures. Empty: neither.
@@ -248,6 +250,7 @@ package struct RackCommands: Hashable, Sendable {
   package var departures: [NodeNumber]
   /// Nodes that were removed from the cluster. The rack ends their sessions and rejects new ones.
   package var removals: [NodeNumber] = []
+  package var recordedPowerCuts: [RecordedPowerCut] = []
   /// New placement rule for tasks that don't set one. `nil`: unchanged.
   package var placement: PlacementRule?
   package var messages: TaskMessages
@@ -277,7 +280,7 @@ package struct RackCommands: Hashable, Sendable {
       && suggestions.isEmpty && reservations.isEmpty
       && releases.isEmpty
       && known.isEmpty && services.isEmpty && arrivals.isEmpty && departures.isEmpty && placement == nil
-      && messages.isEmpty && uses.isEmpty && data.isEmpty && removals.isEmpty
+      && messages.isEmpty && uses.isEmpty && data.isEmpty && removals.isEmpty && recordedPowerCuts.isEmpty
   }
 }
 

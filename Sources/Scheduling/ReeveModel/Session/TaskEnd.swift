@@ -7,6 +7,8 @@ package struct TaskEnd: Hashable, Sendable {
   package var reason: FailureReason
   /// The exit code, or the negated signal number.
   package var status: Int32
+  /// The files of the attempt are durable when the node has synced this epoch.
+  package var epoch = WriteEpoch.none
   package var started: WallTime
   package var ended: WallTime
   package var usage: Usage

@@ -20,7 +20,8 @@ package enum FailureReason: UInt8, Sendable, CaseIterable {
   case preempted = 13
   /// The attempt was stopped because its machine was taken away. Its task is requeued and uses no retry.
   case interrupted = 14
-  /// No node has one of the inputs, or the task succeeded without writing a declared output.
+  /// No node has one of the inputs, or the task succeeded without writing a declared output. Or a power cut
+  /// has hit one of its dependencies.
   case dataMissing = 20
   /// Nodes have the inputs, but no complete copy could be read.
   case dataUnavailable = 21

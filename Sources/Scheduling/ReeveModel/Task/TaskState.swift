@@ -18,13 +18,13 @@
   ///
   /// `assigned → queued`: the rack returned the task. `assigned` or `running → queued`: the node was lost, or
   /// the task is retried after a failure. Failed, cancelled and skipped tasks start again when a user retries
-  /// them.
+  /// them, and so do completed ones after a power cut. Their queued dependents are then blocked again.
   package static let transitions: [TaskState: Set<TaskState>] = [
     .blocked: [.queued, .failed, .cancelled, .skipped],
-    .queued: [.assigned, .failed, .cancelled],
+    .queued: [.blocked, .assigned, .failed, .cancelled],
     .assigned: [.queued, .running, .succeeded, .failed, .cancelled],
     .running: [.queued, .succeeded, .failed, .cancelled],
-    .succeeded: [],
+    .succeeded: [.blocked],
     .failed: [.blocked, .queued],
     .cancelled: [.blocked, .queued],
     .skipped: [.blocked, .queued],

@@ -18,6 +18,8 @@ package struct JobProgress: Hashable, Sendable {
   package var counts: TaskCounts
   /// Failed tasks that never ran, because a dependency had failed. `counts` includes them.
   package var dependencyFailures = 0
+  /// Ended tasks whose files may have been lost in a power cut.
+  package var hitByPowerCut = 0
   /// Ended attempts with inputs.
   package var locality = LocalityCounts()
   /// The result of a job with one task.

@@ -44,8 +44,18 @@ extension TaskView {
   /// The next step after a failure. `nil`: none is known.
   package var failureHint: String? { permissionHint ?? pipeHint }
 
+  /// Says what a power cut may have destroyed. `nil`: none has hit the task.
+  package var powerCutNote: String? {
+    guard isHitByPowerCut else { return nil }
+    let files = hasDurableOutputs ? "files other than its declared outputs" : "its files and its output"
+    return "node \(node.quoted) had a power cut or a crash soon after the task ended, so \(files) may be lost"
+  }
+
+  /// Whether the node has synced declared outputs and the log before it reported the result.
+  package var hasDurableOutputs: Bool { state == .succeeded && !outputs.isEmpty }
+
   /// A shell reports SIGPIPE as exit code 141.
-  private var pipeHint: String? {
+  package var pipeHint: String? {
     guard reason == .exitCode, status == 141 else { return nil }
     return "A program wrote to a pipe that its reader, such as `head`, had closed. "
       + "If you expect that, put `set +o pipefail` before the line."

@@ -33,6 +33,8 @@ package struct TaskView: Hashable, Sendable {
   package var isInBackOff = false
   /// Whether the task waits on a node for its image.
   package var isFetchingImage = false
+  /// Whether the node went down after the end of the task, before its files were synced.
+  package var isHitByPowerCut = false
   /// Labels of the task, without those of its job.
   package var labels: [TaskTemplate.Variable] = []
   package var inputs: [String] = []

@@ -32,6 +32,7 @@ package struct JobRow: Row {
       Field("rackLocalStarts", .integer(job.locality.rackLocal)),
       Field("remoteStarts", .integer(job.locality.remote)),
       Field("remoteBytes", .integer(job.locality.remoteBytes)),
+      Field("powerCutTasks", job.hitByPowerCut > 0 ? .integer(job.hitByPowerCut) : .null),
     ]
   }
 

@@ -54,6 +54,7 @@ package struct TaskRow: Row {
       ),
       Field("resources", .counts(task.placement.units)),
       Field("memoryMax", task.memoryMax.map { .integer($0) } ?? .null),
+      Field("powerCut", task.isHitByPowerCut ? .flag(true) : .null),
     ]
     return task.details.map { fields + self.fields(of: $0) } ?? fields
   }

@@ -18,6 +18,7 @@ extension Reeve_V1_EndColumns {
     earlier = sparse(ends) { UInt32($0.earlier) }
     preemptors = sparse(ends) { $0.preemptor.rawValue }
     memorySteps = sparse(ends) { UInt32($0.memoryStep) }
+    epochs = sparse(ends) { $0.epoch.rawValue }
     let known = Reeve_V1_PlacementColumns(ends, \.placement)
     if !known.isNothing { placements = known }
     for (i, end) in ends.enumerated() {
@@ -62,6 +63,8 @@ extension Array where Element == TaskEnd {
     if !preemptors.isEmpty { for i in indices { self[i].preemptor = TaskNumber(preemptors[i]) } }
     let steps = wire.memorySteps
     if !steps.isEmpty { for i in indices { self[i].memoryStep = UInt8(steps[i]) } }
+    let epochs = wire.epochs
+    if !epochs.isEmpty { for i in indices { self[i].epoch = WriteEpoch(epochs[i]) } }
     if wire.hasPlacements {
       try wire.placements.read("placements", count: count) { self[$0].placement = $1 }
     }
@@ -103,6 +106,7 @@ extension Reeve_V1_EndColumns {
     try check("earlier", sparse: earlier.count, is: count)
     try check("preemptors", sparse: preemptors.count, is: count)
     try check("memory_steps", sparse: memorySteps.count, is: count)
+    try check("epochs", sparse: epochs.count, is: count)
   }
 
   fileprivate func checkValues() throws(WireError) {

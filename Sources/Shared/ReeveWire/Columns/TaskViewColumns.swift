@@ -245,7 +245,8 @@ private struct TaskMarks: OptionSet {
   static let isHeld = TaskMarks(rawValue: 2)
   static let isInBackOff = TaskMarks(rawValue: 4)
   static let isFetchingImage = TaskMarks(rawValue: 8)
-  static let bits = 4
+  static let isHitByPowerCut = TaskMarks(rawValue: 16)
+  static let bits = 5
 
   init(rawValue: UInt8) { self.rawValue = rawValue }
 
@@ -255,6 +256,7 @@ private struct TaskMarks: OptionSet {
     if task.isHeld { insert(.isHeld) }
     if task.isInBackOff { insert(.isInBackOff) }
     if task.isFetchingImage { insert(.isFetchingImage) }
+    if task.isHitByPowerCut { insert(.isHitByPowerCut) }
   }
 
   func describe(_ task: inout TaskView) {
@@ -262,5 +264,6 @@ private struct TaskMarks: OptionSet {
     task.isHeld = contains(.isHeld)
     task.isInBackOff = contains(.isInBackOff)
     task.isFetchingImage = contains(.isFetchingImage)
+    task.isHitByPowerCut = contains(.isHitByPowerCut)
   }
 }

@@ -12,6 +12,7 @@ extension Reeve_V1_JobProgress {
     keptUntilMicros = job.keptUntil.microseconds
     set(job.counts)
     dependencyFailures = UInt64(clamping: job.dependencyFailures)
+    hitByPowerCut = UInt64(clamping: job.hitByPowerCut)
     reason = job.reason.code
     status = job.status
     open = job.isOpen
@@ -52,6 +53,7 @@ extension JobProgress {
     cancelledBy = wire.cancelledBy
     locality = try LocalityCounts("locality", wire: wire.locality)
     dependencyFailures = try check("dependency_failures", count: wire.dependencyFailures)
+    hitByPowerCut = try check("hit_by_power_cut", count: wire.hitByPowerCut)
   }
 }
 

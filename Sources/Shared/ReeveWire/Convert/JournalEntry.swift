@@ -56,6 +56,8 @@ extension Reeve_V1_Fact {
     case .nodeResumed(let node): nodeResumed.node = node.rawValue
     case .nodeKept(let node, let isKept): (nodeKept.node, nodeKept.kept) = (node.rawValue, isKept)
     case .nodeForgotten(let node): nodeForgotten.node = node.rawValue
+    case .writesSettled(let node, let writes):
+      (writesSettled.node, writesSettled.writes) = (node.rawValue, Reeve_V1_NodeWrites(writes))
     case .accessChanged(let change): accessChanged = Reeve_V1_AccessChange(change)
     case .commanded(let record): commanded = Reeve_V1_CommandRecord(record)
     case .poolChanged(let change): poolChanged = Reeve_V1_PoolChange(change)
@@ -122,6 +124,8 @@ extension JournalEntry {
     case .nodeResumed(let resumed): self = .nodeResumed(NodeNumber(resumed.node))
     case .nodeKept(let kept): self = .nodeKept(NodeNumber(kept.node), kept.kept)
     case .nodeForgotten(let forgotten): self = .nodeForgotten(NodeNumber(forgotten.node))
+    case .writesSettled(let row):
+      self = .writesSettled(NodeNumber(row.node), try NodeWrites("writes_settled.writes", wire: row.writes))
     case .accessChanged(let change): self = .accessChanged(try AccessChange("access_changed", wire: change))
     case .commanded(let record):
       self = .commanded(try part("commanded") { () throws(WireError) in try CommandRecord(wire: record) })

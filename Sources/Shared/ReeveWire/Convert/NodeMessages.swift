@@ -16,6 +16,7 @@ extension Reeve_V1_NodeReport {
     }
     if let all = report.attributes { attributes.attributes = all.map { Reeve_V1_Variable($0) } }
     if let all = report.awaitingDriver { awaitingDriver.attempts = all.map(\.rawValue) }
+    if let known = report.writes { writes = Reeve_V1_NodeWrites(known) }
   }
 }
 
@@ -65,6 +66,7 @@ extension NodeReport {
     }
     if wire.hasAttributes { attributes = try NodeRegistration.attributes(wire.attributes.attributes) }
     if wire.hasAwaitingDriver { awaitingDriver = wire.awaitingDriver.attempts.map { AttemptID($0) } }
+    if wire.hasWrites { writes = try NodeWrites("writes", wire: wire.writes) }
   }
 }
 
@@ -75,6 +77,7 @@ extension Reeve_V1_NodeOrders {
     if !commands.kills.isEmpty { kills = Reeve_V1_KillColumns(commands.kills) }
     acknowledged = commands.acknowledged.map { $0.rawValue }
     recalled = commands.recalled.map { $0.rawValue }
+    recordedPowerCut = commands.recordedPowerCut.rawValue
     if !commands.messages.isEmpty { messages = Reeve_V1_MessageColumns(commands.messages) }
     if !commands.data.isEmpty { data = Reeve_V1_NodeDataOrders(commands.data) }
   }
@@ -87,6 +90,7 @@ extension NodeCommands {
     kills = try [KillCommand]("kills", wire: wire.kills)
     acknowledged = wire.acknowledged.map { AttemptID($0) }
     recalled = wire.recalled.map { AttemptID($0) }
+    recordedPowerCut = WriteEpoch(wire.recordedPowerCut)
     messages = try TaskMessages("messages", wire: wire.messages)
     if wire.hasData { data = try NodeDataCommands("data", wire: wire.data) }
   }

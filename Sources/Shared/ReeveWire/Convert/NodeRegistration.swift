@@ -24,6 +24,7 @@ extension Reeve_V1_NodeStatement {
     if !statement.ends.isEmpty { ends = Reeve_V1_EndColumns(statement.ends) }
     obeyed = Reeve_V1_Generation(statement.obeyed)
     (problem, interruption) = statement.health.wire
+    if let known = statement.writes { writes = Reeve_V1_NodeWrites(known) }
   }
 }
 
@@ -46,6 +47,7 @@ extension NodeRegistration {
       obeyed: try Generation("obeyed", wire: wire.obeyed),
       health: try NodeHealth(wire: (wire.problem, wire.interruption))
     )
+    if wire.hasWrites { writes = try NodeWrites("writes", wire: wire.writes) }
   }
 
   static func attributes(_ wire: [Reeve_V1_Variable]) throws(WireError) -> [TaskTemplate.Variable] {

@@ -19,6 +19,11 @@ extension Reeve_V1_RackOrders {
     arrivals = commands.arrivals.map { Reeve_V1_RosterNode($0) }
     departures = commands.departures.map(\.rawValue)
     removals = commands.removals.map(\.rawValue)
+    recordedPowerCuts = commands.recordedPowerCuts.map { cut in
+      var wire = Reeve_V1_RecordedPowerCut()
+      (wire.node, wire.epoch) = (cut.node.rawValue, cut.epoch.rawValue)
+      return wire
+    }
     placement = commands.placement.number
     if !commands.messages.isEmpty { messages = Reeve_V1_MessageColumns(commands.messages) }
     if !commands.data.isEmpty { data = Reeve_V1_DataExchange(commands.data) }
@@ -43,6 +48,9 @@ extension RackCommands {
     arrivals = try parts("arrivals", wire.arrivals, RegisteredNode.init(wire:))
     departures = wire.departures.map { NodeNumber($0) }
     removals = wire.removals.map { NodeNumber($0) }
+    recordedPowerCuts = wire.recordedPowerCuts.map {
+      RecordedPowerCut(node: NodeNumber($0.node), epoch: WriteEpoch($0.epoch))
+    }
     placement = try PlacementRule.numbered("placement", wire.placement)
     messages = try TaskMessages("messages", wire: wire.messages)
     if wire.hasData { data = try DataExchange("data", wire: wire.data) }

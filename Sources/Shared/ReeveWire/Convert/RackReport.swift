@@ -61,6 +61,7 @@ extension Reeve_V1_NodeState {
     (problem, interruption) = status.health.wire
     doubt = status.doubt
     awaitingDriver = status.awaitingDriver.map(\.rawValue)
+    if let known = status.writes { writes = Reeve_V1_NodeWrites(known) }
     units = status.units.map { Reeve_V1_Units($0) }
     unitsFree = status.unitsFree.map { Reeve_V1_Units($0) }
     gpuRemainders = status.gpuRemainders.map { UInt32(clamping: $0) }
@@ -85,6 +86,7 @@ extension NodeStatus {
     )
     gpuRemainders = wire.gpuRemainders.map { Int64($0) }
     awaitingDriver = wire.awaitingDriver.map { AttemptID($0) }
+    if wire.hasWrites { writes = try NodeWrites("writes", wire: wire.writes) }
     if wire.hasData { data = try DataFigures("data", wire: wire.data) }
     if wire.hasImages { images = try [NodeImage]("images", wire: wire.images) }
     if wire.hasUse { use = NodeUse(wire: wire.use) }

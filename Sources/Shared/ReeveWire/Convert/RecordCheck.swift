@@ -15,7 +15,7 @@ extension JournalEntry {
       .held, .released, .prioritySet, .roundBegan, .endsAcknowledged, .jobSubmitted, .commanded:
       break
     case .termBegan, .policySet, .frameworkSubscribed, .frameworkRemoved, .roleSet, .roleForgotten,
-      .jobClosed, .accessChanged, .poolChanged,
+      .jobClosed, .accessChanged, .poolChanged, .writesSettled,
       .rackGranted, .nodePlaced, .nodeMarked, .nodeDrained, .nodeResumed, .nodeKept, .nodeForgotten:
       _ = try JournalEntry(wire: Reeve_V1_Fact(self))
     }

@@ -3,7 +3,7 @@ import SwiftProtobuf
 
 /// The format version of snapshot parts. The manifest contains it, so that other versions of Reeve reject the
 /// snapshot.
-package let snapshotContentVersion: UInt32 = 9
+package let snapshotContentVersion: UInt32 = 10
 
 /// Encodes a part of a snapshot for its file.
 package func encodeSnapshotPart(_ part: SnapshotPart) throws -> [UInt8] {
@@ -28,6 +28,7 @@ extension Reeve_V1_SnapshotPart {
     case .outputs(let rows): outputs = Reeve_V1_SnapshotOutputs(rows)
     case .cancellations(let records): cancellations.records = records.map { Reeve_V1_CommandRecord($0) }
     case .pools(let snapshot): pools = Reeve_V1_PoolSnapshot(snapshot)
+    case .writes(let rows): writes.nodes = rows.map { Reeve_V1_SnapshotNodeWrites($0) }
     }
   }
 }
@@ -65,6 +66,7 @@ extension SnapshotPart {
       self = .cancellations(try parts("cancellations.records", rows.records, CommandRecord.init(wire:)))
     case .pools(let pools):
       self = .pools(try part("pools") { () throws(WireError) in try PoolSnapshot(wire: pools) })
+    case .writes(let rows): self = .writes(try parts("writes.nodes", rows.nodes, SnapshotWrites.init(wire:)))
     case nil: throw WireError("part", "missing, or unknown to this version")
     }
   }

@@ -358,6 +358,12 @@ package nonisolated struct Reeve_V1_EndColumns: @unchecked Sendable {
     set {_uniqueStorage()._memorySteps = newValue}
   }
 
+  /// WriteEpoch
+  package var epochs: [UInt32] {
+    get {_storage._epochs}
+    set {_uniqueStorage()._epochs = newValue}
+  }
+
   package var placements: Reeve_V1_PlacementColumns {
     get {_storage._placements ?? Reeve_V1_PlacementColumns()}
     set {_uniqueStorage()._placements = newValue}
@@ -816,6 +822,54 @@ package nonisolated struct Reeve_V1_MessageColumns: Sendable {
   package init() {}
 }
 
+/// Consecutive periods between the syncs of a node's file systems.
+package nonisolated struct Reeve_V1_EpochRange: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var first: UInt32 = 0
+
+  package var last: UInt32 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+/// The files of attempts that ended in other epochs are durable.
+package nonisolated struct Reeve_V1_NodeWrites: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var unsynced: Reeve_V1_EpochRange {
+    get {_unsynced ?? Reeve_V1_EpochRange()}
+    set {_unsynced = newValue}
+  }
+  /// Returns true if `unsynced` has been explicitly set.
+  package var hasUnsynced: Bool {self._unsynced != nil}
+  /// Clears the value of `unsynced`. Subsequent reads from it will return its default value.
+  package mutating func clearUnsynced() {self._unsynced = nil}
+
+  /// in a power cut; absent: there was none, or the master has recorded it
+  package var lost: Reeve_V1_EpochRange {
+    get {_lost ?? Reeve_V1_EpochRange()}
+    set {_lost = newValue}
+  }
+  /// Returns true if `lost` has been explicitly set.
+  package var hasLost: Bool {self._lost != nil}
+  /// Clears the value of `lost`. Subsequent reads from it will return its default value.
+  package mutating func clearLost() {self._lost = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _unsynced: Reeve_V1_EpochRange? = nil
+  fileprivate var _lost: Reeve_V1_EpochRange? = nil
+}
+
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "reeve.internal.v1"
@@ -1248,7 +1302,7 @@ nonisolated extension Reeve_V1_StartColumns: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_V1_EndColumns: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".EndColumns"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempts\0\u{1}tasks\0\u{1}nodes\0\u{1}reasons\0\u{1}statuses\0\u{3}started_micros\0\u{3}ended_micros\0\u{3}cpu_micros\0\u{3}memory_peak\0\u{3}read_bytes\0\u{3}write_bytes\0\u{1}details\0\u{1}earlier\0\u{1}preemptors\0\u{2}\u{1a}placements\0\u{3}memory_steps\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempts\0\u{1}tasks\0\u{1}nodes\0\u{1}reasons\0\u{1}statuses\0\u{3}started_micros\0\u{3}ended_micros\0\u{3}cpu_micros\0\u{3}memory_peak\0\u{3}read_bytes\0\u{3}write_bytes\0\u{1}details\0\u{1}earlier\0\u{1}preemptors\0\u{2}\u{1a}placements\0\u{3}memory_steps\0\u{1}epochs\0")
 
   fileprivate class _StorageClass {
     var _attempts: [UInt64] = []
@@ -1266,6 +1320,7 @@ nonisolated extension Reeve_V1_EndColumns: SwiftProtobuf.Message, SwiftProtobuf.
     var _earlier: [UInt32] = []
     var _preemptors: [UInt64] = []
     var _memorySteps: [UInt32] = []
+    var _epochs: [UInt32] = []
     var _placements: Reeve_V1_PlacementColumns? = nil
 
       // This property is used as the initial default value for new instances of the type.
@@ -1292,6 +1347,7 @@ nonisolated extension Reeve_V1_EndColumns: SwiftProtobuf.Message, SwiftProtobuf.
       _earlier = source._earlier
       _preemptors = source._preemptors
       _memorySteps = source._memorySteps
+      _epochs = source._epochs
       _placements = source._placements
     }
   }
@@ -1327,6 +1383,7 @@ nonisolated extension Reeve_V1_EndColumns: SwiftProtobuf.Message, SwiftProtobuf.
         case 14: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._preemptors) }()
         case 40: try { try decoder.decodeSingularMessageField(value: &_storage._placements) }()
         case 41: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._memorySteps) }()
+        case 42: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._epochs) }()
         default: break
         }
       }
@@ -1387,6 +1444,9 @@ nonisolated extension Reeve_V1_EndColumns: SwiftProtobuf.Message, SwiftProtobuf.
       if !_storage._memorySteps.isEmpty {
         try visitor.visitPackedUInt32Field(value: _storage._memorySteps, fieldNumber: 41)
       }
+      if !_storage._epochs.isEmpty {
+        try visitor.visitPackedUInt32Field(value: _storage._epochs, fieldNumber: 42)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1411,6 +1471,7 @@ nonisolated extension Reeve_V1_EndColumns: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._earlier != rhs_storage._earlier {return false}
         if _storage._preemptors != rhs_storage._preemptors {return false}
         if _storage._memorySteps != rhs_storage._memorySteps {return false}
+        if _storage._epochs != rhs_storage._epochs {return false}
         if _storage._placements != rhs_storage._placements {return false}
         return true
       }
@@ -2179,6 +2240,80 @@ nonisolated extension Reeve_V1_MessageColumns: SwiftProtobuf.Message, SwiftProto
   package static func ==(lhs: Reeve_V1_MessageColumns, rhs: Reeve_V1_MessageColumns) -> Bool {
     if lhs.attempts != rhs.attempts {return false}
     if lhs.lines != rhs.lines {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_EpochRange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".EpochRange"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}first\0\u{1}last\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.first) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.last) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.first != 0 {
+      try visitor.visitSingularUInt32Field(value: self.first, fieldNumber: 1)
+    }
+    if self.last != 0 {
+      try visitor.visitSingularUInt32Field(value: self.last, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_EpochRange, rhs: Reeve_V1_EpochRange) -> Bool {
+    if lhs.first != rhs.first {return false}
+    if lhs.last != rhs.last {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_NodeWrites: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".NodeWrites"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}unsynced\0\u{1}lost\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._unsynced) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._lost) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._unsynced {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._lost {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_NodeWrites, rhs: Reeve_V1_NodeWrites) -> Bool {
+    if lhs._unsynced != rhs._unsynced {return false}
+    if lhs._lost != rhs._lost {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

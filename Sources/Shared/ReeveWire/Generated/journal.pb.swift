@@ -314,6 +314,14 @@ package nonisolated struct Reeve_V1_Fact: Sendable {
     set {fact = .poolChanged(newValue)}
   }
 
+  package var writesSettled: Reeve_V1_WritesSettled {
+    get {
+      if case .writesSettled(let v)? = fact {return v}
+      return Reeve_V1_WritesSettled()
+    }
+    set {fact = .writesSettled(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Fact: Equatable, Sendable {
@@ -351,6 +359,7 @@ package nonisolated struct Reeve_V1_Fact: Sendable {
     case accessChanged(Reeve_V1_AccessChange)
     case commanded(Reeve_V1_CommandRecord)
     case poolChanged(Reeve_V1_PoolChange)
+    case writesSettled(Reeve_V1_WritesSettled)
 
   }
 
@@ -954,6 +963,30 @@ package nonisolated struct Reeve_V1_NodeMarked: Sendable {
   package init() {}
 }
 
+/// A node has synced files of ended tasks, or has lost them in a power cut.
+package nonisolated struct Reeve_V1_WritesSettled: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var node: UInt32 = 0
+
+  package var writes: Reeve_V1_NodeWrites {
+    get {_writes ?? Reeve_V1_NodeWrites()}
+    set {_writes = newValue}
+  }
+  /// Returns true if `writes` has been explicitly set.
+  package var hasWrites: Bool {self._writes != nil}
+  /// Clears the value of `writes`. Subsequent reads from it will return its default value.
+  package mutating func clearWrites() {self._writes = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _writes: Reeve_V1_NodeWrites? = nil
+}
+
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "reeve.internal.v1"
@@ -995,7 +1028,7 @@ nonisolated extension Reeve_V1_JournalGroup: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Fact"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}term_began\0\u{3}job_submitted\0\u{1}assigned\0\u{1}returned\0\u{1}lost\0\u{1}started\0\u{1}ended\0\u{3}end_ordered\0\u{3}rack_granted\0\u{3}node_placed\0\u{3}node_marked\0\u{3}node_awaited\0\u{3}node_returned\0\u{3}node_forgotten\0\u{1}retried\0\u{3}called_off\0\u{1}held\0\u{1}released\0\u{3}priority_set\0\u{3}round_began\0\u{3}policy_set\0\u{3}job_closed\0\u{3}framework_subscribed\0\u{3}framework_removed\0\u{3}ends_acknowledged\0\u{3}role_set\0\u{3}role_forgotten\0\u{3}node_drained\0\u{3}node_resumed\0\u{3}node_kept\0\u{1}resumed\0\u{3}access_changed\0\u{1}commanded\0\u{3}pool_changed\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}term_began\0\u{3}job_submitted\0\u{1}assigned\0\u{1}returned\0\u{1}lost\0\u{1}started\0\u{1}ended\0\u{3}end_ordered\0\u{3}rack_granted\0\u{3}node_placed\0\u{3}node_marked\0\u{3}node_awaited\0\u{3}node_returned\0\u{3}node_forgotten\0\u{1}retried\0\u{3}called_off\0\u{1}held\0\u{1}released\0\u{3}priority_set\0\u{3}round_began\0\u{3}policy_set\0\u{3}job_closed\0\u{3}framework_subscribed\0\u{3}framework_removed\0\u{3}ends_acknowledged\0\u{3}role_set\0\u{3}role_forgotten\0\u{3}node_drained\0\u{3}node_resumed\0\u{3}node_kept\0\u{1}resumed\0\u{3}access_changed\0\u{1}commanded\0\u{3}pool_changed\0\u{3}writes_settled\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1445,6 +1478,19 @@ nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._Messa
           self.fact = .poolChanged(v)
         }
       }()
+      case 35: try {
+        var v: Reeve_V1_WritesSettled?
+        var hadOneofValue = false
+        if let current = self.fact {
+          hadOneofValue = true
+          if case .writesSettled(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.fact = .writesSettled(v)
+        }
+      }()
       default: break
       }
     }
@@ -1591,6 +1637,10 @@ nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._Messa
     case .poolChanged?: try {
       guard case .poolChanged(let v)? = self.fact else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 34)
+    }()
+    case .writesSettled?: try {
+      guard case .writesSettled(let v)? = self.fact else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 35)
     }()
     case nil: break
     }
@@ -2781,6 +2831,45 @@ nonisolated extension Reeve_V1_NodeMarked: SwiftProtobuf.Message, SwiftProtobuf.
   package static func ==(lhs: Reeve_V1_NodeMarked, rhs: Reeve_V1_NodeMarked) -> Bool {
     if lhs.node != rhs.node {return false}
     if lhs.lost != rhs.lost {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_WritesSettled: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".WritesSettled"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}writes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.node) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._writes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.node != 0 {
+      try visitor.visitSingularUInt32Field(value: self.node, fieldNumber: 1)
+    }
+    try { if let v = self._writes {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_WritesSettled, rhs: Reeve_V1_WritesSettled) -> Bool {
+    if lhs.node != rhs.node {return false}
+    if lhs._writes != rhs._writes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

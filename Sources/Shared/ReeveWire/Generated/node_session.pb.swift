@@ -234,6 +234,16 @@ package nonisolated struct Reeve_V1_NodeStatement: @unchecked Sendable {
     set {_uniqueStorage()._interruption = newValue}
   }
 
+  /// absent: the node has no files to lose
+  package var writes: Reeve_V1_NodeWrites {
+    get {_storage._writes ?? Reeve_V1_NodeWrites()}
+    set {_uniqueStorage()._writes = newValue}
+  }
+  /// Returns true if `writes` has been explicitly set.
+  package var hasWrites: Bool {_storage._writes != nil}
+  /// Clears the value of `writes`. Subsequent reads from it will return its default value.
+  package mutating func clearWrites() {_uniqueStorage()._writes = nil}
+
   /// from the master's LocateReply
   package var ticket: String {
     get {_storage._ticket}
@@ -374,6 +384,16 @@ package nonisolated struct Reeve_V1_NodeReport: @unchecked Sendable {
     get {_storage._sharedGpus}
     set {_uniqueStorage()._sharedGpus = newValue}
   }
+
+  /// absent: as before
+  package var writes: Reeve_V1_NodeWrites {
+    get {_storage._writes ?? Reeve_V1_NodeWrites()}
+    set {_uniqueStorage()._writes = newValue}
+  }
+  /// Returns true if `writes` has been explicitly set.
+  package var hasWrites: Bool {_storage._writes != nil}
+  /// Clears the value of `writes`. Subsequent reads from it will return its default value.
+  package mutating func clearWrites() {_uniqueStorage()._writes = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -604,6 +624,12 @@ package nonisolated struct Reeve_V1_NodeOrders: @unchecked Sendable {
   package var hasData: Bool {_storage._data != nil}
   /// Clears the value of `data`. Subsequent reads from it will return its default value.
   package mutating func clearData() {_uniqueStorage()._data = nil}
+
+  /// its last lost epoch; 0: no news
+  package var recordedPowerCut: UInt32 {
+    get {_storage._recordedPowerCut}
+    set {_uniqueStorage()._recordedPowerCut = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1275,7 +1301,7 @@ nonisolated extension Reeve_V1_NodeDown: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeStatement"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}protocol\0\u{1}cluster\0\u{1}node\0\u{1}name\0\u{1}incarnation\0\u{1}address\0\u{1}total\0\u{1}running\0\u{1}held\0\u{1}ends\0\u{1}obeyed\0\u{1}rack\0\u{1}serial\0\u{1}attributes\0\u{1}units\0\u{1}claims\0\u{2}\u{18}problem\0\u{2}\u{4}interruption\0\u{2}\u{6}ticket\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}protocol\0\u{1}cluster\0\u{1}node\0\u{1}name\0\u{1}incarnation\0\u{1}address\0\u{1}total\0\u{1}running\0\u{1}held\0\u{1}ends\0\u{1}obeyed\0\u{1}rack\0\u{1}serial\0\u{1}attributes\0\u{1}units\0\u{1}claims\0\u{2}\u{18}problem\0\u{2}\u{4}interruption\0\u{1}writes\0\u{2}\u{5}ticket\0")
 
   fileprivate class _StorageClass {
     var _protocol: UInt32 = 0
@@ -1296,6 +1322,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
     var _claims: [Reeve_V1_HeldClaim] = []
     var _problem: String = String()
     var _interruption: String = String()
+    var _writes: Reeve_V1_NodeWrites? = nil
     var _ticket: String = String()
 
       // This property is used as the initial default value for new instances of the type.
@@ -1325,6 +1352,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
       _claims = source._claims
       _problem = source._problem
       _interruption = source._interruption
+      _writes = source._writes
       _ticket = source._ticket
     }
   }
@@ -1362,6 +1390,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
         case 16: try { try decoder.decodeRepeatedMessageField(value: &_storage._claims) }()
         case 40: try { try decoder.decodeSingularStringField(value: &_storage._problem) }()
         case 44: try { try decoder.decodeSingularStringField(value: &_storage._interruption) }()
+        case 45: try { try decoder.decodeSingularMessageField(value: &_storage._writes) }()
         case 50: try { try decoder.decodeSingularStringField(value: &_storage._ticket) }()
         default: break
         }
@@ -1429,6 +1458,9 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
       if !_storage._interruption.isEmpty {
         try visitor.visitSingularStringField(value: _storage._interruption, fieldNumber: 44)
       }
+      try { if let v = _storage._writes {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 45)
+      } }()
       if !_storage._ticket.isEmpty {
         try visitor.visitSingularStringField(value: _storage._ticket, fieldNumber: 50)
       }
@@ -1459,6 +1491,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
         if _storage._claims != rhs_storage._claims {return false}
         if _storage._problem != rhs_storage._problem {return false}
         if _storage._interruption != rhs_storage._interruption {return false}
+        if _storage._writes != rhs_storage._writes {return false}
         if _storage._ticket != rhs_storage._ticket {return false}
         return true
       }
@@ -1515,7 +1548,7 @@ nonisolated extension Reeve_V1_HeldClaim: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeReport"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}starts\0\u{1}ends\0\u{1}refused\0\u{2}\u{11}data\0\u{2}\u{14}health\0\u{1}use\0\u{1}resized\0\u{1}attributes\0\u{3}awaiting_driver\0\u{3}shared_gpus\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}starts\0\u{1}ends\0\u{1}refused\0\u{2}\u{11}data\0\u{2}\u{14}health\0\u{1}use\0\u{1}resized\0\u{1}attributes\0\u{3}awaiting_driver\0\u{3}shared_gpus\0\u{1}writes\0")
 
   fileprivate class _StorageClass {
     var _starts: Reeve_V1_StartColumns? = nil
@@ -1528,6 +1561,7 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
     var _attributes: Reeve_V1_ChangedAttributes? = nil
     var _awaitingDriver: Reeve_V1_AwaitingAttempts? = nil
     var _sharedGpus: [Reeve_V1_SharedGpuGrant] = []
+    var _writes: Reeve_V1_NodeWrites? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1548,6 +1582,7 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
       _attributes = source._attributes
       _awaitingDriver = source._awaitingDriver
       _sharedGpus = source._sharedGpus
+      _writes = source._writes
     }
   }
 
@@ -1576,6 +1611,7 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
         case 43: try { try decoder.decodeSingularMessageField(value: &_storage._attributes) }()
         case 44: try { try decoder.decodeSingularMessageField(value: &_storage._awaitingDriver) }()
         case 45: try { try decoder.decodeRepeatedMessageField(value: &_storage._sharedGpus) }()
+        case 46: try { try decoder.decodeSingularMessageField(value: &_storage._writes) }()
         default: break
         }
       }
@@ -1618,6 +1654,9 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
       if !_storage._sharedGpus.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._sharedGpus, fieldNumber: 45)
       }
+      try { if let v = _storage._writes {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 46)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1637,6 +1676,7 @@ nonisolated extension Reeve_V1_NodeReport: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._attributes != rhs_storage._attributes {return false}
         if _storage._awaitingDriver != rhs_storage._awaitingDriver {return false}
         if _storage._sharedGpus != rhs_storage._sharedGpus {return false}
+        if _storage._writes != rhs_storage._writes {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1905,7 +1945,7 @@ nonisolated extension Reeve_V1_NodeWelcome: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeOrders"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}launches\0\u{1}kills\0\u{1}acknowledged\0\u{1}recalled\0\u{2}\u{b}messages\0\u{2}\u{5}data\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}launches\0\u{1}kills\0\u{1}acknowledged\0\u{1}recalled\0\u{2}\u{b}messages\0\u{2}\u{5}data\0\u{3}recorded_power_cut\0")
 
   fileprivate class _StorageClass {
     var _launches: Reeve_V1_LaunchColumns? = nil
@@ -1914,6 +1954,7 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
     var _recalled: [UInt64] = []
     var _messages: Reeve_V1_MessageColumns? = nil
     var _data: Reeve_V1_NodeDataOrders? = nil
+    var _recordedPowerCut: UInt32 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1930,6 +1971,7 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
       _recalled = source._recalled
       _messages = source._messages
       _data = source._data
+      _recordedPowerCut = source._recordedPowerCut
     }
   }
 
@@ -1954,6 +1996,7 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
         case 4: try { try decoder.decodeRepeatedFixed64Field(value: &_storage._recalled) }()
         case 15: try { try decoder.decodeSingularMessageField(value: &_storage._messages) }()
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._data) }()
+        case 21: try { try decoder.decodeSingularUInt32Field(value: &_storage._recordedPowerCut) }()
         default: break
         }
       }
@@ -1984,6 +2027,9 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
       try { if let v = _storage._data {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
       } }()
+      if _storage._recordedPowerCut != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._recordedPowerCut, fieldNumber: 21)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1999,6 +2045,7 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._recalled != rhs_storage._recalled {return false}
         if _storage._messages != rhs_storage._messages {return false}
         if _storage._data != rhs_storage._data {return false}
+        if _storage._recordedPowerCut != rhs_storage._recordedPowerCut {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -620,6 +620,16 @@ package nonisolated struct Reeve_V1_NodeState: @unchecked Sendable {
     set {_uniqueStorage()._awaitingDriver = newValue}
   }
 
+  /// absent: never reported
+  package var writes: Reeve_V1_NodeWrites {
+    get {_storage._writes ?? Reeve_V1_NodeWrites()}
+    set {_uniqueStorage()._writes = newValue}
+  }
+  /// Returns true if `writes` has been explicitly set.
+  package var hasWrites: Bool {_storage._writes != nil}
+  /// Clears the value of `writes`. Subsequent reads from it will return its default value.
+  package mutating func clearWrites() {_uniqueStorage()._writes = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -760,6 +770,11 @@ package nonisolated struct Reeve_V1_RackOrders: @unchecked Sendable {
     set {_uniqueStorage()._removals = newValue}
   }
 
+  package var recordedPowerCuts: [Reeve_V1_RecordedPowerCut] {
+    get {_storage._recordedPowerCuts}
+    set {_uniqueStorage()._recordedPowerCuts = newValue}
+  }
+
   package var data: Reeve_V1_DataExchange {
     get {_storage._data ?? Reeve_V1_DataExchange()}
     set {_uniqueStorage()._data = newValue}
@@ -774,6 +789,22 @@ package nonisolated struct Reeve_V1_RackOrders: @unchecked Sendable {
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// The power cut of a node is journaled.
+package nonisolated struct Reeve_V1_RecordedPowerCut: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var node: UInt32 = 0
+
+  /// the last lost one
+  package var epoch: UInt32 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 /// A node starts or stops draining.
@@ -1841,7 +1872,7 @@ nonisolated extension Reeve_V1_NodeProfile: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeState"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}name\0\u{1}state\0\u{1}total\0\u{1}free\0\u{1}running\0\u{1}address\0\u{1}attributes\0\u{1}units\0\u{3}units_free\0\u{3}gpu_remainders\0\u{2}\u{9}data\0\u{2}\u{b}images\0\u{2}\u{9}problem\0\u{1}doubt\0\u{1}use\0\u{3}awaiting_driver\0\u{1}interruption\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}name\0\u{1}state\0\u{1}total\0\u{1}free\0\u{1}running\0\u{1}address\0\u{1}attributes\0\u{1}units\0\u{3}units_free\0\u{3}gpu_remainders\0\u{2}\u{9}data\0\u{2}\u{b}images\0\u{2}\u{9}problem\0\u{1}doubt\0\u{1}use\0\u{3}awaiting_driver\0\u{1}interruption\0\u{1}writes\0")
 
   fileprivate class _StorageClass {
     var _number: UInt32 = 0
@@ -1862,6 +1893,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
     var _use: Reeve_V1_NodeUse? = nil
     var _images: Reeve_V1_NodeImages? = nil
     var _awaitingDriver: [UInt64] = []
+    var _writes: Reeve_V1_NodeWrites? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1890,6 +1922,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
       _use = source._use
       _images = source._images
       _awaitingDriver = source._awaitingDriver
+      _writes = source._writes
     }
   }
 
@@ -1926,6 +1959,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
         case 42: try { try decoder.decodeSingularMessageField(value: &_storage._use) }()
         case 43: try { try decoder.decodeRepeatedFixed64Field(value: &_storage._awaitingDriver) }()
         case 44: try { try decoder.decodeSingularStringField(value: &_storage._interruption) }()
+        case 45: try { try decoder.decodeSingularMessageField(value: &_storage._writes) }()
         default: break
         }
       }
@@ -1992,6 +2026,9 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
       if !_storage._interruption.isEmpty {
         try visitor.visitSingularStringField(value: _storage._interruption, fieldNumber: 44)
       }
+      try { if let v = _storage._writes {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 45)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2019,6 +2056,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._use != rhs_storage._use {return false}
         if _storage._images != rhs_storage._images {return false}
         if _storage._awaitingDriver != rhs_storage._awaitingDriver {return false}
+        if _storage._writes != rhs_storage._writes {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2030,7 +2068,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RackOrders"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}launches\0\u{1}kills\0\u{1}acknowledged\0\u{1}recalls\0\u{1}shapes\0\u{1}holds\0\u{1}uses\0\u{1}releases\0\u{1}known\0\u{1}services\0\u{1}arrivals\0\u{1}departures\0\u{1}placement\0\u{1}messages\0\u{1}reserved\0\u{1}suggestions\0\u{2}\u{3}data\0\u{2}\u{a}removals\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}launches\0\u{1}kills\0\u{1}acknowledged\0\u{1}recalls\0\u{1}shapes\0\u{1}holds\0\u{1}uses\0\u{1}releases\0\u{1}known\0\u{1}services\0\u{1}arrivals\0\u{1}departures\0\u{1}placement\0\u{1}messages\0\u{1}reserved\0\u{1}suggestions\0\u{2}\u{3}data\0\u{2}\u{a}removals\0\u{3}recorded_power_cuts\0")
 
   fileprivate class _StorageClass {
     var _batch: UInt64 = 0
@@ -2051,6 +2089,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
     var _reserved: Reeve_V1_ReservedNodes? = nil
     var _suggestions: Reeve_V1_SuggestionColumns? = nil
     var _removals: [UInt32] = []
+    var _recordedPowerCuts: [Reeve_V1_RecordedPowerCut] = []
     var _data: Reeve_V1_DataExchange? = nil
 
       // This property is used as the initial default value for new instances of the type.
@@ -2080,6 +2119,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
       _reserved = source._reserved
       _suggestions = source._suggestions
       _removals = source._removals
+      _recordedPowerCuts = source._recordedPowerCuts
       _data = source._data
     }
   }
@@ -2118,6 +2158,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
         case 17: try { try decoder.decodeSingularMessageField(value: &_storage._suggestions) }()
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._data) }()
         case 30: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._removals) }()
+        case 31: try { try decoder.decodeRepeatedMessageField(value: &_storage._recordedPowerCuts) }()
         default: break
         }
       }
@@ -2187,6 +2228,9 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
       if !_storage._removals.isEmpty {
         try visitor.visitPackedUInt32Field(value: _storage._removals, fieldNumber: 30)
       }
+      if !_storage._recordedPowerCuts.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._recordedPowerCuts, fieldNumber: 31)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2214,11 +2258,47 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._reserved != rhs_storage._reserved {return false}
         if _storage._suggestions != rhs_storage._suggestions {return false}
         if _storage._removals != rhs_storage._removals {return false}
+        if _storage._recordedPowerCuts != rhs_storage._recordedPowerCuts {return false}
         if _storage._data != rhs_storage._data {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_RecordedPowerCut: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".RecordedPowerCut"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}epoch\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.node) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.epoch) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.node != 0 {
+      try visitor.visitSingularUInt32Field(value: self.node, fieldNumber: 1)
+    }
+    if self.epoch != 0 {
+      try visitor.visitSingularUInt32Field(value: self.epoch, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_RecordedPowerCut, rhs: Reeve_V1_RecordedPowerCut) -> Bool {
+    if lhs.node != rhs.node {return false}
+    if lhs.epoch != rhs.epoch {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

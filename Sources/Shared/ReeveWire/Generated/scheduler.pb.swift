@@ -2101,6 +2101,12 @@ package nonisolated struct Reeve_V1_JobProgress: @unchecked Sendable {
   /// Clears the value of `locality`. Subsequent reads from it will return its default value.
   package mutating func clearLocality() {_uniqueStorage()._locality = nil}
 
+  /// ended tasks whose files may be lost
+  package var hitByPowerCut: UInt64 {
+    get {_storage._hitByPowerCut}
+    set {_uniqueStorage()._hitByPowerCut = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2146,7 +2152,7 @@ package nonisolated struct Reeve_V1_TaskViewColumns: @unchecked Sendable {
     set {_uniqueStorage()._kindPlaces = newValue}
   }
 
-  /// bits: 1 its node is lost and may return, 2 held, 4 waiting for a retry
+  /// bits: 1 its node is lost and may return, 2 held, 4 waiting for a retry, 8 fetching, 16 power cut
   package var marks: Data {
     get {_storage._marks}
     set {_uniqueStorage()._marks = newValue}
@@ -6444,7 +6450,7 @@ nonisolated extension Reeve_V1_Ancestor: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_V1_JobProgress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobProgress"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{3}submitted_micros\0\u{3}ended_micros\0\u{1}tasks\0\u{1}blocked\0\u{1}queued\0\u{1}assigned\0\u{1}running\0\u{1}completed\0\u{1}failed\0\u{1}cancelled\0\u{1}reason\0\u{1}status\0\u{1}skipped\0\u{1}open\0\u{1}stopped\0\u{4})dependency_failures\0\u{4}\u{14}kept_until_micros\0\u{4}\u{14}cancelled_by\0\u{1}locality\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{3}submitted_micros\0\u{3}ended_micros\0\u{1}tasks\0\u{1}blocked\0\u{1}queued\0\u{1}assigned\0\u{1}running\0\u{1}completed\0\u{1}failed\0\u{1}cancelled\0\u{1}reason\0\u{1}status\0\u{1}skipped\0\u{1}open\0\u{1}stopped\0\u{4})dependency_failures\0\u{4}\u{14}kept_until_micros\0\u{4}\u{14}cancelled_by\0\u{1}locality\0\u{3}hit_by_power_cut\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -6470,6 +6476,7 @@ nonisolated extension Reeve_V1_JobProgress: SwiftProtobuf.Message, SwiftProtobuf
     var _keptUntilMicros: Int64 = 0
     var _cancelledBy: [String] = []
     var _locality: Reeve_V1_LocalityCounts? = nil
+    var _hitByPowerCut: UInt64 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -6503,6 +6510,7 @@ nonisolated extension Reeve_V1_JobProgress: SwiftProtobuf.Message, SwiftProtobuf
       _keptUntilMicros = source._keptUntilMicros
       _cancelledBy = source._cancelledBy
       _locality = source._locality
+      _hitByPowerCut = source._hitByPowerCut
     }
   }
 
@@ -6544,6 +6552,7 @@ nonisolated extension Reeve_V1_JobProgress: SwiftProtobuf.Message, SwiftProtobuf
         case 80: try { try decoder.decodeSingularInt64Field(value: &_storage._keptUntilMicros) }()
         case 100: try { try decoder.decodeRepeatedStringField(value: &_storage._cancelledBy) }()
         case 101: try { try decoder.decodeSingularMessageField(value: &_storage._locality) }()
+        case 102: try { try decoder.decodeSingularUInt64Field(value: &_storage._hitByPowerCut) }()
         default: break
         }
       }
@@ -6625,6 +6634,9 @@ nonisolated extension Reeve_V1_JobProgress: SwiftProtobuf.Message, SwiftProtobuf
       try { if let v = _storage._locality {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 101)
       } }()
+      if _storage._hitByPowerCut != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._hitByPowerCut, fieldNumber: 102)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -6657,6 +6669,7 @@ nonisolated extension Reeve_V1_JobProgress: SwiftProtobuf.Message, SwiftProtobuf
         if _storage._keptUntilMicros != rhs_storage._keptUntilMicros {return false}
         if _storage._cancelledBy != rhs_storage._cancelledBy {return false}
         if _storage._locality != rhs_storage._locality {return false}
+        if _storage._hitByPowerCut != rhs_storage._hitByPowerCut {return false}
         return true
       }
       if !storagesAreEqual {return false}

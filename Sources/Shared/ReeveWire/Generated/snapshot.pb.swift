@@ -107,6 +107,14 @@ package nonisolated struct Reeve_V1_SnapshotPart: Sendable {
     set {part = .pools(newValue)}
   }
 
+  package var writes: Reeve_V1_SnapshotWrites {
+    get {
+      if case .writes(let v)? = part {return v}
+      return Reeve_V1_SnapshotWrites()
+    }
+    set {part = .writes(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Part: Equatable, Sendable {
@@ -120,6 +128,7 @@ package nonisolated struct Reeve_V1_SnapshotPart: Sendable {
     case cancellations(Reeve_V1_SnapshotCancellations)
     /// absent: the cluster never had a pool or a limit
     case pools(Reeve_V1_PoolSnapshot)
+    case writes(Reeve_V1_SnapshotWrites)
 
   }
 
@@ -630,13 +639,85 @@ package nonisolated struct Reeve_V1_SnapshotAwaited: Sendable {
   package init() {}
 }
 
+package nonisolated struct Reeve_V1_SnapshotWrites: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var nodes: [Reeve_V1_SnapshotNodeWrites] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+/// The tasks whose files a node hasn't synced yet, or may have lost.
+package nonisolated struct Reeve_V1_SnapshotNodeWrites: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var node: UInt32 = 0
+
+  package var unsynced: [Reeve_V1_EpochTasks] = []
+
+  /// in its last power cut; absent: it had none
+  package var lost: Reeve_V1_EpochRange {
+    get {_lost ?? Reeve_V1_EpochRange()}
+    set {_lost = newValue}
+  }
+  /// Returns true if `lost` has been explicitly set.
+  package var hasLost: Bool {self._lost != nil}
+  /// Clears the value of `lost`. Subsequent reads from it will return its default value.
+  package mutating func clearLost() {self._lost = nil}
+
+  package var marked: Reeve_V1_TaskRuns {
+    get {_marked ?? Reeve_V1_TaskRuns()}
+    set {_marked = newValue}
+  }
+  /// Returns true if `marked` has been explicitly set.
+  package var hasMarked: Bool {self._marked != nil}
+  /// Clears the value of `marked`. Subsequent reads from it will return its default value.
+  package mutating func clearMarked() {self._marked = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _lost: Reeve_V1_EpochRange? = nil
+  fileprivate var _marked: Reeve_V1_TaskRuns? = nil
+}
+
+package nonisolated struct Reeve_V1_EpochTasks: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var epoch: UInt32 = 0
+
+  package var tasks: Reeve_V1_TaskRuns {
+    get {_tasks ?? Reeve_V1_TaskRuns()}
+    set {_tasks = newValue}
+  }
+  /// Returns true if `tasks` has been explicitly set.
+  package var hasTasks: Bool {self._tasks != nil}
+  /// Clears the value of `tasks`. Subsequent reads from it will return its default value.
+  package mutating func clearTasks() {self._tasks = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _tasks: Reeve_V1_TaskRuns? = nil
+}
+
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "reeve.internal.v1"
 
 nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotPart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}jobs\0\u{1}active\0\u{1}setbacks\0\u{1}awaited\0\u{1}unacknowledged\0\u{1}outputs\0\u{1}cancellations\0\u{1}pools\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}jobs\0\u{1}active\0\u{1}setbacks\0\u{1}awaited\0\u{1}unacknowledged\0\u{1}outputs\0\u{1}cancellations\0\u{1}pools\0\u{1}writes\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -761,6 +842,19 @@ nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobu
           self.part = .pools(v)
         }
       }()
+      case 10: try {
+        var v: Reeve_V1_SnapshotWrites?
+        var hadOneofValue = false
+        if let current = self.part {
+          hadOneofValue = true
+          if case .writes(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.part = .writes(v)
+        }
+      }()
       default: break
       }
     }
@@ -807,6 +901,10 @@ nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobu
     case .pools?: try {
       guard case .pools(let v)? = self.part else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+    }()
+    case .writes?: try {
+      guard case .writes(let v)? = self.part else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
     }()
     case nil: break
     }
@@ -1781,6 +1879,124 @@ nonisolated extension Reeve_V1_SnapshotAwaited: SwiftProtobuf.Message, SwiftProt
   package static func ==(lhs: Reeve_V1_SnapshotAwaited, rhs: Reeve_V1_SnapshotAwaited) -> Bool {
     if lhs.tasks != rhs.tasks {return false}
     if lhs.nodes != rhs.nodes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_SnapshotWrites: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SnapshotWrites"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}nodes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.nodes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.nodes.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.nodes, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_SnapshotWrites, rhs: Reeve_V1_SnapshotWrites) -> Bool {
+    if lhs.nodes != rhs.nodes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_SnapshotNodeWrites: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SnapshotNodeWrites"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}unsynced\0\u{1}lost\0\u{1}marked\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.node) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.unsynced) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._lost) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._marked) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.node != 0 {
+      try visitor.visitSingularUInt32Field(value: self.node, fieldNumber: 1)
+    }
+    if !self.unsynced.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.unsynced, fieldNumber: 2)
+    }
+    try { if let v = self._lost {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try { if let v = self._marked {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_SnapshotNodeWrites, rhs: Reeve_V1_SnapshotNodeWrites) -> Bool {
+    if lhs.node != rhs.node {return false}
+    if lhs.unsynced != rhs.unsynced {return false}
+    if lhs._lost != rhs._lost {return false}
+    if lhs._marked != rhs._marked {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_EpochTasks: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".EpochTasks"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}epoch\0\u{1}tasks\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.epoch) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._tasks) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.epoch != 0 {
+      try visitor.visitSingularUInt32Field(value: self.epoch, fieldNumber: 1)
+    }
+    try { if let v = self._tasks {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_EpochTasks, rhs: Reeve_V1_EpochTasks) -> Bool {
+    if lhs.epoch != rhs.epoch {return false}
+    if lhs._tasks != rhs._tasks {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

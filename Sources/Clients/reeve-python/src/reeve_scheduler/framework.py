@@ -25,7 +25,7 @@ from .stream import Stream
 
 log = logging.getLogger("reeve")
 
-_PROTOCOL = 2
+_PROTOCOL = 3
 _CAPABILITIES = ("messages", "pinned")
 # Acknowledgements are collected for this many seconds.
 _ACKNOWLEDGE_DELAY = 0.02

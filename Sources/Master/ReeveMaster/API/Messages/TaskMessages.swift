@@ -13,6 +13,7 @@ extension Reeve_Api_V1_Task {
     state = Reeve_Api_V1_TaskState(view.state)
     pendingPhase = Reeve_Api_V1_PendingPhase(view)
     held = view.isHeld
+    powerCut = view.isHitByPowerCut
     reason = Reeve_Api_V1_FailureReason(view.reason)
     if view.state.isTerminal, view.started != .none {
       let exit = ExitReport(view.status, view.reason)

@@ -9,6 +9,8 @@ struct AgentFiles: Sendable {
   var images: ImageCache
   var imageStaging = ImageStaging()
   var cleanUps = CleanUpTable()
+  /// `nil`: the node has no files to lose.
+  var writes: WriteTracker?
   /// The figures last reported to the rack scheduler, and when.
   private var reportedFigures = DataFigures()
   private var figuresReportedAt = Instant(microseconds: 0)

@@ -16,6 +16,11 @@ extension RackSessions {
     for i in ends.indices { self[rack].commands.acknowledged.append(ends[i].attempt) }
   }
 
+  /// Confirms that the power cut of a node is journaled.
+  mutating func acknowledge(_ cut: RecordedPowerCut, on rack: RackNumber) {
+    self[rack].commands.recordedPowerCuts.append(cut)
+  }
+
   /// Sends values of an attempt that the rack scheduler hasn't launched itself, or that have changed.
   mutating func send(_ facts: AttemptFacts, to rack: RackNumber) { self[rack].commands.known.append(facts) }
 

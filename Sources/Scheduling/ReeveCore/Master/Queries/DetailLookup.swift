@@ -33,6 +33,9 @@ struct DetailLookup {
     if view.isSkipped, view.state == .failed {
       details.failedDependency = origins.origin(of: place, in: number, state)
     }
+    if state.jobs[number].unstartedEnds[place]?.reason == .dataMissing {
+      details.end = TaskEnd.Detail(message: state.powerCutMessage(of: place, in: number))
+    }
     view.details = details
   }
 }

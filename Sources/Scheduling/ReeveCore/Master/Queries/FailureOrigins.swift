@@ -82,10 +82,10 @@ struct FailureOrigins {
 }
 
 extension ClusterState {
+  typealias TaskDependency = (target: ExternalTarget, condition: DependencyKind.Condition, isEach: Bool)
+
   /// All tasks, arrays and jobs that a task depends on.
-  fileprivate func targets(of place: Int, in job: JobNumber) -> [(
-    target: ExternalTarget, condition: DependencyKind.Condition, isEach: Bool
-  )] {
+  func targets(of place: Int, in job: JobNumber) -> [TaskDependency] {
     let (spec, layout) = (jobs[job].spec, jobs[job].layout)
     let entry = layout.entry(at: place)
     let inner = spec.dependencyRange(entry).filter { !spec.dependencyKind($0).isEach }.map { edge in

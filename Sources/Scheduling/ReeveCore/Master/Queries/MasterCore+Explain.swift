@@ -47,6 +47,7 @@ extension MasterCore {
     if let begin = view.beginTime, now.machineWall < begin {
       return waits(view, until: begin, at: now.machineWall)
     }
+    if let explanation = waitsForNode(view, job, place) { return explanation }
     if view.isInBackOff {
       return Explanation(
         task: view,

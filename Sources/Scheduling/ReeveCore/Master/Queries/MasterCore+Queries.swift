@@ -80,6 +80,9 @@ extension MasterCore {
       let parts = cluster.state.jobs.parts(of: number)
       progress.dependencyFailures = parts.reduce(0) { $0 + cluster.state.jobs[$1].dependencyFailures }
     }
+    for run in cluster.state.writes.marked.runs(in: .whole(number), cluster.state.jobs) {
+      progress.hitByPowerCut += run.places.count
+    }
     if progress.counts.total == 1, progress.ended != .none {
       let parts = cluster.state.jobs.parts(of: number).map { cluster.state.jobs[$0] }
       let last = parts.first { $0.count == 1 }?.lastEnd ?? LastEnd()
@@ -200,6 +203,7 @@ extension MasterCore {
     }
     view.priority = job.priority(at: place)
     view.isHeld = job.states.isHeld(place)
+    view.isHitByPowerCut = cluster.state.writes.marked.has(place, of: job.number)
     view.isInBackOff = view.state == .queued && queue.backoffs.contains(view.number)
     if !view.state.isTerminal {
       fillAttempt(of: &view)

@@ -125,8 +125,12 @@ extension SchedulingQueue {
   ) {
     let shape = cluster.shapes.number(of: cluster.state.shape(of: template))
     let framework = cluster.state.jobs[job].framework
+    var runs = backoffs.undelayed(in: cluster.state.jobs[job].run(places))
+    if cluster.state.hasPowerCuts || !powerCuts.doubted.isEmpty {
+      runs = powerCuts.screen(runs, in: cluster.state)
+    }
     guard framework == .batch else {
-      for run in backoffs.undelayed(in: cluster.state.jobs[job].run(places)) {
+      for run in runs {
         let ready = ReadyTaskRange(rank: 0, first: run.first, count: run.count, job: job)
         pass.ofFrameworks.append(FrameworkTasks(framework: framework, shape: shape, run: ready))
       }
@@ -143,7 +147,7 @@ extension SchedulingQueue {
     let rank = ready.policy.rank(of: task)
     let key = array.flatMap { cluster.state.limitKey(of: $0, in: job) }
     let chain = factors.chains.run(in: places.prefix(1), of: job, in: cluster.state).seconds
-    for run in backoffs.undelayed(in: cluster.state.jobs[job].run(places)) {
+    for run in runs {
       let ready = ReadyTaskRange(rank: rank, first: run.first, count: run.count, job: job, chain: chain)
       if let key {
         admit(ready, of: key, template, shape, in: &cluster)
@@ -197,10 +201,11 @@ extension SchedulingQueue {
   /// Enqueues waiting tasks of an array until its limit is reached.
   private mutating func admitNext(of key: ArrayThrottle.ArrayKey, in cluster: inout Cluster) {
     let limit = Int(cluster.state.jobs[key.job].spec.arrays[key.array].parallel)
-    let admitted = throttle.admit(key, limit: limit) { [factors, policy = ready.policy] task, run in
+    let admitted = throttle.admit(key, limit: limit) {
+      [factors, powerCuts, policy = ready.policy] task, run in
       let place = cluster.state.jobs[key.job].place(task)
       return cluster.state.jobs[key.job].states[place] == .queued
-        && !cluster.state.jobs[key.job].states.isHeld(place)
+        && !cluster.state.jobs[key.job].states.isHeld(place) && !powerCuts.isPaused(task)
         && policy.rank(of: cluster.state.candidate(task, in: key.job, factors)) == run.rank
     }
     for run in admitted {

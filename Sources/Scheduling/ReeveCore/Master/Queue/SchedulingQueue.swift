@@ -6,6 +6,7 @@ struct SchedulingQueue: Sendable {
   var backoffs = BackoffQueue()
   var beginTimes = BeginTimes()
   var throttle = ArrayThrottle()
+  var powerCuts = PowerCutGuard()
   /// Tasks to add to the queue: newly ready ones, and ones whose rank has changed.
   var pending: [TaskRange] = []
   var factors = RankFactors()

@@ -84,6 +84,7 @@ extension MasterCore {
     }
     cluster.racks.grow(to: cluster.state.registry.racks.count, disconnectedSince: now.boot)
     voidOffers(of: rack, at: now.boot, into: &effects)
+    queue.powerCuts.needsReview = true
     if let older = cluster.racks.open(session, rack: rack, hello) {
       effects.append(.refuseRack(older, "rack \(name) has opened a newer session"))
     }
@@ -121,6 +122,7 @@ extension MasterCore {
   ) {
     guard let rack = cluster.racks.rack(of: session) else { return }
     cluster.racks[rack].isSynchronized = true
+    queue.powerCuts.needsReview = true
     membership.mayBeUneven = true
     // The rack may have inputs of the waiting tasks.
     data.windows = [:]
@@ -163,7 +165,7 @@ extension MasterCore {
     guard let rack = cluster.racks.rack(of: session), cluster.racks[rack].isSynchronized else { return }
     start(report.started, on: rack, at: now, into: &effects)
     end(report.ends, on: rack, at: now, into: &effects)
-    note(report.nodes, on: rack, into: &effects)
+    note(report.nodes, on: rack, at: now, into: &effects)
     data.handle(report.data, from: rack, in: &cluster)
     noteReturns(report.returned, from: rack, at: now.boot)
     if !report.started.isEmpty || !report.ends.isEmpty { cluster.racks[rack].noteProgress() }
@@ -266,7 +268,7 @@ extension MasterCore {
       else { continue }
       var end = end
       if known.ordered != .none, !outranksCancel(end, of: known) { end.override(by: known.ordered) }
-      if !cluster.state.registry.has(end.node) { end.node = known.node }
+      if !cluster.state.registry.has(end.node) { (end.node, end.epoch) = (known.node, .none) }
       if end.ended == .none { end.ended = now.wall }
       let preemptor = usage.takePreemptor(of: end.attempt)
       if end.reason == .preempted, let preemptor { end.preemptor = preemptor }
@@ -361,7 +363,12 @@ extension MasterCore {
     }
   }
 
-  private mutating func note(_ nodes: [NodeStatus], on rack: RackNumber, into effects: inout [MasterEffect]) {
+  private mutating func note(
+    _ nodes: [NodeStatus],
+    on rack: RackNumber,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) {
     for node in nodes where cluster.state.registry.has(node.number) {
       let known = cluster.state.registry[node.number]
       guard known.rack == rack else {
@@ -373,6 +380,7 @@ extension MasterCore {
       }
       cluster.racks[rack].note(node)
       membership.noteInterruption(of: node)
+      noteWrites(of: node, on: rack, at: now, into: &effects)
       if known.isLost != (node.state == .lost) || known.isReturning {
         commit(.nodeMarked(node.number, lost: node.state == .lost), into: &effects)
         membership.mayBeUneven = true

@@ -35,7 +35,7 @@ extension MasterCore {
       default: break
       }
     }
-    return distinct(tasks)
+    return tasks.distinct
   }
 
   /// Applies a command. If a selector matches no task, nothing is changed.
@@ -111,7 +111,7 @@ extension MasterCore {
       if runs.isEmpty, openHead(selector) == nil { throw meansNothing(selector) }
       selected += runs
     }
-    return Self.distinct(selected)
+    return selected.distinct
   }
 
   /// Open job that a selector names as a whole. `nil`: the selector means something else.
@@ -166,24 +166,8 @@ extension MasterCore {
     return cluster.state.jobs.counts(of: head).total
   }
 
-  /// Joins overlapping ranges, so that each task is included once.
-  private static func distinct(_ runs: [TaskRange]) -> [TaskRange] {
-    guard runs.count > 1 else { return runs }
-    var distinct: [TaskRange] = []
-    for run in runs.sorted(by: { $0.first < $1.first }) {
-      guard let last = distinct.last, run.first < last.end else {
-        distinct.append(run)
-        continue
-      }
-      // Overlapping ranges belong to the same job, because no range spans two jobs.
-      let end = max(last.end, run.end)
-      distinct[distinct.count - 1].count = UInt32(end.rawValue - last.first.rawValue)
-    }
-    return distinct
-  }
-
   /// Selected tasks whose state satisfies a condition.
-  private func runs(_ runs: [TaskRange], where isWanted: (TaskState, _ isHeld: Bool) -> Bool) -> [TaskRange] {
+  func runs(_ runs: [TaskRange], where isWanted: (TaskState, _ isHeld: Bool) -> Bool) -> [TaskRange] {
     runs.flatMap { run in
       let job = cluster.state.jobs.job(of: run.first)
       return cluster.state.jobs[job].runs(in: cluster.state.jobs[job].places(run), where: isWanted)
@@ -255,6 +239,8 @@ extension MasterCore {
   }
 
   /// Runs failed tasks again, and the tasks of their jobs that never ran because of them.
+  ///
+  /// Tasks that a power cut has hit run again, too, if they are selected or if a retried task depends on them.
   /// - Returns: The number of these tasks, without those that still depend on another failed task.
   private mutating func beginRound(
     of selected: [TaskRange],
@@ -264,18 +250,27 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) -> Int {
     let isWanted = { (state: TaskState) in state == .failed || alsoCancelled && state == .cancelled }
+    let marked = runs(cluster.state.writes.markedTasks(among: selected, in: cluster.state.jobs)) { state, _ in
+      state == .succeeded
+    }
     var what = selected
     if !areWholeJobs {
       let failed = runs(selected) { state, _ in isWanted(state) }
-      what = Self.distinct(
-        selected + UnrunDependents(of: failed, in: cluster.state).ranges(in: cluster.state)
-      )
+      let unrun = UnrunDependents(of: failed + marked, in: cluster.state)
+      what = (selected + unrun.ranges(in: cluster.state)).distinct
     }
-    let wanted = runs(what) { state, _ in isWanted(state) }
+    let own = (runs(what) { state, _ in isWanted(state) } + marked).distinct
+    let wanted = (own + cluster.state.markedSources(of: own)).distinct
     guard !wanted.isEmpty else { return 0 }
     // Skipped tasks may be needed in the new round.
-    let reopened = runs(what) { state, _ in isWanted(state) || state == .skipped }
+    var reopened: [TaskRange] = []
+    for run in (wanted + runs(what) { state, _ in state == .skipped }).distinct {
+      let isFirstOfJob = cluster.state.jobs[cluster.state.jobs.job(of: run.first)].firstTask == run.first
+      reopened.append(run, joining: !isFirstOfJob)
+    }
+    let waiting = cluster.state.hasPowerCuts ? queuedDependents(of: reopened) : []
     commit(.roundBegan(reopened), into: &effects)
+    dequeueBlocked(among: waiting)
     markChanged(reopened)
     // Tasks end again if they depend on a task that isn't retried.
     for (job, places) in cluster.state.jobs.places(of: reopened) {

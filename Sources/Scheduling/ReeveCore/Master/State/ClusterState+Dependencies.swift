@@ -130,13 +130,28 @@ extension ClusterState {
     let unmet =
       reopened.flatMap { job, places in edgesMet(byPartsOf: places, of: job) }
       + Set(reopened.map { jobs[$0.job].head }).flatMap(edgesMet(byAllOf:))
+    let repeated = writes.markedTasks(among: runs, in: jobs)
+    writes.reopen(runs, in: jobs)
     for (job, places) in reopened { jobs.reopen(job, places) }
     if !frameworks.unacknowledged.isEmpty { forgetEnds(of: runs) }
     cancellations.set(nil, of: runs, in: jobs)
     for edge in unmet { jobs[edge.job].unmeet(edge.entry) }
+    if !repeated.isEmpty { withdrawResults(of: repeated) }
     for (job, places) in reopened {
       for places in places {
         for place in places { queueIfReady(place, of: job, queued: &queued) }
+      }
+    }
+  }
+
+  /// Blocks the queued dependents of tasks that are repeated after a power cut, and drops the old values.
+  private mutating func withdrawResults(of repeated: [TaskRange]) {
+    let distinct = repeated.distinct
+    outputs = outputs.filter { !distinct.hasTask($0.key) }
+    for job in jobsWaiting(for: jobs.places(of: distinct).map(\.job)) {
+      let queued = jobs[job].runs(in: 0..<jobs[job].count) { state, _ in state == .queued }
+      for place in queued.map(jobs[job].places).joined() where !isReady(place, of: job) {
+        jobs[job].move(place, to: .blocked)
       }
     }
   }

@@ -18,7 +18,7 @@ extension ClusterState {
   /// them.
   mutating func dropOutputs(ofJobWith part: JobNumber) {
     let head = jobs[part].head
-    guard !outputs.isEmpty, jobs.isOver(head),
+    guard !outputs.isEmpty, jobs.isOver(head), !writes.needsValues(of: head),
       jobs.counts(of: head)[.succeeded] == jobs.counts(of: head).total
     else { return }
     for part in jobs.parts(of: head) {

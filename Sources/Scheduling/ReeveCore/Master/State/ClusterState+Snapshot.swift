@@ -31,6 +31,7 @@ extension ClusterState {
     try Self.forEachPart(of: frameworks.unacknowledged, size.tasks) { try body(.unacknowledged($0)) }
     try Self.forEachPart(of: outputs, max(1, size.bytes / Limits.outputBytes)) { try body(.outputs($0)) }
     if pools != PoolState() { try body(.pools(pools.snapshot)) }
+    for row in writes.snapshot(in: jobs) { try body(.writes([row])) }
     let records = cancellations.records(in: jobs)
     for start in stride(from: 0, to: records.count, by: size.tasks) {
       try body(.cancellations(Array(records[start...].prefix(size.tasks))))

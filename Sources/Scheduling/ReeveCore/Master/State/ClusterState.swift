@@ -30,6 +30,7 @@ package struct ClusterState: Equatable, Sendable {
   package private(set) var credentials = CredentialTable()
   package internal(set) var pools = PoolState()
   var cancellations = CancellationTable()
+  var writes = WriteTable()
   /// Tasks that wait for a job through external dependencies.
   var externalDependents: [JobNumber: ExternalDependents] = [:]
 
@@ -111,12 +112,10 @@ package struct ClusterState: Equatable, Sendable {
         endUnstarted(places, of: job, UnstartedEnd(reason, at: wall), queued: &queued)
       }
     case .endOrdered(let tasks, let reason): for task in tasks { active[task]?.ordered = reason }
-    case .held(let runs): for run in runs { setHeld(true, run) }
+    case .held(let runs): for run in runs { jobs.setHeld(true, run) }
     case .released(let runs):
-      for run in runs {
-        setHeld(false, run)
-        queued.append(run)
-      }
+      for run in runs { jobs.setHeld(false, run) }
+      queued += runs
     case .prioritySet(let runs, let priority):
       for (job, places) in jobs.places(of: runs) { jobs[job].setPriority(priority, places) }
       queued += runs
@@ -146,6 +145,8 @@ package struct ClusterState: Equatable, Sendable {
     case .nodeForgotten(let node):
       registry.forget(node)
       pools.files.forget(node)
+      settle(nil, of: node)
+    case .writesSettled(let node, let reported): settle(reported, of: node)
     case .poolChanged(let change): pools.apply(change)
     case .accessChanged(let change): credentials.apply(change)
     case .commanded(let record): cancellations.set(record.user, of: record.cancelled, in: jobs)
@@ -331,6 +332,7 @@ extension ClusterState {
       if !kept.isEmpty { outputs[end.task] = kept }
     }
     if !pools.table.isEmpty { noteFiles(after: end, of: attempt) }
+    if end.epoch != .none { writes.add(end, at: place, of: job, in: jobs) }
     jobs.move(place, of: job, to: end.reason.outcome)
     jobs.noteLastEnd(LastEnd(reason: end.reason, status: end.status), of: job)
     jobs.addLocality(of: end, to: job)
@@ -390,10 +392,5 @@ extension ClusterState {
     jobs[job].compact()
     jobs.noteEnd(of: job)
     dropOutputs(ofJobWith: job)
-  }
-
-  private mutating func setHeld(_ isHeld: Bool, _ run: TaskRange) {
-    let job = jobs.job(of: run.first)
-    jobs[job].setHeld(isHeld, jobs[job].places(run))
   }
 }

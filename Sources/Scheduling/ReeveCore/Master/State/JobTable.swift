@@ -68,6 +68,12 @@ package struct JobTable: Equatable, Sendable {
     }
   }
 
+  mutating func setHeld(_ isHeld: Bool, _ run: TaskRange) {
+    let job = job(of: run.first)
+    let places = self[job].places(run)
+    self[job].setHeld(isHeld, places)
+  }
+
   mutating func noteLastEnd(_ end: LastEnd, of job: JobNumber) { jobs[job.index - 1].lastEnd = end }
 
   mutating func addLocality(of end: TaskEnd, to job: JobNumber) {

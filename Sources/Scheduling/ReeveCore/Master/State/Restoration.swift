@@ -24,6 +24,7 @@ package struct Restoration: Sendable {
   private var frameworks = FrameworkTable()
   private var cancellations = CancellationTable()
   private var pools = PoolState()
+  private var writes = WriteTable()
   private var closed: [(JobNumber, FailureReason, WallTime)] = []
 
   package init() {}
@@ -42,6 +43,7 @@ package struct Restoration: Sendable {
     case .outputs(let rows): for row in rows { try take(row) }
     case .cancellations(let records): for record in records { try take(record) }
     case .pools(let snapshot): try take(snapshot)
+    case .writes(let rows): for row in rows { try take(row) }
     }
   }
 
@@ -70,6 +72,7 @@ package struct Restoration: Sendable {
     )
     state.cancellations = cancellations
     state.pools = pools
+    state.writes = writes
     try check(state)
     return (state, head.wall)
   }
@@ -132,6 +135,19 @@ package struct Restoration: Sendable {
       else { throw SnapshotFlaw("the \(range.count) cancelled tasks from \(range.first) aren't in one job") }
       cancellations.set(record.user, of: [range], in: jobs)
     }
+  }
+
+  private mutating func take(_ row: SnapshotWrites) throws(SnapshotFlaw) {
+    guard (1..<registry.nodes.count + 1).contains(row.node.index), row.lost != nil || row.marked.isEmpty
+    else {
+      throw SnapshotFlaw("node \(row.node) can't have unsynced or lost files")
+    }
+    for range in row.unsynced.flatMap(\.tasks) + row.marked {
+      guard range.count > 0, let job = jobs.number(of: range.first),
+        jobs[job].place(range.first) + Int(range.count) <= jobs[job].count
+      else { throw SnapshotFlaw("the \(range.count) ended tasks from \(range.first) aren't in one job") }
+    }
+    writes.restore(row, in: jobs)
   }
 
   /// Upper bound for preallocation. Otherwise a wrong count in the head could exhaust the memory.

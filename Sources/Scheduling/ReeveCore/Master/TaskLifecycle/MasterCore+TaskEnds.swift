@@ -17,6 +17,7 @@ extension MasterCore {
     final.reserveCapacity(ends.count)
     for var end in ends {
       end.memoryStep = memoryStep(after: end)
+      if end.reason == .dataMissing { namePowerCut(in: &end) }
       if end.reason != .none, mayBeRetried, isToBeRetried(end) {
         again.append(end)
       } else {
@@ -81,7 +82,7 @@ extension MasterCore {
   /// The result waits for the driver's clean-up, which can take seconds. It stands if the command has ended
   /// before the kill command reached it, and no retry would follow.
   func outranksCancel(_ end: TaskEnd, of known: ActiveTask) -> Bool {
-    guard end.detail?.image != nil else { return false }
+    guard end.detail?.image != nil, known.ordered != .dataMissing else { return false }
     return end.reason == .none
       || [.exitCode, .signal].contains(end.reason) && !allowsRetry(after: end, of: known)
   }

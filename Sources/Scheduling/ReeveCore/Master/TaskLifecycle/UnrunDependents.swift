@@ -47,7 +47,7 @@ struct UnrunDependents {
 
   private mutating func add(_ index: Int, of job: JobNumber, in state: ClusterState) {
     let reason = state.jobs[job].unstartedEnds[index]?.reason
-    guard reason == .dependencyFailed || reason == .notNeeded else { return }
+    guard reason == .dependencyFailed || reason == .notNeeded || reason == .dataMissing else { return }
     if found.insert(state.jobs[job].task(index)).inserted { open.append((job, index)) }
   }
 }

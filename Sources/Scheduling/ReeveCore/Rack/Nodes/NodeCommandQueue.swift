@@ -48,6 +48,11 @@ package struct NodeCommandQueue: Sendable {
     hasCommands[node] = true
   }
 
+  package mutating func acknowledge(powerCut epoch: WriteEpoch, on node: Int) {
+    commands[node].recordedPowerCut = epoch
+    hasCommands[node] = true
+  }
+
   /// Adds a message for a task. If too many are waiting, the message is dropped.
   package mutating func send(_ message: TaskMessage, on node: Int) {
     if commands[node].messages.add(message) { hasCommands[node] = true }
@@ -93,7 +98,7 @@ package struct NodeCommandQueue: Sendable {
   package mutating func take(_ node: Int, at now: Instant, acknowledgeWithin: TimeSpan) -> NodeCommands? {
     guard node < commands.count, hasCommands[node] else { return nil }
     if commands[node].launches.isEmpty, commands[node].kills.isEmpty, commands[node].messages.isEmpty,
-      commands[node].data.isEmpty, commands[node].recalled.isEmpty,
+      commands[node].data.isEmpty, commands[node].recalled.isEmpty, commands[node].recordedPowerCut == .none,
       commands[node].acknowledged.count < Self.acknowledgementsMax
     {
       let last = due[node] ?? now + acknowledgeWithin

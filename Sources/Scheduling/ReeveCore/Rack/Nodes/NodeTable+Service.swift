@@ -45,6 +45,12 @@ extension NodeTable {
     changed(node, .state)
   }
 
+  mutating func note(_ writes: NodeWrites, of node: Int) {
+    rows[node].writes = writes
+    // Figures can arrive after results of an epoch that the master doesn't expect yet.
+    changed(node, .state)
+  }
+
   /// Whether the node can get launches. If it is reserved, only suggested ones can start.
   package func takesLaunches(_ node: Int) -> Bool {
     rows[node].isConnected && isInService(node) && rows[node].pausedUntil == nil

@@ -69,6 +69,7 @@ extension NodeTable {
       status.gpuRemainders = rooms[node].claimed.sharedGPUs.map { max(0, 1_000 - $0.usedMillis) }
     }
     status.data = row.data
+    status.writes = row.writes
     status.awaitingDriver = row.state == .lost ? [] : row.awaitingDriver
     status.use = row.state == .lost ? nil : row.use
     return status

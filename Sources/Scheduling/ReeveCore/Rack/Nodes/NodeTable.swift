@@ -93,6 +93,7 @@ package struct NodeTable: Sendable {
     package internal(set) var use: NodeUse?
     /// Attempts that wait on the node for their images or for a slow clean-up.
     var awaitingDriver: [AttemptID] = []
+    var writes: NodeWrites?
 
     /// Whether the node may have forgotten launches that its registration lacks.
     ///
@@ -175,6 +176,7 @@ package struct NodeTable: Sendable {
     rows[node].name = said.name
     rows[node].address = said.address
     rows[node].awaitingDriver = []
+    rows[node].writes = said.writes
     note(said.health, of: node)
     rooms[node].resize(to: said.total, units: said.units)
     constraints.note(node, name: said.name, attributes: said.attributes)

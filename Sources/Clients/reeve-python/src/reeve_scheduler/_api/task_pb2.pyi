@@ -131,7 +131,7 @@ class RankTerm(_message.Message):
     def __init__(self, name: _Optional[str] = ..., value: _Optional[float] = ..., weight: _Optional[float] = ...) -> None: ...
 
 class Task(_message.Message):
-    __slots__ = ["array_index", "attempt_count", "attempt_id", "create_time", "details", "end_time", "exit_code", "held", "job_id", "labels", "node", "pending_phase", "priority", "rack", "reason", "resources", "signal", "start_time", "state", "task_id", "usage"]
+    __slots__ = ["array_index", "attempt_count", "attempt_id", "create_time", "details", "end_time", "exit_code", "held", "job_id", "labels", "node", "pending_phase", "power_cut", "priority", "rack", "reason", "resources", "signal", "start_time", "state", "task_id", "usage"]
     class LabelsEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -151,6 +151,7 @@ class Task(_message.Message):
     LABELS_FIELD_NUMBER: _ClassVar[int]
     NODE_FIELD_NUMBER: _ClassVar[int]
     PENDING_PHASE_FIELD_NUMBER: _ClassVar[int]
+    POWER_CUT_FIELD_NUMBER: _ClassVar[int]
     PRIORITY_FIELD_NUMBER: _ClassVar[int]
     RACK_FIELD_NUMBER: _ClassVar[int]
     REASON_FIELD_NUMBER: _ClassVar[int]
@@ -172,6 +173,7 @@ class Task(_message.Message):
     labels: _containers.ScalarMap[str, str]
     node: str
     pending_phase: PendingPhase
+    power_cut: bool
     priority: int
     rack: str
     reason: _common_pb2.FailureReason
@@ -181,7 +183,7 @@ class Task(_message.Message):
     state: TaskState
     task_id: str
     usage: TaskUsage
-    def __init__(self, job_id: _Optional[str] = ..., task_id: _Optional[str] = ..., array_index: _Optional[int] = ..., state: _Optional[_Union[TaskState, str]] = ..., pending_phase: _Optional[_Union[PendingPhase, str]] = ..., held: bool = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., exit_code: _Optional[int] = ..., signal: _Optional[int] = ..., node: _Optional[str] = ..., rack: _Optional[str] = ..., attempt_id: _Optional[str] = ..., attempt_count: _Optional[int] = ..., priority: _Optional[int] = ..., resources: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., labels: _Optional[_Mapping[str, str]] = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., start_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., usage: _Optional[_Union[TaskUsage, _Mapping]] = ..., details: _Optional[_Union[TaskDetails, _Mapping]] = ...) -> None: ...
+    def __init__(self, job_id: _Optional[str] = ..., task_id: _Optional[str] = ..., array_index: _Optional[int] = ..., state: _Optional[_Union[TaskState, str]] = ..., pending_phase: _Optional[_Union[PendingPhase, str]] = ..., held: bool = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., exit_code: _Optional[int] = ..., signal: _Optional[int] = ..., node: _Optional[str] = ..., rack: _Optional[str] = ..., attempt_id: _Optional[str] = ..., attempt_count: _Optional[int] = ..., priority: _Optional[int] = ..., resources: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., labels: _Optional[_Mapping[str, str]] = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., start_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., usage: _Optional[_Union[TaskUsage, _Mapping]] = ..., details: _Optional[_Union[TaskDetails, _Mapping]] = ..., power_cut: bool = ...) -> None: ...
 
 class TaskDetails(_message.Message):
     __slots__ = ["array_value", "attempts", "begin_time", "cancelling_user", "command", "constraints", "custom_resources", "dependencies", "driver", "env", "gpus", "image", "inputs", "max_memory_bytes", "message", "mounts", "network", "outputs", "progress", "progress_message", "pull", "redacted", "results", "stderr_path", "stderr_tail", "stdout_path", "stdout_tail", "time_limit"]

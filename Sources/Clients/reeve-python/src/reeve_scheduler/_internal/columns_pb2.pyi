@@ -70,12 +70,13 @@ class DataFigures(_message.Message):
     def __init__(self, files: _Optional[int] = ..., bytes: _Optional[int] = ..., cached_bytes: _Optional[int] = ..., local_bytes: _Optional[int] = ..., fetched_bytes: _Optional[int] = ..., served_bytes: _Optional[int] = ...) -> None: ...
 
 class EndColumns(_message.Message):
-    __slots__ = ["attempts", "cpu_micros", "details", "earlier", "ended_micros", "memory_peak", "memory_steps", "nodes", "placements", "preemptors", "read_bytes", "reasons", "started_micros", "statuses", "tasks", "write_bytes"]
+    __slots__ = ["attempts", "cpu_micros", "details", "earlier", "ended_micros", "epochs", "memory_peak", "memory_steps", "nodes", "placements", "preemptors", "read_bytes", "reasons", "started_micros", "statuses", "tasks", "write_bytes"]
     ATTEMPTS_FIELD_NUMBER: _ClassVar[int]
     CPU_MICROS_FIELD_NUMBER: _ClassVar[int]
     DETAILS_FIELD_NUMBER: _ClassVar[int]
     EARLIER_FIELD_NUMBER: _ClassVar[int]
     ENDED_MICROS_FIELD_NUMBER: _ClassVar[int]
+    EPOCHS_FIELD_NUMBER: _ClassVar[int]
     MEMORY_PEAK_FIELD_NUMBER: _ClassVar[int]
     MEMORY_STEPS_FIELD_NUMBER: _ClassVar[int]
     NODES_FIELD_NUMBER: _ClassVar[int]
@@ -92,6 +93,7 @@ class EndColumns(_message.Message):
     details: _containers.RepeatedCompositeFieldContainer[EndDetail]
     earlier: _containers.RepeatedScalarFieldContainer[int]
     ended_micros: _containers.RepeatedScalarFieldContainer[int]
+    epochs: _containers.RepeatedScalarFieldContainer[int]
     memory_peak: _containers.RepeatedScalarFieldContainer[int]
     memory_steps: _containers.RepeatedScalarFieldContainer[int]
     nodes: _containers.RepeatedScalarFieldContainer[int]
@@ -103,7 +105,7 @@ class EndColumns(_message.Message):
     statuses: _containers.RepeatedScalarFieldContainer[int]
     tasks: _containers.RepeatedScalarFieldContainer[int]
     write_bytes: _containers.RepeatedScalarFieldContainer[int]
-    def __init__(self, attempts: _Optional[_Iterable[int]] = ..., tasks: _Optional[_Iterable[int]] = ..., nodes: _Optional[_Iterable[int]] = ..., reasons: _Optional[_Iterable[int]] = ..., statuses: _Optional[_Iterable[int]] = ..., started_micros: _Optional[_Iterable[int]] = ..., ended_micros: _Optional[_Iterable[int]] = ..., cpu_micros: _Optional[_Iterable[int]] = ..., memory_peak: _Optional[_Iterable[int]] = ..., read_bytes: _Optional[_Iterable[int]] = ..., write_bytes: _Optional[_Iterable[int]] = ..., details: _Optional[_Iterable[_Union[EndDetail, _Mapping]]] = ..., earlier: _Optional[_Iterable[int]] = ..., preemptors: _Optional[_Iterable[int]] = ..., memory_steps: _Optional[_Iterable[int]] = ..., placements: _Optional[_Union[PlacementColumns, _Mapping]] = ...) -> None: ...
+    def __init__(self, attempts: _Optional[_Iterable[int]] = ..., tasks: _Optional[_Iterable[int]] = ..., nodes: _Optional[_Iterable[int]] = ..., reasons: _Optional[_Iterable[int]] = ..., statuses: _Optional[_Iterable[int]] = ..., started_micros: _Optional[_Iterable[int]] = ..., ended_micros: _Optional[_Iterable[int]] = ..., cpu_micros: _Optional[_Iterable[int]] = ..., memory_peak: _Optional[_Iterable[int]] = ..., read_bytes: _Optional[_Iterable[int]] = ..., write_bytes: _Optional[_Iterable[int]] = ..., details: _Optional[_Iterable[_Union[EndDetail, _Mapping]]] = ..., earlier: _Optional[_Iterable[int]] = ..., preemptors: _Optional[_Iterable[int]] = ..., memory_steps: _Optional[_Iterable[int]] = ..., epochs: _Optional[_Iterable[int]] = ..., placements: _Optional[_Union[PlacementColumns, _Mapping]] = ...) -> None: ...
 
 class EndDetail(_message.Message):
     __slots__ = ["image", "locality", "message", "outputs", "past", "place", "stderr_tail", "stdout_tail"]
@@ -124,6 +126,14 @@ class EndDetail(_message.Message):
     stderr_tail: bytes
     stdout_tail: bytes
     def __init__(self, place: _Optional[int] = ..., message: _Optional[str] = ..., stdout_tail: _Optional[bytes] = ..., stderr_tail: _Optional[bytes] = ..., past: _Optional[_Iterable[_Union[PastAttempt, _Mapping]]] = ..., outputs: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., image: _Optional[_Union[ImageUse, _Mapping]] = ..., locality: _Optional[_Union[LocalityCounts, _Mapping]] = ...) -> None: ...
+
+class EpochRange(_message.Message):
+    __slots__ = ["first", "last"]
+    FIRST_FIELD_NUMBER: _ClassVar[int]
+    LAST_FIELD_NUMBER: _ClassVar[int]
+    first: int
+    last: int
+    def __init__(self, first: _Optional[int] = ..., last: _Optional[int] = ...) -> None: ...
 
 class ImageUse(_message.Message):
     __slots__ = ["digest", "driver"]
@@ -272,6 +282,14 @@ class NodeUse(_message.Message):
     received: int
     sent: int
     def __init__(self, cpu_millis: _Optional[int] = ..., memory: _Optional[int] = ..., disk_free: _Optional[int] = ..., load: _Optional[int] = ..., cpu_pressure: _Optional[int] = ..., memory_pressure: _Optional[int] = ..., io_pressure: _Optional[int] = ..., received: _Optional[int] = ..., sent: _Optional[int] = ...) -> None: ...
+
+class NodeWrites(_message.Message):
+    __slots__ = ["lost", "unsynced"]
+    LOST_FIELD_NUMBER: _ClassVar[int]
+    UNSYNCED_FIELD_NUMBER: _ClassVar[int]
+    lost: EpochRange
+    unsynced: EpochRange
+    def __init__(self, unsynced: _Optional[_Union[EpochRange, _Mapping]] = ..., lost: _Optional[_Union[EpochRange, _Mapping]] = ...) -> None: ...
 
 class NumberedTemplate(_message.Message):
     __slots__ = ["job", "number", "role", "template", "user"]

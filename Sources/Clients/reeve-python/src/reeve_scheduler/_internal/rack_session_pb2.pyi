@@ -102,7 +102,7 @@ class NodeProfile(_message.Message):
     def __init__(self, index: _Optional[int] = ..., name: _Optional[str] = ..., total: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., units: _Optional[_Iterable[_Union[_job_pb2.Units, _Mapping]]] = ..., attributes: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ...) -> None: ...
 
 class NodeState(_message.Message):
-    __slots__ = ["address", "attributes", "awaiting_driver", "data", "doubt", "free", "gpu_remainders", "images", "interruption", "name", "number", "problem", "running", "state", "total", "units", "units_free", "use"]
+    __slots__ = ["address", "attributes", "awaiting_driver", "data", "doubt", "free", "gpu_remainders", "images", "interruption", "name", "number", "problem", "running", "state", "total", "units", "units_free", "use", "writes"]
     ADDRESS_FIELD_NUMBER: _ClassVar[int]
     ATTRIBUTES_FIELD_NUMBER: _ClassVar[int]
     AWAITING_DRIVER_FIELD_NUMBER: _ClassVar[int]
@@ -121,6 +121,7 @@ class NodeState(_message.Message):
     UNITS_FIELD_NUMBER: _ClassVar[int]
     UNITS_FREE_FIELD_NUMBER: _ClassVar[int]
     USE_FIELD_NUMBER: _ClassVar[int]
+    WRITES_FIELD_NUMBER: _ClassVar[int]
     address: str
     attributes: _containers.RepeatedCompositeFieldContainer[_job_pb2.Variable]
     awaiting_driver: _containers.RepeatedScalarFieldContainer[int]
@@ -139,7 +140,8 @@ class NodeState(_message.Message):
     units: _containers.RepeatedCompositeFieldContainer[_job_pb2.Units]
     units_free: _containers.RepeatedCompositeFieldContainer[_job_pb2.Units]
     use: _columns_pb2.NodeUse
-    def __init__(self, number: _Optional[int] = ..., name: _Optional[str] = ..., state: _Optional[str] = ..., total: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., running: _Optional[int] = ..., address: _Optional[str] = ..., attributes: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., units: _Optional[_Iterable[_Union[_job_pb2.Units, _Mapping]]] = ..., units_free: _Optional[_Iterable[_Union[_job_pb2.Units, _Mapping]]] = ..., gpu_remainders: _Optional[_Iterable[int]] = ..., data: _Optional[_Union[_columns_pb2.DataFigures, _Mapping]] = ..., problem: _Optional[str] = ..., interruption: _Optional[str] = ..., doubt: _Optional[str] = ..., use: _Optional[_Union[_columns_pb2.NodeUse, _Mapping]] = ..., images: _Optional[_Union[_job_pb2.NodeImages, _Mapping]] = ..., awaiting_driver: _Optional[_Iterable[int]] = ...) -> None: ...
+    writes: _columns_pb2.NodeWrites
+    def __init__(self, number: _Optional[int] = ..., name: _Optional[str] = ..., state: _Optional[str] = ..., total: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ..., running: _Optional[int] = ..., address: _Optional[str] = ..., attributes: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., units: _Optional[_Iterable[_Union[_job_pb2.Units, _Mapping]]] = ..., units_free: _Optional[_Iterable[_Union[_job_pb2.Units, _Mapping]]] = ..., gpu_remainders: _Optional[_Iterable[int]] = ..., data: _Optional[_Union[_columns_pb2.DataFigures, _Mapping]] = ..., problem: _Optional[str] = ..., interruption: _Optional[str] = ..., doubt: _Optional[str] = ..., use: _Optional[_Union[_columns_pb2.NodeUse, _Mapping]] = ..., images: _Optional[_Union[_job_pb2.NodeImages, _Mapping]] = ..., awaiting_driver: _Optional[_Iterable[int]] = ..., writes: _Optional[_Union[_columns_pb2.NodeWrites, _Mapping]] = ...) -> None: ...
 
 class Preemption(_message.Message):
     __slots__ = ["below", "role"]
@@ -240,7 +242,7 @@ class RackOffer(_message.Message):
     def __init__(self, nodes: _Optional[_Iterable[int]] = ..., availabilities: _Optional[_Iterable[int]] = ..., free_cpu_millis: _Optional[_Iterable[int]] = ..., free_memory: _Optional[_Iterable[int]] = ..., free_disk: _Optional[_Iterable[int]] = ..., occupants: _Optional[_Iterable[int]] = ..., claims: _Optional[_Iterable[_Union[ClaimedResources, _Mapping]]] = ..., profiles: _Optional[_Iterable[_Union[NodeProfile, _Mapping]]] = ..., backlog_shapes: _Optional[_Iterable[int]] = ..., backlog_counts: _Optional[_Iterable[int]] = ..., roles: _Optional[_Iterable[int]] = ..., lowest_priorities: _Optional[_Iterable[int]] = ..., prefers_data: bool = ..., locality_wait_micros: _Optional[int] = ...) -> None: ...
 
 class RackOrders(_message.Message):
-    __slots__ = ["acknowledged", "arrivals", "batch", "data", "departures", "holds", "kills", "known", "launches", "messages", "placement", "recalls", "releases", "removals", "reserved", "services", "shapes", "suggestions", "uses"]
+    __slots__ = ["acknowledged", "arrivals", "batch", "data", "departures", "holds", "kills", "known", "launches", "messages", "placement", "recalls", "recorded_power_cuts", "releases", "removals", "reserved", "services", "shapes", "suggestions", "uses"]
     ACKNOWLEDGED_FIELD_NUMBER: _ClassVar[int]
     ARRIVALS_FIELD_NUMBER: _ClassVar[int]
     BATCH_FIELD_NUMBER: _ClassVar[int]
@@ -253,6 +255,7 @@ class RackOrders(_message.Message):
     MESSAGES_FIELD_NUMBER: _ClassVar[int]
     PLACEMENT_FIELD_NUMBER: _ClassVar[int]
     RECALLS_FIELD_NUMBER: _ClassVar[int]
+    RECORDED_POWER_CUTS_FIELD_NUMBER: _ClassVar[int]
     RELEASES_FIELD_NUMBER: _ClassVar[int]
     REMOVALS_FIELD_NUMBER: _ClassVar[int]
     RESERVED_FIELD_NUMBER: _ClassVar[int]
@@ -272,6 +275,7 @@ class RackOrders(_message.Message):
     messages: _columns_pb2.MessageColumns
     placement: int
     recalls: _containers.RepeatedCompositeFieldContainer[Recall]
+    recorded_power_cuts: _containers.RepeatedCompositeFieldContainer[RecordedPowerCut]
     releases: _containers.RepeatedScalarFieldContainer[int]
     removals: _containers.RepeatedScalarFieldContainer[int]
     reserved: ReservedNodes
@@ -279,7 +283,7 @@ class RackOrders(_message.Message):
     shapes: _containers.RepeatedCompositeFieldContainer[Shape]
     suggestions: SuggestionColumns
     uses: HoldUses
-    def __init__(self, batch: _Optional[int] = ..., launches: _Optional[_Union[_columns_pb2.LaunchColumns, _Mapping]] = ..., kills: _Optional[_Union[_columns_pb2.KillColumns, _Mapping]] = ..., acknowledged: _Optional[_Iterable[int]] = ..., recalls: _Optional[_Iterable[_Union[Recall, _Mapping]]] = ..., shapes: _Optional[_Iterable[_Union[Shape, _Mapping]]] = ..., holds: _Optional[_Iterable[_Union[HoldRoom, _Mapping]]] = ..., uses: _Optional[_Union[HoldUses, _Mapping]] = ..., releases: _Optional[_Iterable[int]] = ..., known: _Optional[_Union[KnownAttempts, _Mapping]] = ..., services: _Optional[_Iterable[_Union[ServiceChange, _Mapping]]] = ..., arrivals: _Optional[_Iterable[_Union[RosterNode, _Mapping]]] = ..., departures: _Optional[_Iterable[int]] = ..., placement: _Optional[int] = ..., messages: _Optional[_Union[_columns_pb2.MessageColumns, _Mapping]] = ..., reserved: _Optional[_Union[ReservedNodes, _Mapping]] = ..., suggestions: _Optional[_Union[SuggestionColumns, _Mapping]] = ..., removals: _Optional[_Iterable[int]] = ..., data: _Optional[_Union[_columns_pb2.DataExchange, _Mapping]] = ...) -> None: ...
+    def __init__(self, batch: _Optional[int] = ..., launches: _Optional[_Union[_columns_pb2.LaunchColumns, _Mapping]] = ..., kills: _Optional[_Union[_columns_pb2.KillColumns, _Mapping]] = ..., acknowledged: _Optional[_Iterable[int]] = ..., recalls: _Optional[_Iterable[_Union[Recall, _Mapping]]] = ..., shapes: _Optional[_Iterable[_Union[Shape, _Mapping]]] = ..., holds: _Optional[_Iterable[_Union[HoldRoom, _Mapping]]] = ..., uses: _Optional[_Union[HoldUses, _Mapping]] = ..., releases: _Optional[_Iterable[int]] = ..., known: _Optional[_Union[KnownAttempts, _Mapping]] = ..., services: _Optional[_Iterable[_Union[ServiceChange, _Mapping]]] = ..., arrivals: _Optional[_Iterable[_Union[RosterNode, _Mapping]]] = ..., departures: _Optional[_Iterable[int]] = ..., placement: _Optional[int] = ..., messages: _Optional[_Union[_columns_pb2.MessageColumns, _Mapping]] = ..., reserved: _Optional[_Union[ReservedNodes, _Mapping]] = ..., suggestions: _Optional[_Union[SuggestionColumns, _Mapping]] = ..., removals: _Optional[_Iterable[int]] = ..., recorded_power_cuts: _Optional[_Iterable[_Union[RecordedPowerCut, _Mapping]]] = ..., data: _Optional[_Union[_columns_pb2.DataExchange, _Mapping]] = ...) -> None: ...
 
 class RackReport(_message.Message):
     __slots__ = ["counted_in", "data", "ends", "held", "lost", "nodes", "offer", "preempted", "returned", "running", "unheld", "waiting"]
@@ -328,6 +332,14 @@ class Recall(_message.Message):
     count: int
     shape: int
     def __init__(self, shape: _Optional[int] = ..., count: _Optional[int] = ...) -> None: ...
+
+class RecordedPowerCut(_message.Message):
+    __slots__ = ["epoch", "node"]
+    EPOCH_FIELD_NUMBER: _ClassVar[int]
+    NODE_FIELD_NUMBER: _ClassVar[int]
+    epoch: int
+    node: int
+    def __init__(self, node: _Optional[int] = ..., epoch: _Optional[int] = ...) -> None: ...
 
 class ReservedNodes(_message.Message):
     __slots__ = ["nodes"]

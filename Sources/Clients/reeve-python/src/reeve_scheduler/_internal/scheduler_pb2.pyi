@@ -318,7 +318,7 @@ class HoldOrder(_message.Message):
     def __init__(self) -> None: ...
 
 class JobProgress(_message.Message):
-    __slots__ = ["assigned", "blocked", "cancelled", "cancelled_by", "completed", "dependency_failures", "ended_micros", "failed", "id", "kept_until_micros", "labels", "locality", "name", "open", "queued", "reason", "running", "skipped", "status", "stopped", "submitted_micros", "tasks", "user"]
+    __slots__ = ["assigned", "blocked", "cancelled", "cancelled_by", "completed", "dependency_failures", "ended_micros", "failed", "hit_by_power_cut", "id", "kept_until_micros", "labels", "locality", "name", "open", "queued", "reason", "running", "skipped", "status", "stopped", "submitted_micros", "tasks", "user"]
     ASSIGNED_FIELD_NUMBER: _ClassVar[int]
     BLOCKED_FIELD_NUMBER: _ClassVar[int]
     CANCELLED_BY_FIELD_NUMBER: _ClassVar[int]
@@ -327,6 +327,7 @@ class JobProgress(_message.Message):
     DEPENDENCY_FAILURES_FIELD_NUMBER: _ClassVar[int]
     ENDED_MICROS_FIELD_NUMBER: _ClassVar[int]
     FAILED_FIELD_NUMBER: _ClassVar[int]
+    HIT_BY_POWER_CUT_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
     KEPT_UNTIL_MICROS_FIELD_NUMBER: _ClassVar[int]
     LABELS_FIELD_NUMBER: _ClassVar[int]
@@ -350,6 +351,7 @@ class JobProgress(_message.Message):
     dependency_failures: int
     ended_micros: int
     failed: int
+    hit_by_power_cut: int
     id: str
     kept_until_micros: int
     labels: _containers.RepeatedCompositeFieldContainer[_job_pb2.Variable]
@@ -365,7 +367,7 @@ class JobProgress(_message.Message):
     submitted_micros: int
     tasks: int
     user: str
-    def __init__(self, id: _Optional[str] = ..., name: _Optional[str] = ..., user: _Optional[str] = ..., labels: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., submitted_micros: _Optional[int] = ..., ended_micros: _Optional[int] = ..., tasks: _Optional[int] = ..., blocked: _Optional[int] = ..., queued: _Optional[int] = ..., assigned: _Optional[int] = ..., running: _Optional[int] = ..., completed: _Optional[int] = ..., failed: _Optional[int] = ..., cancelled: _Optional[int] = ..., reason: _Optional[str] = ..., status: _Optional[int] = ..., skipped: _Optional[int] = ..., open: bool = ..., stopped: bool = ..., dependency_failures: _Optional[int] = ..., kept_until_micros: _Optional[int] = ..., cancelled_by: _Optional[_Iterable[str]] = ..., locality: _Optional[_Union[_columns_pb2.LocalityCounts, _Mapping]] = ...) -> None: ...
+    def __init__(self, id: _Optional[str] = ..., name: _Optional[str] = ..., user: _Optional[str] = ..., labels: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ..., submitted_micros: _Optional[int] = ..., ended_micros: _Optional[int] = ..., tasks: _Optional[int] = ..., blocked: _Optional[int] = ..., queued: _Optional[int] = ..., assigned: _Optional[int] = ..., running: _Optional[int] = ..., completed: _Optional[int] = ..., failed: _Optional[int] = ..., cancelled: _Optional[int] = ..., reason: _Optional[str] = ..., status: _Optional[int] = ..., skipped: _Optional[int] = ..., open: bool = ..., stopped: bool = ..., dependency_failures: _Optional[int] = ..., kept_until_micros: _Optional[int] = ..., cancelled_by: _Optional[_Iterable[str]] = ..., locality: _Optional[_Union[_columns_pb2.LocalityCounts, _Mapping]] = ..., hit_by_power_cut: _Optional[int] = ...) -> None: ...
 
 class JobsQuery(_message.Message):
     __slots__ = ["all", "before", "job", "label", "limit", "state", "user"]

@@ -1,0 +1,38 @@
+import ReeveCore
+import ReeveModel
+
+/// Checks that no task starts on a node that has lost the files of one of its dependencies in a power cut.
+struct LostFiles: Checker {
+  static let invariant = "no task runs on files that a power cut has destroyed"
+  /// The agent that has lost the files of each attempt.
+  private var losers: [AttemptID: Int] = [:]
+  /// The results of tasks in their current rounds, by their numbers.
+  private var results: [Int: TaskEnd] = [:]
+
+  mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
+    switch event {
+    case .filesLost(let agent, let attempts): for attempt in attempts { losers[attempt] = agent }
+    // A node without its disk can't report a power cut, and a forgotten one returns as a new node.
+    case .nodeDied(let agent, wiped: true): losers = losers.filter { $0.value != agent }
+    case .durable(.nodeForgotten(let node)): results = results.filter { $0.value.node != node }
+    case .durable(.ended(let ends)): for end in ends { results[end.task.index] = end }
+    case .durable(.roundBegan(let runs)): for task in ledger.tasks(in: runs) { results[task.index] = nil }
+    case .spawned(let agent, let spawn, _, _, _): return check(spawn, on: agent, ledger)
+    default: break
+    }
+    return []
+  }
+
+  private func check(_ spawn: AgentEffect.Spawn, on agent: Int, _ ledger: ReferenceLedger) -> [String] {
+    guard let task = ledger.task(spawn.task), ledger.isCurrent(spawn.attempt), !task.isCancelOrdered else {
+      return []
+    }
+    return task.edges.flatMap { edge in edge.whole.flatMap { ledger.jobs[$0]?.tasks } ?? edge.targets }
+      .filter { number in
+        guard let end = results[number], losers[end.attempt] == agent else { return false }
+        let usesOutputs = task.readsData && !ledger.tasks[number - 1].template.outputs.isEmpty
+        return end.reason.outcome != .cancelled && !usesOutputs
+      }
+      .map { "task \(spawn.task) starts on node \(agent), which has lost the files of task \($0)" }
+  }
+}

@@ -1,0 +1,21 @@
+import ReeveModel
+
+// Health and use of the node.
+extension AgentCore {
+  mutating func checked(_ check: HealthCheck, _ problem: String?) {
+    if record.note(check, problem: problem, settings) { healthChanged() }
+  }
+
+  /// Reports the health. If the node is unhealthy, waiting launches return to the rack.
+  mutating func healthChanged() {
+    outbox.note(health)
+    guard !health.isWell else { return }
+    for name in queue.takeAll() + unprepareAll() { outbox.refuse(name) }
+  }
+
+  mutating func used(_ use: NodeUse) {
+    guard rack.isSynchronized, rack.reportedUse.map({ use.isNews(after: $0) }) ?? true else { return }
+    rack.reportedUse = use
+    outbox.note(use)
+  }
+}

@@ -1,0 +1,105 @@
+import ReeveModel
+
+// Syncs and power cuts of nodes, and their effect on dependent tasks.
+extension MasterCore {
+  /// Journals what a node has synced or lost, and confirms a power cut.
+  mutating func noteWrites(
+    of node: NodeStatus,
+    on rack: RackNumber,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) {
+    queue.powerCuts.note(node)
+    // The report of a node that isn't up may be older than results that another rack scheduler has passed on.
+    guard node.state == .up, let writes = node.writes else { return }
+    if cluster.state.writes.isChanged(by: writes, of: node.number) {
+      var hit = NodesOfTasks()
+      for row in cluster.state.writes.unsynced[node.number] ?? []
+      where writes.lost?.contains(row.epoch) == true {
+        hit.set(node.number, of: row.tasks, in: cluster.state.jobs)
+        markChanged(row.tasks)
+      }
+      commit(.writesSettled(node.number, writes), into: &effects)
+      if !hit.isEmpty { stopDependents(of: hit, on: node.number, at: now.wall, into: &effects) }
+    }
+    guard let lost = writes.lost else { return }
+    cluster.racks.acknowledge(RecordedPowerCut(node: node.number, epoch: lost.upperBound), on: rack)
+  }
+
+  /// Fails the dependents that are about to start, or that started after the node was given up.
+  ///
+  /// Blocked and held tasks fail when they would enter the queue, unless their dependency is retried before.
+  private mutating func stopDependents(
+    of hit: NodesOfTasks,
+    on node: NodeNumber,
+    at wall: WallTime,
+    into effects: inout [MasterEffect]
+  ) {
+    var tasks = cluster.state.candidates(after: hit) { $0 == .assigned || $0 == .queued && !$1 }
+    if let first = queue.powerCuts.firstUnguardedAttempt(of: node) {
+      let late = cluster.state.active.filter { $0.value.hasStarted && $0.value.attempt >= first }
+      tasks += cluster.state.jobs.ranges(ofSorted: late.keys.sorted())
+    }
+    _ = end(cluster.state.dependents(among: tasks.distinct, of: hit), .dataMissing, at: wall, into: &effects)
+  }
+
+  /// Pauses the dependents of unsynced tasks while their nodes are away, and resumes them afterwards.
+  mutating func reviewAbsentNodes(at now: Instant) {
+    guard queue.powerCuts.needsReview || queue.powerCuts.nextDeadline.map({ $0 <= now }) ?? false else {
+      return
+    }
+    let changed = queue.powerCuts.review(cluster, limit: settings.nodeTimeout, at: now)
+    guard !changed.isEmpty else { return }
+    dequeue(changed)
+    queue.pending += changed
+  }
+
+  /// Fails the tasks that couldn't enter the queue because of a power cut.
+  mutating func failDoomedTasks(at wall: WallTime, into effects: inout [MasterEffect]) {
+    guard !queue.powerCuts.doomed.isEmpty else { return }
+    // Commands may have changed the tasks since.
+    let queued = runs(queue.powerCuts.doomed.distinct) { state, isHeld in state == .queued && !isHeld }
+    queue.powerCuts.doomed = []
+    let doomed = cluster.state.doomedByPowerCut(among: queued)
+    queue.pending += queued.subtracting(doomed)
+    endUnstarted(doomed, .dataMissing, at: wall, into: &effects)
+  }
+
+  /// The queued tasks of all jobs that depend on the jobs of these tasks.
+  func queuedDependents(of tasks: [TaskRange]) -> [TaskRange] {
+    cluster.state.jobsWaiting(for: cluster.state.jobs.places(of: tasks).map(\.job)).flatMap { job in
+      cluster.state.jobs[job].runs(in: 0..<cluster.state.jobs[job].count) { state, _ in state == .queued }
+    }
+  }
+
+  /// Takes tasks out of the queue that are blocked again, because a dependency is repeated.
+  mutating func dequeueBlocked(among tasks: [TaskRange]) {
+    let blocked = runs(tasks) { state, _ in state == .blocked }
+    guard !blocked.isEmpty else { return }
+    markChanged(blocked)
+    dequeue(blocked)
+    queue.leave(blocked, in: &cluster)
+  }
+
+  /// Adds the message to the result of an attempt that was stopped because of a power cut.
+  func namePowerCut(in end: inout TaskEnd) {
+    guard let known = cluster.state.active[end.task], known.ordered == .dataMissing else { return }
+    var detail = end.detail ?? TaskEnd.Detail()
+    detail.message = cluster.state.powerCutMessage(
+      of: cluster.state.jobs[known.job].place(end.task),
+      in: known.job
+    )
+    end.detail = detail
+  }
+
+  /// Explains that a task waits for the report of a node. `nil`: it doesn't.
+  func waitsForNode(_ view: TaskView, _ job: JobNumber, _ place: Int) -> Explanation? {
+    guard queue.powerCuts.isPaused(view.number),
+      let source = cluster.state.firstSource(among: queue.powerCuts.doubted, of: place, in: job)
+    else { return nil }
+    let sentence =
+      "Waiting for node \(cluster.state.registry[source.node].name.quoted) to report, or to be lost. A "
+      + "dependency ended there shortly before it went silent, and a power cut may have destroyed its files."
+    return Explanation(task: view, code: .dependency, sentence: sentence)
+  }
+}

@@ -1,0 +1,47 @@
+import ReeveModel
+
+/// A set of tasks, each with the node on which it ended. A range of tasks takes as much memory as one task.
+struct NodesOfTasks: Equatable, Sendable {
+  /// Neighbouring tasks of one job and one node.
+  struct Run {
+    var job: JobNumber
+    var places: Range<Int>
+    var node: NodeNumber
+  }
+
+  private var nodes: [JobNumber: RunLengthMap<NodeNumber>] = [:]
+
+  var isEmpty: Bool { nodes.isEmpty }
+
+  /// The jobs with tasks in the set, sorted.
+  var jobs: [JobNumber] { nodes.keys.sorted() }
+
+  func has(_ place: Int, of job: JobNumber) -> Bool { !isEmpty && nodes[job]?[place] != nil }
+
+  /// Adds tasks, or removes them if `node` is `nil`.
+  mutating func set(_ node: NodeNumber?, of tasks: [TaskRange], in jobs: JobTable) {
+    for (job, places) in jobs.places(of: tasks.distinct) {
+      nodes[job, default: RunLengthMap()].set(places, to: node)
+      if nodes[job]?.isEmpty == true { nodes[job] = nil }
+    }
+  }
+
+  /// The tasks of the set in a range of one job.
+  func runs(in places: Range<Int>, of job: JobNumber) -> [Run] {
+    guard let map = nodes[job] else { return [] }
+    var (found, rest): ([Run], Range<Int>) = ([], places)
+    while !rest.isEmpty {
+      let run = map.run(in: rest)
+      if let node = run.value { found.append(Run(job: job, places: run.indices, node: node)) }
+      rest = run.indices.upperBound..<rest.upperBound
+    }
+    return found
+  }
+
+  /// The tasks of the set that belong to the target of a dependency.
+  func runs(in target: ExternalTarget, _ jobs: JobTable) -> [Run] {
+    guard !isEmpty else { return [] }
+    guard target.isWhole else { return runs(in: target.indices, of: target.job) }
+    return jobs.parts(of: target.job).flatMap { runs(in: 0..<jobs[$0].count, of: $0) }
+  }
+}

@@ -1,0 +1,70 @@
+import ReeveModel
+
+/// Keeps tasks out of the queue whose dependencies have lost files in a power cut, or may turn out to have.
+///
+/// A node that is away may be rebooting. The dependents of its unsynced tasks therefore wait for its report.
+struct PowerCutGuard: Sendable {
+  private enum Absence: Sendable {
+    case awaited(until: Instant)
+    /// Attempts from this one on were assigned without the node's report.
+    case givenUp(before: AttemptID)
+  }
+
+  /// The nodes with unsynced tasks that aren't up.
+  private var absences: [NodeNumber: Absence] = [:]
+  /// The unsynced tasks of awaited nodes.
+  private(set) var doubted = NodesOfTasks()
+  /// Queued tasks that depend on doubted ones. The ranges are distinct.
+  private(set) var paused: [TaskRange] = []
+  /// Tasks that `screen` has held back because they must fail.
+  var doomed: [TaskRange] = []
+  /// Whether a node may have come or gone since the last review.
+  var needsReview = true
+  private(set) var nextDeadline: Instant?
+
+  func isPaused(_ task: TaskNumber) -> Bool { !paused.isEmpty && paused.hasTask(task) }
+
+  mutating func note(_ node: NodeStatus) {
+    if node.state != .up || !absences.isEmpty && absences[node.number] != nil { needsReview = true }
+  }
+
+  /// The first attempt that didn't wait for an absent node. `nil`: all have waited.
+  func firstUnguardedAttempt(of node: NodeNumber) -> AttemptID? {
+    if case .givenUp(let attempt) = absences[node] { attempt } else { nil }
+  }
+
+  /// Returns the tasks that may enter the queue, and holds back the others.
+  mutating func screen(_ runs: [TaskRange], in state: ClusterState) -> [TaskRange] {
+    let (failing, waiting) = (state.doomedByPowerCut(among: runs), state.dependents(among: runs, of: doubted))
+    doomed += failing
+    if !waiting.isEmpty { paused = (paused + waiting).distinct }
+    return runs.subtracting(failing).subtracting(waiting)
+  }
+
+  /// Finds the nodes to wait for, each for at most `limit`.
+  /// - Returns: The tasks that must leave the queue and be screened again.
+  mutating func review(_ cluster: Cluster, limit: TimeSpan, at now: Instant) -> [TaskRange] {
+    let (before, state) = (absences, cluster.state)
+    (absences, needsReview, nextDeadline) = ([:], false, nil)
+    var tasks = NodesOfTasks()
+    for (node, rows) in state.writes.unsynced where state.registry.has(node) {
+      let rack = state.registry[node].rack
+      guard !cluster.racks[rack].isSynchronized || !cluster.isUp(node) else { continue }
+      absences[node] = before[node] ?? .awaited(until: now + limit)
+      guard case .awaited(let end) = absences[node] else { continue }
+      let isTakenAway = cluster.racks[rack].nodes[node]?.health.interruption != nil
+      if end <= now || state.registry[node].isLostForGood || isTakenAway {
+        absences[node] = .givenUp(before: state.firstFreeAttempt)
+      } else {
+        tasks.set(node, of: rows.flatMap(\.tasks), in: state.jobs)
+        nextDeadline = min(nextDeadline ?? end, end)
+      }
+    }
+    guard tasks != doubted else { return [] }
+    let queued = state.candidates(after: tasks) { state, isHeld in state == .queued && !isHeld }
+    let waiting = state.dependents(among: queued, of: tasks).distinct
+    let changed = paused.subtracting(waiting) + waiting.subtracting(paused)
+    (doubted, paused) = (tasks, waiting)
+    return changed
+  }
+}

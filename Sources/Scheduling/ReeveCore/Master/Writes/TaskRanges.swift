@@ -1,0 +1,44 @@
+import ReeveModel
+
+extension [TaskRange] {
+  /// The ranges in order. Overlapping ones are joined, so that each task is included once.
+  var distinct: [TaskRange] {
+    guard count > 1 else { return self }
+    var distinct: [TaskRange] = []
+    for run in sorted(by: { $0.first < $1.first }) {
+      guard let last = distinct.last, run.first < last.end else {
+        distinct.append(run)
+        continue
+      }
+      // Overlapping ranges belong to the same job, because no range spans two jobs.
+      let end = Swift.max(last.end, run.end)
+      distinct[distinct.count - 1].count = UInt32(end.rawValue - last.first.rawValue)
+    }
+    return distinct
+  }
+
+  /// Whether a task is in one of the ranges, which must be distinct.
+  func hasTask(_ task: TaskNumber) -> Bool {
+    let i = partitioningIndex { $0.end > task }
+    return i < count && self[i].first <= task
+  }
+
+  /// The tasks that aren't in `others`, which must be distinct.
+  func subtracting(_ others: [TaskRange]) -> [TaskRange] {
+    guard !others.isEmpty else { return self }
+    var left: [TaskRange] = []
+    func keep(from first: TaskNumber, to end: TaskNumber) {
+      if first < end { left.append(TaskRange(first: first, count: UInt32(end.rawValue - first.rawValue))) }
+    }
+    for run in self {
+      var first = run.first
+      for other in others[others.partitioningIndex { $0.end > run.first }...] {
+        guard other.first < run.end else { break }
+        keep(from: first, to: other.first)
+        first = other.end
+      }
+      keep(from: first, to: run.end)
+    }
+    return left
+  }
+}

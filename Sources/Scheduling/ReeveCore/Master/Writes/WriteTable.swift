@@ -1,0 +1,119 @@
+import ReeveModel
+
+/// The ended tasks whose files aren't synced yet, and those that a power cut has hit.
+///
+/// The master keeps this table, because a node can't list its tasks durably without a sync for each.
+struct WriteTable: Equatable, Sendable {
+  private(set) var unsynced: [NodeNumber: [EpochTasks]] = [:]
+  /// The epochs of each node's last power cut. Their results can still arrive from a former rack.
+  private(set) var lost: [NodeNumber: ClosedRange<WriteEpoch>] = [:]
+  /// The tasks that a power cut has hit, until a user retries them.
+  private(set) var marked = NodesOfTasks()
+  /// For each job, the number of unsynced or marked tasks that refer to values of other tasks.
+  private var readers: [JobNumber: Int] = [:]
+
+  /// Whether a retry after a power cut may need the values that tasks of a job have set.
+  func needsValues(of head: JobNumber) -> Bool { readers[head] != nil }
+
+  /// Whether a node's report changes the table.
+  func isChanged(by writes: NodeWrites, of node: NodeNumber) -> Bool {
+    if writes.lost != nil, writes.lost != lost[node] { return true }
+    return unsynced[node]?.contains { !writes.unsynced.contains($0.epoch) } ?? false
+  }
+
+  mutating func add(_ end: TaskEnd, at place: Int, of job: JobNumber, in jobs: JobTable) {
+    let task = TaskRange(first: end.task, count: 1)
+    if !jobs[job].references.isEmpty { readers[jobs[job].head, default: 0] += 1 }
+    if lost[end.node]?.contains(end.epoch) == true { return marked.set(end.node, of: [task], in: jobs) }
+    // No range may span two jobs.
+    Self.add(task, in: end.epoch, joining: place > 0, to: &unsynced[end.node, default: []])
+  }
+
+  private static func add(_ task: TaskRange, in epoch: WriteEpoch, joining: Bool, to rows: inout [EpochTasks])
+  {
+    guard let i = rows.lastIndex(where: { $0.epoch == epoch }) else {
+      return rows.append(EpochTasks(epoch: epoch, tasks: [task]))
+    }
+    rows[i].tasks.append(task, joining: joining)
+  }
+
+  /// Marks the tasks of lost epochs, and forgets those of synced ones. `nil`: the node is gone for good.
+  /// - Returns: The jobs whose values are no longer needed.
+  mutating func settle(_ writes: NodeWrites?, of node: NodeNumber, in jobs: JobTable) -> [JobNumber] {
+    if let epochs = writes?.lost { lost[node] = epochs }
+    var (left, released): ([EpochTasks], [JobNumber]) = ([], [])
+    for row in unsynced[node] ?? [] {
+      if writes?.lost?.contains(row.epoch) == true {
+        marked.set(node, of: row.tasks, in: jobs)
+      } else if writes?.unsynced.contains(row.epoch) == true {
+        left.append(row)
+      } else if !readers.isEmpty {
+        released += countReaders(among: row.tasks, -1, in: jobs)
+      }
+    }
+    unsynced[node] = left.isEmpty ? nil : left
+    return released
+  }
+
+  /// Forgets the results of tasks that begin a new round.
+  mutating func reopen(_ tasks: [TaskRange], in jobs: JobTable) {
+    let tasks = tasks.distinct
+    var gone = markedTasks(among: tasks, in: jobs)
+    marked.set(nil, of: gone, in: jobs)
+    for (node, rows) in unsynced {
+      var left: [EpochTasks] = []
+      for row in rows {
+        let rest = row.tasks.subtracting(tasks)
+        if rest != row.tasks { gone += row.tasks.subtracting(rest.distinct) }
+        if !rest.isEmpty { left.append(EpochTasks(epoch: row.epoch, tasks: rest)) }
+      }
+      unsynced[node] = left.isEmpty ? nil : left
+    }
+    countReaders(among: gone, -1, in: jobs)
+  }
+
+  func markedTasks(among tasks: [TaskRange], in jobs: JobTable) -> [TaskRange] {
+    guard !marked.isEmpty else { return [] }
+    return tasks.flatMap { run in
+      let job = jobs.job(of: run.first)
+      return marked.runs(in: jobs[job].places(run), of: job).map { jobs[job].run($0.places) }
+    }
+  }
+
+  /// - Returns: The jobs that have no reader left.
+  @discardableResult private mutating func countReaders(
+    among tasks: [TaskRange],
+    _ sign: Int,
+    in jobs: JobTable
+  ) -> [JobNumber] {
+    var released: [JobNumber] = []
+    for (job, ranges) in jobs.places(of: tasks) where !jobs[job].references.isEmpty {
+      let head = jobs[job].head
+      let count = ranges.reduce(readers[head] ?? 0) { $0 + sign * $1.count }
+      readers[head] = count == 0 ? nil : count
+      if count == 0 { released.append(head) }
+    }
+    return released
+  }
+
+  // MARK: Snapshots
+
+  func snapshot(in jobs: JobTable) -> [SnapshotWrites] {
+    var tasks: [NodeNumber: [TaskRange]] = [:]
+    for job in marked.jobs {
+      for run in marked.runs(in: 0..<jobs[job].count, of: job) {
+        tasks[run.node, default: []].append(jobs[job].run(run.places))
+      }
+    }
+    return Set(unsynced.keys).union(lost.keys).sorted().map {
+      SnapshotWrites(node: $0, unsynced: unsynced[$0] ?? [], lost: lost[$0], marked: tasks[$0] ?? [])
+    }
+  }
+
+  mutating func restore(_ saved: SnapshotWrites, in jobs: JobTable) {
+    unsynced[saved.node] = saved.unsynced.isEmpty ? nil : saved.unsynced
+    lost[saved.node] = saved.lost
+    marked.set(saved.node, of: saved.marked, in: jobs)
+    countReaders(among: saved.unsynced.flatMap(\.tasks) + saved.marked, 1, in: jobs)
+  }
+}
