@@ -218,6 +218,7 @@ struct RunSession: Sendable {
 
   /// Prints the reason of an end that the exit code alone doesn't explain.
   private func explain(_ task: TaskView) {
+    if let hint = task.pipeHint { StandardError.write("reeve: exit code 141\nhint: \(hint)\n") }
     guard ![.none, .exitCode].contains(task.reason) else { return }
     let file = RunNotice.failedProgram(of: task).flatMap { programFile($0) }
     StandardError.write("reeve: \(RunNotice.end(of: task, file: file))\n")
