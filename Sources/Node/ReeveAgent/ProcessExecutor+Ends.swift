@@ -107,6 +107,9 @@ extension ProcessExecutor {
     sandboxes.giveBack(attempt, mustFreeDisk ? .all : changes, name: tag.name, hasFailed: end.reason != .none)
     // The core learns the free space before it gives the attempt's request to another one.
     if tag.resources.disk > 0 || mustFreeDisk, let sample = disk.sample() { post([.diskMeasured(sample)]) }
+    if end.reason == .none, tag.hasData, data.hasOutputs(attempt) {
+      sandboxes.syncOutput(of: &end, name: tag.name)
+    }
     return end
   }
 

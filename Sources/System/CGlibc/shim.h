@@ -39,3 +39,5 @@ static inline bool get_cached_status(int directory, const char *name, bool follo
 static inline int punch_hole(int file, int64_t offset, int64_t count) {
   return (int)syscall(SYS_fallocate, file, 2 | 1, offset, count);
 }
+// unistd.h declares this function only with _GNU_SOURCE.
+int syncfs(int file);

@@ -102,7 +102,7 @@ final class TaskData: Sendable {
         origin: attempt,
         limit: limit(of: attempt)
       )
-      announce(stored)
+      try announce(stored)
       return nil
     } catch {
       return "The command succeeded, but its output couldn't be published: \(error)."
@@ -128,7 +128,12 @@ final class TaskData: Sendable {
     Set(manifests.read(attempt)?.inputs.map(\.inode) ?? [])
   }
 
-  private func announce(_ published: [HeldData]) {
+  /// Whether the task of an attempt declares outputs.
+  func hasOutputs(_ attempt: AttemptID) -> Bool { manifests.read(attempt)?.outputs.isEmpty == false }
+
+  /// Makes published files durable, and then known.
+  private func announce(_ published: [HeldData]) throws(DataError) {
+    try store.sync(published.map(\.item.name))
     fetcher.saver?.add(published.map(\.item.name))
     post(.stored(published))
   }
@@ -152,7 +157,7 @@ final class TaskData: Sendable {
     let reply = Promise<Result<Void, Refusal>>()
     queue.async { [self, patterns] in
       do throws(DataError) {
-        announce(
+        try announce(
           try store.publish(
             patterns,
             from: sandbox,

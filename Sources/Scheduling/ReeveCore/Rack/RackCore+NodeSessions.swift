@@ -71,6 +71,7 @@ extension RackCore {
       recheckReservations(on: node)
     }
     if let awaitingDriver = report.awaitingDriver { nodes.note(awaitingDriver: awaitingDriver, of: node) }
+    if let writes = report.writes { nodes.note(writes, of: node) }
     if let use = report.use { nodes.note(use, of: node) }
     if let bytes = report.usableDisk {
       nodes.note(usableDisk: bytes, of: node)

@@ -19,6 +19,8 @@ package struct NodeRegistration: Hashable, Sendable {
   /// The highest generation that the agent has obeyed.
   package var obeyed: Generation
   package var health: NodeHealth
+  /// `nil`: the node has no files to lose.
+  package var writes: NodeWrites?
 
   /// A running attempt with its resources.
   package struct HeldAttempt: Hashable, Sendable {
@@ -96,6 +98,8 @@ package struct NodeReport: Hashable, Sendable {
   /// The bytes of disk that all attempts together can request now, including the running ones. `nil`:
   /// unchanged. A session starts with the node's total.
   package var usableDisk: Int64?
+  /// `nil`: unchanged.
+  package var writes: NodeWrites?
 
   package init(
     starts: [TaskStart] = [],
@@ -112,7 +116,7 @@ package struct NodeReport: Hashable, Sendable {
   package var isEmpty: Bool {
     starts.isEmpty && ends.isEmpty && refused.isEmpty && data.isEmpty && health == nil
       && use == nil && resized.isEmpty && attributes == nil && awaitingDriver == nil && sharedGPUs.isEmpty
-      && usableDisk == nil
+      && usableDisk == nil && writes == nil
   }
 
   /// Sets the node of all attempts, so that an agent can't speak for another node.
@@ -154,6 +158,8 @@ package struct NodeCommands: Hashable, Sendable {
   package var recalled: [AttemptID] = []
   package var messages: TaskMessages
   package var data = NodeDataCommands()
+  /// The last lost epoch of a power cut that the master has journaled. `.none`: no news.
+  package var recordedPowerCut = WriteEpoch.none
 
   package init() {
     launches = LaunchBatch()
@@ -164,6 +170,6 @@ package struct NodeCommands: Hashable, Sendable {
 
   package var isEmpty: Bool {
     launches.isEmpty && kills.isEmpty && acknowledged.isEmpty && recalled.isEmpty && messages.isEmpty
-      && data.isEmpty
+      && data.isEmpty && recordedPowerCut == .none
   }
 }

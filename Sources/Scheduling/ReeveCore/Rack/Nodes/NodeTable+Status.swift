@@ -70,6 +70,7 @@ extension NodeTable {
     }
     status.total.disk = row.diskBytes
     status.data = row.data
+    status.writes = row.writes
     status.awaitingDriver = row.state == .lost ? [] : row.awaitingDriver
     status.use = row.state == .lost ? nil : row.use
     return status
