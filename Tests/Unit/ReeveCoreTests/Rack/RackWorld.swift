@@ -257,7 +257,7 @@ struct RackWorld {
         processes[agent][i].kill = reason
       }
     case .forget, .obey, .tell, .warn, .save, .resize, .answer, .fetch, .findObjects, .searchStorage,
-      .dropData, .driver, .handOver:
+      .dropData, .driver, .handOver, .sync:
       break
     case .disconnect(let session, _):
       if let i = pipes.firstIndex(where: { $0.session == session }) { cut(i) }
