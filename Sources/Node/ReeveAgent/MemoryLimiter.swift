@@ -1,33 +1,80 @@
+import Foundation
 import Logging
 import ReeveModel
 import ReeveNode
 import ReeveRuntime
 
-/// Kills tasks for lack of memory, on nodes where no control groups can be made.
+/// Limits the memory of all tasks together to the node's offer. Without control groups, it measures and kills tasks.
+///
+/// If the offer is lower than that of the previous agent, it applies only after the end of that agent's tasks.
+/// Otherwise they would be killed although they keep to their requests.
 struct MemoryLimiter: Sendable {
-  private let watch: MemoryWatch
+  private let offered: Int64
+  /// The limit in bytes while `inherited` attempts run.
+  private let transitional: Int64
+  private let inherited: [AttemptID]
+  private let isByKernel: Bool
+  private let directory: String
   private let supervisor: Supervisor
   private let running: LockedDictionary<AttemptID, AttemptMetadata>
+  private let log: Logger
 
   /// The time between two measurements. After a long one, the pause is longer, so that all of them take at
   /// most a twentieth of a CPU.
   private static let interval = Duration.milliseconds(500)
   private static let pausePart = 20
+  /// The file in the node's directory with the limit that applies, in bytes.
+  private static let record = "memory-limit"
 
-  init(offered: Int64, _ supervisor: Supervisor, _ running: LockedDictionary<AttemptID, AttemptMetadata>) {
-    watch = MemoryWatch(offered: offered)
-    self.supervisor = supervisor
-    self.running = running
+  /// Applies the first limit. `nil`: the node limits nothing.
+  init?(
+    _ options: AgentOptions,
+    byKernel isByKernel: Bool,
+    _ supervisor: Supervisor,
+    _ running: LockedDictionary<AttemptID, AttemptMetadata>,
+    log: Logger
+  ) {
+    let record = "\(options.data)/\(Self.record)"
+    guard options.limits != .none else {
+      unlink(record)
+      return nil
+    }
+    (offered, directory, inherited) = (
+      options.membership.resources.memory, options.data, running.all.map(\.key)
+    )
+    (self.isByKernel, self.supervisor, self.running, self.log) = (isByKernel, supervisor, running, log)
+    let previous = (try? String(contentsOfFile: record, encoding: .utf8)).flatMap { Int64($0) }
+    transitional = inherited.isEmpty ? offered : max(offered, previous ?? Self.unlimited)
+    apply(transitional)
+    guard transitional > offered else { return }
+    log.notice("lower memory limit waits for running tasks", metadata: ["tasks": "\(inherited.count)"])
   }
 
-  /// Measures the tasks until cancelled.
+  /// More bytes than any machine has.
+  private static let unlimited: Int64 = 1 << 60
+
+  /// Lowers the limit when it is due, and measures the tasks until cancelled.
   func keep() async {
-    while !Task.isCancelled {
+    var limit = transitional
+    while !Task.isCancelled, !isByKernel || limit > offered {
+      if limit > offered, inherited.allSatisfy({ running[$0] == nil }) {
+        limit = offered
+        apply(limit)
+      }
       let start = ContinuousClock.now
-      let kills = watch.excess(of: tasks)
+      let kills = isByKernel ? [] : MemoryWatch(offered: limit).excess(of: tasks)
       if !kills.isEmpty { supervisor.kill(kills) }
       let pause = max(Self.interval, (ContinuousClock.now - start) * Self.pausePart)
       do { try await Task.sleep(for: pause) } catch { return }
+    }
+  }
+
+  private func apply(_ limit: Int64) {
+    // The record needn't be durable, because no task outlives a boot. If it is lost, no limit is assumed.
+    try? "\(limit)".write(toFile: "\(directory)/\(Self.record)", atomically: false, encoding: .utf8)
+    guard isByKernel else { return }
+    do { try NodeMemoryLimit.set(limit, in: directory) } catch {
+      log.warning("node memory limit not enforced", metadata: ["reason": "\(error)"])
     }
   }
 
@@ -36,16 +83,6 @@ struct MemoryLimiter: Sendable {
       guard let pid = metadata.pid else { return nil }
       let limit = metadata.hasMemoryLimit ? metadata.resources.memory : nil
       return WatchedTask(attempt: attempt.rawValue, pid: pid, limit: limit)
-    }
-  }
-}
-
-extension AgentOptions {
-  /// Limits the memory of all tasks together to what the node offers, if the kernel supports it.
-  func limitMemory(_ supervision: SupervisorWatch, log: Logger) {
-    guard limits != .none, supervision.limitsMemory else { return }
-    do { try NodeMemoryLimit.set(membership.resources.memory, in: data) } catch {
-      log.warning("node memory limit not enforced", metadata: ["reason": "\(error)"])
     }
   }
 }

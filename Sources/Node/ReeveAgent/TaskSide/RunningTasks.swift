@@ -18,7 +18,7 @@ struct RunningTasks: Sendable {
   let supervision: SupervisorWatch
   let interruptions: InterruptionWatch
   let inputs: TaskInputs
-  /// `nil`: the kernel limits memory, or nothing does.
+  /// `nil`: memory isn't limited.
   let limiter: MemoryLimiter?
   /// `nil`: tasks aren't pinned to processors.
   let pins: ProcessorPins?
@@ -51,10 +51,7 @@ struct RunningTasks: Sendable {
     self.pins = pins
     self.running = LockedDictionary(running.mapValues { $0.recovering(pins) })
     self.supervision = supervision
-    options.limitMemory(supervision, log: log)
-    limiter =
-      options.limits == .none || supervision.limitsMemory
-      ? nil : MemoryLimiter(offered: options.membership.resources.memory, supervisor, self.running)
+    limiter = MemoryLimiter(options, byKernel: supervision.limitsMemory, supervisor, self.running, log: log)
     self.inputs = inputs
     uses = UsageSampler(supervisor, directory: options.data, post: post)
     let store: any CheckpointStore
