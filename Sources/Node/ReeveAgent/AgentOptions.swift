@@ -90,6 +90,8 @@ package struct AgentOptions: Sendable {
   package var storage: String?
   /// The S3 URLs of the prefixes that tasks may name as inputs.
   package var allowedInputs: [String] = []
+  /// Is called whenever a rack scheduler has accepted the node.
+  package var onReady: @Sendable () -> Void = {}
   let s3 = S3Client(session: AWSSession(checkCommand: FileTrust.check(credentialProcess:)))
 
   package struct DataShare: Sendable {

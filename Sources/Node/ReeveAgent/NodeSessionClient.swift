@@ -11,6 +11,7 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
   let log: Logger
   /// Limits how many nodes of this process connect at the same time. `nil`: no limit.
   var connecting: AsyncSemaphore?
+  var onWelcome: @Sendable () -> Void = {}
 
   /// The silence after which the rack scheduler counts as disconnected.
   private static var heartbeatTimeout: TimeSpan { .seconds(3) }
@@ -136,6 +137,7 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
     switch message.message {
     case .welcome(let wire):
       runtime.post(.rackWelcomed(session, try Generation(wire: wire.generation)))
+      onWelcome()
     case .orders(let wire): runtime.post(.rackOrdered(session, try NodeCommands(wire: wire)))
     case .heartbeat(let beat): if beat.withoutMaster { orphaned.post(()) }
     case nil:

@@ -71,12 +71,7 @@ private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal
   let log = Logger(label: "reeve.agent.\(node)")
   try checkPrograms(of: options, log: log)
   let (clock, early) = (BootClock(), StartupEventBuffer())
-  let (supervisor, found) = try Supervisor.connect(
-    directory: options.data,
-    executable: options.supervisor,
-    isOwned: options.interruptions.plannedEnd != nil,
-    onEvents: { early.handle($0) }
-  )
+  let (supervisor, found) = try options.connectSupervisor(log: log) { early.handle($0) }
   let loop = CoreLoop<AgentCore>(clock: clock)
   let post: @Sendable (AgentEvent) -> Void = { loop.post($0) }
   let opened = try OpenedNode(options, supervisor, found, log: log, post: post)
@@ -130,7 +125,7 @@ private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal
       group.addTask { await cleaner.keep() }
       group.addTask { await sandboxes.saver?.keep(from: sandboxes, store) }
       group.addTask { await live.keep(in: socketDirectories, log: log) }
-      group.addTask { await NodeSessionClient(runtime: runtime, log: log).keep() }
+      group.addTask { await NodeSessionClient(runtime: runtime, log: log, onWelcome: options.onReady).keep() }
     }
   }
   watch.stop()

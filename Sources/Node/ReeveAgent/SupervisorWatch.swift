@@ -96,7 +96,8 @@ final class SupervisorWatch: Sendable {
     }
     guard isNew else { return }
     if let problem {
-      log.warning("node not accepting tasks", metadata: ["reason": "\(problem)"])
+      let level: Logger.Level = state.withLock { $0.isShuttingDown } ? .notice : .warning
+      log.log(level: level, "node not accepting tasks", metadata: ["reason": "\(problem)"])
     } else {
       log.notice("supervisor responsive again")
     }
@@ -127,9 +128,12 @@ final class SupervisorWatch: Sendable {
       return (state.isLeaving, state.isShuttingDown)
     }
     if isLeaving { return }
+    if isShuttingDown {
+      // If the whole node shuts down, the agent's own signal arrives later.
+      repeat { usleep(Self.signalDelay) } while TaskScope.isManagerStopping
+      if state.withLock({ $0.isLeaving }) { return }
+    }
     log.warning("supervisor lost, reconnecting")
-    // If the whole node shuts down, the agent's own signal may arrive a little later.
-    if isShuttingDown { usleep(Self.signalDelay) }
     if !state.withLock({ $0.isLeaving }) { restartProgram() }
   }
 
@@ -176,5 +180,25 @@ final class SupervisorWatch: Sendable {
       do { try await Task.sleep(for: .milliseconds(10)) } catch { return false }
     }
     return true
+  }
+}
+
+extension AgentOptions {
+  /// Connects to the node's supervisor, and starts one if there is none.
+  func connectSupervisor(
+    log: Logger,
+    onEvents: @escaping @Sendable ([SupervisorEvent]) -> Void
+  ) throws -> (Supervisor, SupervisorState) {
+    let isOwned = interruptions.plannedEnd != nil
+    if !isOwned, TaskScope.endsAtLogout {
+      log.notice("tasks end at logout", metadata: ["hint": "run `loginctl enable-linger`"])
+    }
+    return try Supervisor.connect(
+      directory: data,
+      executable: supervisor,
+      isOwned: isOwned,
+      onScopeProblem: { log.warning("tasks have no systemd scope", metadata: ["reason": "\($0)"]) },
+      onEvents: onEvents
+    )
   }
 }

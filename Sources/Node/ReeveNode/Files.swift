@@ -30,6 +30,15 @@ enum Files {
     close(file)
   }
 
+  /// Writes to a file of the kernel, such as one of a control group.
+  static func writeSetting(_ text: String, to path: String) throws(FileError) {
+    let file = Glibc.open(path, O_WRONLY | O_CLOEXEC)
+    defer { if file >= 0 { close(file) } }
+    guard file >= 0, Glibc.write(file, text, text.utf8.count) == text.utf8.count else {
+      throw FileError(action: "write \(text) to \(path)", errno: errno)
+    }
+  }
+
   /// Returns the size of a regular file. `nil`: there is none, or it is a link.
   static func size(_ path: String) -> UInt64? {
     var found = stat()

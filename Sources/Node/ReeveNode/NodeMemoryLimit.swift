@@ -14,15 +14,15 @@ package enum NodeMemoryLimit {
     for group in (Files.text("\(directory)/groups") ?? "").split(separator: "\n") {
       if exists("\(group)/memory.max") {
         // Swap is no way around the limit. The file is missing if the kernel doesn't count swap.
-        try? write("0", to: "\(group)/memory.swap.max")
-        try write(limit, to: "\(group)/memory.max")
+        try? Files.writeSetting("0", to: "\(group)/memory.swap.max")
+        try Files.writeSetting(limit, to: "\(group)/memory.max")
       } else if exists("\(group)/memory.limit_in_bytes") {
         // Before Linux 5.11, a limit doesn't include the groups below without this.
-        try? write("1", to: "\(group)/memory.use_hierarchy")
+        try? Files.writeSetting("1", to: "\(group)/memory.use_hierarchy")
         // The limit with swap can't be lower than the one without. It is raised first, or lowered last.
-        try? write(limit, to: "\(group)/memory.memsw.limit_in_bytes")
-        try write(limit, to: "\(group)/memory.limit_in_bytes")
-        try? write(limit, to: "\(group)/memory.memsw.limit_in_bytes")
+        try? Files.writeSetting(limit, to: "\(group)/memory.memsw.limit_in_bytes")
+        try Files.writeSetting(limit, to: "\(group)/memory.limit_in_bytes")
+        try? Files.writeSetting(limit, to: "\(group)/memory.memsw.limit_in_bytes")
       }
     }
   }
@@ -32,12 +32,4 @@ package enum NodeMemoryLimit {
   package static func bytes(_ offered: Int64) -> Int64 { offered + offered / 32 }
 
   private static func exists(_ path: String) -> Bool { access(path, F_OK) == 0 }
-
-  private static func write(_ text: String, to path: String) throws(FileError) {
-    let file = Glibc.open(path, O_WRONLY | O_CLOEXEC)
-    defer { if file >= 0 { close(file) } }
-    guard file >= 0, Glibc.write(file, text, text.utf8.count) == text.utf8.count else {
-      throw FileError(action: "write \(text) to \(path)", errno: errno)
-    }
-  }
 }

@@ -28,6 +28,7 @@ package final class Supervisor: Sendable {
   ///   - directory: the node's directory, which must exist.
   ///   - executable: the path of `reeve-spawn`.
   ///   - isOwned: whether a new supervisor stops its tasks and exits when this process is gone.
+  ///   - onScopeProblem: gets the reason if a new supervisor has no `TaskScope`, although systemd runs.
   ///   - onEvents: receives events in order, always on the same thread. Each call has all events of one read.
   /// - Returns: the connection and the supervisor's state at that moment. Events report all later changes.
   /// - Throws: if no supervisor can be started, or none answers in time.
@@ -35,9 +36,10 @@ package final class Supervisor: Sendable {
     directory: String,
     executable: String,
     isOwned: Bool = false,
+    onScopeProblem: (String) -> Void = { _ in },
     onEvents: @escaping @Sendable ([SupervisorEvent]) -> Void
   ) throws -> (Supervisor, SupervisorState) {
-    let deadline = ContinuousClock.now + timeout
+    var deadline = ContinuousClock.now + timeout
     var tries = 0
     var hasReplaced = false
     while true {
@@ -57,7 +59,13 @@ package final class Supervisor: Sendable {
         // The supervisor was killed. If its guard is alive, it starts another one.
         tries += 1
       } else {
-        try SupervisorSocket.start(executable, directory: directory, isOwned: isOwned, until: deadline)
+        try SupervisorSocket.start(
+          executable,
+          directory: directory,
+          isOwned: isOwned,
+          until: &deadline,
+          onScopeProblem: onScopeProblem
+        )
       }
       guard ContinuousClock.now < deadline else { throw SupervisorError.noAnswer(directory: directory) }
       usleep(5_000)

@@ -42,13 +42,21 @@ enum SupervisorSocket {
     _ executable: String,
     directory: String,
     isOwned: Bool,
-    until deadline: ContinuousClock.Instant
+    until deadline: inout ContinuousClock.Instant,
+    onScopeProblem: (String) -> Void
   ) throws(SupervisorError) {
     let pid: pid_t
-    let owner = isOwned ? ["--owner", "\(getpid())"] : []
-    do { pid = try ProcessSpawn.start([executable, "--directory", directory] + owner) } catch {
-      throw .cannotStart(executable: executable, reason: "\(error)")
-    }
+    let command = [executable, "--directory", directory]
+    do {
+      // An owned supervisor stays in the control group of its batch job.
+      if !isOwned, let manager = ServiceManager.current {
+        let start = ContinuousClock.now
+        pid = try TaskScope.spawn(command, of: directory, by: manager, onProblem: onScopeProblem)
+        deadline += .now - start
+      } else {
+        pid = try ProcessSpawn.start(command + (isOwned ? ["--owner", "\(getpid())"] : []))
+      }
+    } catch { throw .cannotStart(executable: executable, reason: "\(error)") }
     // The started process exits when its daemon is ready.
     var status: Int32 = 0
     while waitpid(pid, &status, WNOHANG) == 0 {

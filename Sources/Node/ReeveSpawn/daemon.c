@@ -35,6 +35,11 @@ void settle_in(const char *directory) {
   if (chdir(directory) != 0) die("cannot enter %s: %s", directory, strerror(errno));
 }
 
+void await_end_of_input(void) {
+  char byte;
+  while (read(STDIN_FILENO, &byte, 1) > 0) continue;
+}
+
 void lock_directory(void) {
   lock = open("spawn.pid", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   if (lock < 0) die("cannot open spawn.pid: %s", strerror(errno));

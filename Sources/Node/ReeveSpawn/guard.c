@@ -143,12 +143,13 @@ static int watch_over(pid_t supervisor) {
   sigaddset(&heard, SIGTERM);
   sigaddset(&heard, SIGINT);
   sigaddset(&heard, HELD_PIPES_SIGNAL);
+  sigaddset(&heard, SIGNAL_OF_UNIT);
   static const struct timespec soon = {.tv_nsec = 1000000};
   // The first wait has a timeout, because tasks may have exited with the last supervisor and their SIGCHLDs were merged.
   for (bool is_done = false;;) {
     siginfo_t info = {0};
     int number = sigtimedwait(&heard, &info, is_done ? NULL : &soon);
-    if (number == SIGTERM || number == SIGINT) pass_on(supervisor, sender_of(info.si_pid));
+    if (number == SIGTERM || number == SIGINT || number == SIGNAL_OF_UNIT) pass_on(supervisor, sender_of(info.si_pid));
     held_pipes_receive();
     resume(supervisor);
     int status;

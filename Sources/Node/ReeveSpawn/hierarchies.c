@@ -19,6 +19,8 @@
 
 #define LEFT_TRIES 100
 #define PATH_FILE "groups"
+// The end of this process's group in a scope that the agent has made. See TaskScope.swift.
+#define IN_OWN_SCOPE ".scope/supervisor"
 
 struct hierarchy hierarchies[HIERARCHIES_MAX];
 int hierarchy_count;
@@ -209,8 +211,8 @@ static bool add_unified(const struct mount *mount, const char *group) {
   return true;
 }
 
-/// Creates the base directory in the highest ancestor of this process's group that this user may change.
-/// For root, that is the root of the hierarchy. For other users, systemd may have delegated a subtree.
+/// Creates the base directory in the supervisor's scope. Without one, it uses the highest ancestor of this process's group
+/// that this user may change. For root, that is the root of the hierarchy. For other users, it is a delegated subtree.
 /// The process's own group doesn't qualify, because only groups without processes can pass controllers on.
 static void add_version_2(const struct mount *mount) {
   char file[PLACE_MAX + 32], group[PLACE_MAX] = "/", above[PLACE_MAX];
@@ -219,7 +221,9 @@ static void add_version_2(const struct mount *mount) {
   own_group(NULL, group);
   const char *path = visible_part(mount, group);
   if (*path == 0) path = "/";
-  size_t length = 0;
+  const char *end = path + strlen(path);
+  bool has_scope = strlen(path) > strlen(IN_OWN_SCOPE) && strcmp(end - strlen(IN_OWN_SCOPE), IN_OWN_SCOPE) == 0;
+  size_t length = has_scope ? (size_t)(strrchr(path, '/') - path) : 0;
   do {
     snprintf(above, sizeof above, "%.*s", (int)length, path);
     if (add_unified(mount, above)) return;

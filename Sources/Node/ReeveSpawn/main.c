@@ -12,6 +12,7 @@
 #include <sys/epoll.h>
 #include <sys/signalfd.h>
 #include <sys/timerfd.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "agent.h"
@@ -43,18 +44,20 @@ static struct {
   const char *directory;
   uint64_t linger_ms;
   pid_t owner;
-  bool foreground, fork_plainly;
+  bool foreground, fork_plainly, waits;
 } options = {.linger_ms = 10000};
 
 static int poll_set, signals, timer, listener, outputs, mounts;
+static bool is_unit_stopping;
 static uint64_t idle_since_ms, armed_for_ms = UINT64_MAX;
 
 static void usage(FILE *to) {
   fputs(
-      "usage: reeve-spawn --directory DIR [--linger SECONDS] [--owner PID] [--foreground] [--fork]\n"
+      "usage: reeve-spawn --directory DIR [--linger SECONDS] [--owner PID] [--wait] [--foreground] [--fork]\n"
       "  --directory DIR   keep spawn.sock, spawn.pid, spawn.log and exits in this directory\n"
       "  --linger SECONDS  exit after this time without an agent or task (default: 10)\n"
       "  --owner PID       stop all tasks and exit when this agent is gone\n"
+      "  --wait            start at the end of standard input, when this process is in its unit\n"
       "  --foreground      stay in the foreground, log to standard error\n"
       "  --fork            start tasks with fork(2), slower; for memory checkers\n",
       to);
@@ -65,7 +68,7 @@ static void parse(int count, char **arguments) {
       {"directory", required_argument, NULL, 'd'}, {"linger", required_argument, NULL, 'l'},
       {"foreground", no_argument, NULL, 'f'},      {"fork", no_argument, NULL, 'F'},
       {"help", no_argument, NULL, 'h'},            {"owner", required_argument, NULL, 'o'},
-      {NULL, 0, NULL, 0},
+      {"wait", no_argument, NULL, 'w'},            {NULL, 0, NULL, 0},
   };
   for (int option; (option = getopt_long(count, arguments, "", known, NULL)) != -1;) {
     char *end = NULL;
@@ -81,6 +84,7 @@ static void parse(int count, char **arguments) {
         if (*end == 0 && options.owner > 0) break;
         usage(stderr);
         exit(2);
+      case 'w': options.waits = true; break;
       case 'f': options.foreground = true; break;
       case 'F': options.fork_plainly = true; break;
       case 'h': usage(stdout); exit(fflush(stdout) == 0 ? 0 : 1);
@@ -102,6 +106,7 @@ static void watch(int file) { watch_for(EPOLLIN, file); }
 
 static void start(void) {
   settle_in(options.directory);
+  if (options.waits) await_end_of_input();
   lock_directory();
   if (!options.foreground) become_daemon();
   // This raises the limit of open files, which the guard needs as well.
@@ -117,6 +122,7 @@ static void start(void) {
   sigaddset(&handled, SIGCHLD);
   sigaddset(&handled, SIGTERM);
   sigaddset(&handled, SIGINT);
+  sigaddset(&handled, SIGNAL_OF_UNIT);
   poll_set = epoll_create1(EPOLL_CLOEXEC);
   watch(signals = signalfd(-1, &handled, SFD_CLOEXEC | SFD_NONBLOCK));
   watch(timer = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK));
@@ -140,6 +146,7 @@ static void take_order_to_end(const struct signalfd_siginfo *signal) {
     last_sender = signal->ssi_pid;
     return;
   }
+  is_unit_stopping |= signal->ssi_signo == SIGNAL_OF_UNIT;
   // A sender that is gone may have been a task. REASON_UNKNOWN makes its attempt count.
   // Otherwise that task could shut down one node after another.
   tasks_shut_down(TERM_GRACE_MS, sender == SENDER_GONE ? REASON_UNKNOWN : REASON_SHUTDOWN);
@@ -197,8 +204,13 @@ static void arm(uint64_t at_ms) {
   // Keep an earlier timer, because an early wakeup is harmless and setting it in every turn costs a system call.
   if (at_ms >= armed_for_ms) return;
   armed_for_ms = at_ms;
-  struct itimerspec when = {.it_value = {(time_t)(at_ms / 1000), (long)(at_ms % 1000) * 1000000 + 1}};
-  timerfd_settime(timer, TFD_TIMER_ABSTIME, &when, NULL);
+  // The time is relative, because libfaketime would shift an absolute one.
+  struct timespec now;
+  clock_gettime(CLOCK_BOOTTIME, &now);
+  uint64_t now_us = (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
+  uint64_t at_us = at_ms < UINT64_MAX / 1000 ? at_ms * 1000 : UINT64_MAX, left_us = at_us > now_us ? at_us - now_us : 0;
+  struct itimerspec when = {.it_value = {(time_t)(left_us / 1000000), (long)(left_us % 1000000) * 1000 + 1}};
+  timerfd_settime(timer, 0, &when, NULL);
 }
 
 /// Runs one turn: handles events, requests and deadlines, writes to disk, and then sends to the agent.
@@ -242,7 +254,7 @@ int main(int count, char **arguments) {
   // Run the first turn at once, because adopted tasks need it even if no agent connects.
   arm(boot_ms());
   while (!turn()) continue;
-  if (options.owner != 0) kill_orphans();
+  if (options.owner != 0 || is_unit_stopping) kill_orphans();
   hierarchies_close();
   unlink("spawn.sock");
   note("ended");

@@ -3,6 +3,7 @@ import ReeveAgent
 import ReeveClient
 import ReeveModel
 import ReeveOutput
+import ReeveProcess
 import ReeveRuntime
 
 struct AgentRole: Verb {
@@ -133,6 +134,7 @@ struct AgentRole: Verb {
 
   @concurrent func perform() async throws -> Int32 {
     role.begin()
+    Readiness.begin(awaiting: "the master")
     let attributes = try attributes.ofNodes(virtual.count ?? 1)
     if virtual.count == nil { try await runOne(attributes[0]) } else { try await play(attributes) }
     return ExitStatus.done
@@ -176,6 +178,7 @@ struct AgentRole: Verb {
     options.storage = storage.url
     options.allowedInputs = buckets.allowInput
     options.interruptions = spot.options
+    options.onReady = { Readiness.report() }
     try await metrics.tell { [options] in try await runAgent(options) }
   }
 
@@ -202,6 +205,7 @@ struct AgentRole: Verb {
       outages: virtual.outages,
       seed: virtual.seed ?? 1
     )
+    Readiness.report()
     try await metrics.tell { try await runVirtualAgents(options) }
   }
 

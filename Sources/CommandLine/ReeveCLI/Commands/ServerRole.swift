@@ -2,6 +2,7 @@ import ArgumentParser
 import ReeveClient
 import ReeveModel
 import ReeveOutput
+import ReeveProcess
 import ReeveRuntime
 
 /// The processes of a cluster that schedule. Agents on this and other machines join it.
@@ -58,16 +59,18 @@ struct ServerRole: Verb {
 
   @concurrent func perform() async throws -> Int32 {
     store.pass()
+    Readiness.begin(awaiting: "the master")
     let given = data ?? ClusterAddress.dataDirectory()
     try makeDirectory(given)
     let data = try wholePath(given)
     let cluster = ClusterAddress(addresses: [address], token: try Token.readOrCreate("\(data)/token"))
     let roles = RoleSupervisor(logs: nil, parentDeathPipe: try ParentDeathPipe())
     roles.add("master", masterArguments(data))
-    roles.add("rack", rackArguments(data))
     do {
       try await waitForMaster(of: cluster, roles)
       if !roles.isEnding {
+        roles.add("rack", rackArguments(data))
+        Readiness.report()
         try StandardOutput.announce("server is up at \(address), its token is in \(data)/token\n")
       }
     } catch {
