@@ -69,5 +69,48 @@ extension ClusterTests.ParallelTests {
         _ = try await stop(last)
       }
     }
+
+    @Test func `a detached cluster starts without problems, and down stops it and its tasks`() async throws {
+      try await TemporaryCluster.prepare { cluster in
+        let ended = try await cluster.shell(
+          """
+          unset REEVE_ADDRESS REEVE_TOKEN_FILE; export REEVE_DATA='\(cluster.data)'; cd '\(cluster.directory)'
+          reeve down; echo "unknown $?"
+          reeve up --detach --address 192.0.2.1:7; echo "failed $?"
+          variables=$(reeve up --detach --nodes 2 --limits none); echo "started $?"
+          grep -hE ' (warning|error) |failed' data/log/{node,rack}-*.log
+          reeve up --detach; echo "twice $?"
+          reeve submit -q --id long -- sh -c 'echo $$ >pid; sleep 1000'
+          until [ -s pid ]; do sleep 0.05; done
+          reeve down; echo "stopped $?"
+          kill -0 $(cat pid) && ! reeve nodes && echo continues
+          reeve down --stop-tasks && ! kill -0 $(cat pid) && echo ended
+          reeve down; echo "again $?"
+          """
+        )
+        let expected = "unknown 4\nfailed 6\nstarted 0\ntwice 3\nlong\nstopped 0\ncontinues\nended\nagain 0\n"
+        #expect(ended.stdout == expected, "\(ended)")
+      }
+    }
+
+    @Test func `a lower memory of the node kills no running task, and applies after it`() async throws {
+      try await TemporaryCluster.prepare { cluster in
+        let ended = try await cluster.shell(
+          """
+          unset REEVE_ADDRESS REEVE_TOKEN_FILE; export REEVE_DATA='\(cluster.data)'; cd '\(cluster.directory)'
+          trap 'reeve down --stop-tasks' EXIT
+          hold='dd if=/dev/zero bs=90M count=1 | { head -c 1 >$0; until [ -e $0.end ]; do sleep 0.1; done; }'
+          reeve up --detach --memory 512MiB >/dev/null
+          reeve submit -q --id large --memory 128MiB -- sh -c "$hold" large
+          until [ -e large ]; do sleep 0.05; done
+          reeve down; reeve up --detach --memory 64MiB >/dev/null
+          touch large.end; reeve wait -q large; echo "large $?"
+          until [ "$(cat data/agent/node-0/memory-limit)" = 67108864 ]; do sleep 0.05; done
+          reeve run -n -- bash -c 'exec dd if=/dev/zero bs=90M count=1 > >(sleep 1000)' 2>&1 | grep -qi memory && echo limited
+          """
+        )
+        #expect(ended.stdout == "large\nlarge 0\nlimited\n", "\(ended)")
+      }
+    }
   }
 }

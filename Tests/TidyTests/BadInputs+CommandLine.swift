@@ -15,7 +15,7 @@ extension BadInput {
     BadInput(["rerun", "a"], 2, "unknown command \"rerun\"", "`reeve retry`"),
     BadInput(["why", "a"], 2, "unknown command \"why\"", "`reeve explain`"),
     BadInput(["apply", "-f", "w.yaml"], 2, "unknown command \"apply\"", "`reeve submit -f FILE`"),
-    BadInput(["down"], 2, "unknown command \"down\"", "Ctrl-C"),
+    BadInput(["down", "--data", "/nowhere"], 4, "no cluster of `reeve up` found", "--data"),
     BadInput(["nodes", "add"], 2, "unknown command \"add\"", "`reeve nodes invite`"),
     BadInput(["nodes", "undrain", "n"], 2, "unknown command \"undrain\"", "`reeve nodes resume`"),
     BadInput(["clusters", "add"], 2, "unknown command \"add\"", "`reeve login FILE`"),

@@ -37,7 +37,7 @@ package struct Reeve: ParsableCommand {
       ),
       CommandGroup(
         name: "Start a cluster",
-        subcommands: [Up.self, ServerRole.self, AgentRole.self, MasterRole.self, RackRole.self]
+        subcommands: [Up.self, Down.self, ServerRole.self, AgentRole.self, MasterRole.self, RackRole.self]
       ),
       CommandGroup(
         name: "Use remote clusters",

@@ -13,6 +13,7 @@ package enum LocalClusterNotice {
   ///   - page: the address of the web page. Empty: unknown.
   ///   - isVirtual: whether the nodes only simulate tasks.
   ///   - stopsTasks: whether running tasks stop with the cluster.
+  ///   - stop: the keys or the command that stop the cluster.
   /// - Returns: a summary, and a line for each next step.
   package static func ready(
     nodes: Int,
@@ -20,7 +21,8 @@ package enum LocalClusterNotice {
     resources: Resources,
     page: String,
     isVirtual: Bool = false,
-    stopsTasks: Bool = false
+    stopsTasks: Bool = false,
+    stop: String = "Ctrl-C"
   ) -> [String] {
     let place = Amounts.count(nodes, "node") + (racks > 1 ? " in \(Amounts.count(racks, "rack"))" : "")
     let cpus = Amounts.cpuCount(resources.cpuMillis)
@@ -34,12 +36,18 @@ package enum LocalClusterNotice {
       : "  Run a command:      reeve run -- echo hello"
     return ["reeve: the cluster is ready: \(size)"] + (isVirtual ? [] : [first])
       + ["  Open the web page:  reeve ui" + (page.isEmpty ? "" : " (http://\(page))")]
-      + ["  Stop the cluster:   Ctrl-C\(tasks)"]
+      + ["  Stop the cluster:   \(stop)\(tasks)"]
   }
 
   /// The line for a cluster that runs without root.
   package static let oneAccount =
     "reeve: without root, all tasks run as your user and aren't protected from each other"
+
+  /// The lines for a cluster that runs under the systemd of a user who doesn't linger.
+  package static let endsAtLogout = [
+    "reeve: the cluster and its tasks stop when you log out",
+    "hint: to keep them running, run `loginctl enable-linger`",
+  ]
 
   /// Says which limits of tasks the nodes can't enforce, and the reason in their words. Empty: none.
   package static func missingLimits(of nodes: [NodeView], reason: String?, isRoot: Bool) -> [String] {
@@ -75,7 +83,7 @@ package enum LocalClusterNotice {
     }
     return [
       "reeve: the cluster has stopped, and \(count) continue\(tasks.count == 1 ? "s" : ""): \(names)",
-      "hint: the next `reeve up` takes \(them(tasks)) over. With --stop-tasks, Ctrl-C also stops tasks",
+      "hint: the next `reeve up` takes \(them(tasks)) over, and `reeve down --stop-tasks` stops \(them(tasks))",
     ]
   }
 

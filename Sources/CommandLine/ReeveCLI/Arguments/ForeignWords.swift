@@ -15,8 +15,7 @@ enum ForeignWords {
 
   /// The next step for a command of another program, such as `nodes cordon`. `nil`: the command isn't known.
   static func hint(forCommand words: String) -> String? {
-    if words == "down" { return "to stop the cluster, press Ctrl-C in the terminal of `reeve up`" }
-    return commands[words].map { "use `\($0)`" }
+    commands[words].map { "use `\($0)`" }
   }
 
   /// The next step for an option that users expect a command to have. `nil`: the option isn't one of these.

@@ -4,6 +4,7 @@ import ReeveAgent
 import ReeveClient
 import ReeveModel
 import ReeveOutput
+import ReeveProcess
 import ReeveRuntime
 
 struct Up: Verb {
@@ -13,17 +14,30 @@ struct Up: Verb {
     discussion: """
       Examples:
         reeve up                 Start a cluster with one node
+        reeve up --detach        Start it in the background
         reeve up --nodes 4       Divide this machine into four nodes
         reeve up --nodes 0       Run tasks only on other machines
         reeve up --virtual 1000  Simulate 1,000 nodes
 
-      Ctrl-C stops the cluster. Running tasks continue, and the next `reeve up` with the same data \
-      directory takes them over.
+      Ctrl-C or `reeve down` stops the cluster. Running tasks continue, and the next `reeve up` with the \
+      same data directory takes them over.
 
       Each process of the cluster restarts if it dies, and logs to DIR/log. Other commands find the \
       default data directory by themselves. For another one, set the variables that this command prints.
       """
   )
+
+  @Flag(
+    name: .shortAndLong,
+    help: ArgumentHelp(
+      "Return when the cluster is ready, and let it run in the background",
+      discussion: "`reeve down` stops it."
+    )
+  )
+  var detach = false
+
+  @Flag(help: ArgumentHelp("Be the process that --detach starts", visibility: .hidden))
+  var inBackground = false
 
   @Option(help: ArgumentHelp("Number of nodes (default: 1)", valueName: "n")) var nodes: Int?
   @Option(help: ArgumentHelp("Number of racks", valueName: "n")) var racks = 1
@@ -96,6 +110,7 @@ struct Up: Verb {
   @OptionGroup var virtual: VirtualOptions
 
   func validate() throws {
+    if detach, parentDeathPipe.exitWithParent { throw UsageError.conflict("--detach", "--exit-with-parent") }
     guard (1...1_000).contains(racks) else { throw UsageError.outOfRange("--racks", racks, use: "1 to 1000") }
     guard (1...9).contains(masters) else { throw UsageError.outOfRange("--masters", masters, use: "1 to 9") }
     guard masters == 1 || (web.http?.port ?? 0) == 0 else {
@@ -136,7 +151,9 @@ struct Up: Verb {
   private var nodeCount: Int { virtual.count ?? nodes ?? 1 }
 
   @concurrent func perform() async throws -> Int32 {
+    if detach, !inBackground { return try await BackgroundStart.run() }
     parentDeathPipe.follow()
+    Readiness.begin(awaiting: "the nodes")
     store.pass()
     let given = try address.map { text throws(Refusal) in try Address(parsing: text) }
     let attributesOfNodes = try attributes.ofNodes(nodeCount)
@@ -145,6 +162,8 @@ struct Up: Verb {
       ? (0..<nodeCount).map { try units.arguments(ofNode: $0, of: nodeCount) } : [units.arguments]
     let directory = try DataDirectory(holding: data ?? ClusterAddress.dataDirectory())
     try limits.rights.validate(for: directory.path)
+    directory.recordHolder()
+    leaveSession(for: directory)
     var addresses = given.map { [$0] } ?? directory.lastAddresses
     if addresses.isEmpty { addresses = [Address(host: "127.0.0.1", port: 0)] }
     let cluster = LocalCluster(
@@ -164,9 +183,19 @@ struct Up: Verb {
         + local.arguments,
       locality: locality.arguments,
       log: log.arguments,
-      stopsTasks: stopTasks
+      stopsTasks: stopTasks,
+      isDetached: inBackground
     )
     return try await cluster.run()
+  }
+
+  /// Moves this process into a scope of its own, because systemd may kill all processes of a login at its end.
+  private func leaveSession(for directory: DataDirectory) {
+    guard ServiceManager.isInSession, let manager = ServiceManager.current else { return }
+    let description = "Reeve cluster in \(directory.path)"
+    do { try manager.startScope("reeve-up", for: getpid(), ["Description": .text(description)]) } catch {
+      StandardError.notice("the cluster stays in your login session: \(error)")
+    }
   }
 
   private func share(of directory: DataDirectory) throws -> Resources {

@@ -31,12 +31,41 @@ struct DataDirectory {
         .conflict,
         field: "data",
         "a cluster is already running in \"\(path)\"",
-        hint: "stop it first, or choose another directory with --data"
+        hint: "stop it with `\(downCommand)`, or choose another directory with --data"
       )
     }
   }
 
-  private static func lock(in path: String) -> String { "\(path)/up.lock" }
+  /// Records this process as the `reeve up` of the directory.
+  func recordHolder() {
+    let pid = "\(getpid())\n"
+    // If the disk is full, `reeve down` says that it can't find the process.
+    if ftruncate(lock, 0) == 0 { _ = write(lock, pid, pid.utf8.count) }
+  }
+
+  /// The command that stops the cluster of this directory.
+  var downCommand: String {
+    let isDefault = (try? wholePath(ClusterAddress.dataDirectory())) == path
+    return isDefault ? "reeve down" : "reeve down --data \(path.shellWord)"
+  }
+
+  /// The `reeve up` that holds a directory. `nil`: none that this user can see on this machine.
+  ///
+  /// The recorded ID alone proves nothing, because it may be from an earlier boot or from another machine.
+  static func holder(of path: String) -> pid_t? {
+    var (locked, opened) = (stat(), stat())
+    guard let text = try? String(contentsOfFile: lock(in: path), encoding: .utf8),
+      let pid = pid_t(text.filter(\.isNumber)), pid != getpid(), stat(lock(in: path), &locked) == 0
+    else { return nil }
+    let files = (try? FileManager.default.contentsOfDirectory(atPath: "/proc/\(pid)/fd")) ?? []
+    let hasLock = files.contains {
+      stat("/proc/\(pid)/fd/\($0)", &opened) == 0
+        && (opened.st_dev, opened.st_ino) == (locked.st_dev, locked.st_ino)
+    }
+    return hasLock ? pid : nil
+  }
+
+  static func lock(in path: String) -> String { "\(path)/up.lock" }
 
   /// Retries for 0.1 s, because `isHeld` takes the lock, too.
   private static func take(_ lock: Int32) -> Bool {
@@ -48,8 +77,15 @@ struct DataDirectory {
   }
 
   /// Whether a `reeve up` runs or starts in this directory.
-  static func isHeld(_ path: String) -> Bool {
-    let lock = open(lock(in: path), O_RDONLY | O_CLOEXEC)
+  static func isHeld(_ path: String) -> Bool { isLocked(lock(in: path)) }
+
+  /// Whether a master runs in this directory, whichever command has started it.
+  static func hasMaster(_ path: String) -> Bool {
+    isLocked("\(path)/\(LoginSocket.name).lock") || isLocked("\(path)/master/lock")
+  }
+
+  private static func isLocked(_ file: String) -> Bool {
+    let lock = open(file, O_RDONLY | O_CLOEXEC)
     guard lock >= 0 else { return false }
     // Closing the file also releases the lock, if this call has taken it.
     defer { close(lock) }

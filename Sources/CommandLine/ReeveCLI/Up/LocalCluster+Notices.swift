@@ -3,6 +3,7 @@ import ReeveAgent
 import ReeveClient
 import ReeveModel
 import ReeveOutput
+import ReeveProcess
 import ReeveRuntime
 
 extension LocalCluster {
@@ -20,7 +21,9 @@ extension LocalCluster {
           // With a certificate, the page is at a host name that only `reeve ui` shows.
           let page = masterOptions.contains("--http-cert") ? nil : try? await client.masters().first?.http
           greet(up, page: page ?? "")
-          return try tell(cluster)
+          try tell(cluster)
+          if isDetached { try BackgroundStart.finish(loggingTo: "\(directory.logs)/up.log") }
+          return Readiness.report()
         }
         notice.tell("\(nodes - seen.count) of \(Amounts.count(nodes, "node"))\(reason(besides: seen))")
         try await Task.sleep(for: .milliseconds(20))
@@ -46,13 +49,15 @@ extension LocalCluster {
         resources: share * nodes,
         page: page,
         isVirtual: virtual != nil,
-        stopsTasks: stopsTasks
+        stopsTasks: stopsTasks,
+        stop: isDetached ? directory.downCommand : "Ctrl-C"
       )
       + LocalClusterNotice.missingLimits(
         of: up,
         reason: localNodes.first?.limitsProblem,
         isRoot: geteuid() == 0
       ) + LocalClusterNotice.unhealthy(up)
+      + (ServiceManager.current?.endsAtLogout == true ? LocalClusterNotice.endsAtLogout : [])
     StandardError.write(lines.joined(separator: "\n") + "\n")
     if geteuid() != 0, !localNodes.isEmpty { StandardError.write(LocalClusterNotice.oneAccount + "\n") }
   }
@@ -70,21 +75,25 @@ extension LocalCluster {
     try StandardOutput.announce(text)
   }
 
+  /// Empty if the nodes are virtual.
+  var localNodes: [LocalNode] {
+    virtual == nil ? (0..<nodes).map { LocalNode(in: "\(directory.path)/agent/node-\($0)") } : []
+  }
+}
+
+extension [LocalNode] {
   /// Says which tasks keep running, or stops them. Call this after the end of the agents.
-  func leaveTasks(stopping: Bool) async throws {
-    let tasks = try localNodes.flatMap { try $0.runningTasks() }
+  /// - Returns: The number of these tasks.
+  @discardableResult func leaveTasks(stopping: Bool) async throws -> Int {
+    let tasks = try flatMap { try $0.runningTasks() }
     let lines = LocalClusterNotice.end(runningTasks: tasks, stopsTasks: stopping)
     StandardError.write(lines.map { $0 + "\n" }.joined())
-    guard stopping, !tasks.isEmpty else { return }
+    guard stopping, !tasks.isEmpty else { return tasks.count }
     // Each node may need its whole grace period.
     try await withThrowingTaskGroup(of: Void.self) { group in
-      for node in localNodes { group.addTask { try node.stopTasks() } }
+      for node in self { group.addTask { try node.stopTasks() } }
       try await group.waitForAll()
     }
-  }
-
-  /// Empty if the nodes are virtual.
-  private var localNodes: [LocalNode] {
-    virtual == nil ? (0..<nodes).map { LocalNode(in: "\(directory.path)/agent/node-\($0)") } : []
+    return tasks.count
   }
 }

@@ -32,6 +32,8 @@ struct LocalCluster: Sendable {
   let log: [String]
   /// Whether running tasks stop with the cluster.
   let stopsTasks: Bool
+  /// Whether `BackgroundStart` has started this process.
+  let isDetached: Bool
 
   /// The smallest limit for rack scheduler processes.
   ///
@@ -58,11 +60,11 @@ struct LocalCluster: Sendable {
       let isInterrupted = roles.isEnding
       roles.end()
       await roles.waitForEnd()
-      try? await leaveTasks(stopping: stopsTasks && isInterrupted)
+      _ = try? await localNodes.leaveTasks(stopping: stopsTasks && isInterrupted)
       throw error
     }
     await roles.waitForEnd()
-    try await leaveTasks(stopping: stopsTasks)
+    try await localNodes.leaveTasks(stopping: stopsTasks)
     return ExitStatus.done
   }
 
