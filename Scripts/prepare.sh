@@ -1,7 +1,7 @@
 # The other scripts source this file. It checks the machine, installs Debian packages, and builds Reeve.
 
 default_suites=(style unit simulator cluster chaos etcd api libraries browser manual bubblewrap pools scripts)
-optional_suites=(docker podman apptainer charliecloud kubernetes slurm s3 aws arm go packages quality)
+optional_suites=(docker podman apptainer charliecloud kubernetes slurm s3 aws arm go packages machine quality)
 
 check_suite() { # NAME
   local name

@@ -24,6 +24,7 @@ OPTIONAL = {
     "arm": "a compiler and an emulator for ARM",
     "go": "Go",
     "packages": "debootstrap, systemd-nspawn and root",
+    "machine": "QEMU, and root to build its disk",
     "quality": "an idle machine for five minutes",
 }
 
@@ -98,6 +99,8 @@ def stages(mode):
         options = ["-m", marker, f"--jobs={jobs}", f"--junitxml={report_path(name)}", *more]
         return Lane(name, [".build/integration-tools/bin/pytest", "Tests/Integration", *options], read_junit)
 
+    machine = pytest("machine")
+    machine.command = ["sh", "-c", 'Scripts/package && exec "$@"', "sh", *machine.command]
     chaos, long_chaos = [swift("chaos", width=None)], []
     # A long run mostly waits for its next fault, so both stores run at once. They leave too little CPU time for other tests.
     if mode == "all" and "REEVE_CHAOS_STORE" not in os.environ:
@@ -139,7 +142,7 @@ def stages(mode):
         [[pytest("quality", "-rA")]],
         [
             [swift("arm", "Scripts/runners/on-arm", pattern=ARM_PATTERN)],
-            [shell("packages", "Scripts/package && Tests/PackageTests/run .build/packages")],
+            [shell("packages", "Scripts/package && Tests/PackageTests/run .build/packages"), machine],
         ],
     ]
 

@@ -25,7 +25,7 @@ shutil.rmtree(Path(__file__).with_name("__pycache__"), ignore_errors=True)
 import support
 from storage import weed
 
-SUITES = "api bubblewrap pools scripts docker podman apptainer charliecloud kubernetes slurm s3 aws go quality".split()
+SUITES = "api bubblewrap pools scripts docker podman apptainer charliecloud kubernetes slurm s3 aws go machine quality".split()
 # This includes the fixtures of a test. A failing wait ends earlier, with a better message.
 TEST_SECONDS_MAX = 600
 
@@ -107,12 +107,14 @@ class Group:
         self.name, self.config = name, items[0].config
         self.unreported = {item.nodeid: item for item in items}
         self.is_alone = bool(items[0].get_closest_marker("alone"))
+        limit = items[0].get_closest_marker("seconds_max")
+        self.seconds_max = limit.args[0] if limit else TEST_SECONDS_MAX
         self.is_isolated = bool(items[0].get_closest_marker("isolated"))
 
     def start(self):
         self.pipe, sender = connection.Pipe(duplex=False)
         self.output = tempfile.TemporaryFile("w+", errors="replace")
-        self.deadline = time.monotonic() + TEST_SECONDS_MAX
+        self.deadline = time.monotonic() + self.seconds_max
         command = [sys.executable, "-m", "pytest", *(f"{self.config.rootpath}/{test}" for test in self.unreported)]
         command += ["--no-header", f"--tb={self.config.option.tbstyle}", f"--report-to={sender.fileno()}"]
         with sender:
@@ -125,12 +127,12 @@ class Group:
             while self.pipe.poll():
                 decode = self.config.hook.pytest_report_from_serializable
                 self.publish([decode(config=self.config, data=report) for report in self.pipe.recv()])
-                self.deadline = time.monotonic() + TEST_SECONDS_MAX
+                self.deadline = time.monotonic() + self.seconds_max
         except EOFError:
             self.finish("the child pytest ended before this test did")
             return False
         if time.monotonic() > self.deadline:
-            self.finish(f"this test or an earlier one of its group took more than {TEST_SECONDS_MAX} s")
+            self.finish(f"this test or an earlier one of its group took more than {self.seconds_max} s")
             return False
         return True
 
