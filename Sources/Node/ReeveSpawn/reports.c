@@ -5,7 +5,11 @@
 #include "exits.h"
 #include "hierarchies.h"
 #include "ledger.h"
+#include "log.h"
 #include "protocol.h"
+
+// A smaller difference between the two clocks comes from rounding.
+#define CLOCK_STEP_MIN_US 1000000
 
 static size_t unsaid;
 
@@ -25,6 +29,13 @@ void report(const struct task *task, struct buffer *out) {
   if (task->state != TASK_ENDED) unsaid += out->length - frame;
 }
 
+/// The start of a task, shifted by any step of the wall clock since then. A new agent takes the time left from it.
+static uint64_t start_by_current_clock(const struct task *task) {
+  uint64_t start = wall_us() - (boot_ms() - task->started_ms) * 1000;
+  bool has_stepped = start > task->started_us + CLOCK_STEP_MIN_US || start + CLOCK_STEP_MIN_US < task->started_us;
+  return has_stepped ? start : task->started_us;
+}
+
 void report_all(struct buffer *out) {
   size_t frame = frame_begin(out, FRAME_WELCOME);
   put_u32(out, PROTOCOL_VERSION);
@@ -33,7 +44,7 @@ void report_all(struct buffer *out) {
   for (struct task *task = living.first; task != NULL; task = task->next) {
     put_u64(out, task->attempt);
     put_u32(out, (uint32_t)task->pid);
-    put_u64(out, task->started_us);
+    put_u64(out, start_by_current_clock(task));
     put_u8(out, task->reason);
     put_string(out, task->tag, task->tag_length);
     put_string(out, task->slot->path, strlen(task->slot->path));
