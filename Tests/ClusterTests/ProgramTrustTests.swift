@@ -31,6 +31,58 @@ extension ClusterTests.ParallelTests {
       }
     }
 
+    @Test func `a credential process of another user isn't run`() async throws {
+      try await TemporaryCluster.prepare { cluster in
+        let work = "\(cluster.directory)/work"
+        _ = try await cluster.shell(setup + "echo 'touch \(work)/ran' >> a/b/p; chown nobody a/b/p")
+        let config = try cluster.write(
+          "[default]\nregion = x\ncredential_process = \(work)/a/b/p\n",
+          to: "aws"
+        )
+        try await cluster.start(
+          "--allow-input",
+          "s3://bucket",
+          environment: [
+            "AWS_CONFIG_FILE": config, "AWS_ENDPOINT_URL": "http://127.0.0.1:1",
+          ]
+        )
+        let ended = try await cluster.shell("reeve run -n --input s3://bucket/key -- true; ls")
+        #expect(ended.stderr.contains("belongs to the user nobody") && ended.stdout == "a\n", "\(ended)")
+      }
+    }
+
+    @Test func `tar runs in a control group with the limits of its attempt`() async throws {
+      try await TemporaryCluster.prepare { cluster in
+        let work = "\(cluster.directory)/work"
+        _ = try await cluster.shell(
+          """
+          umask 022; mkdir bin project; touch project/file
+          cat > bin/tar <<'END'
+          #!/bin/sh
+          own() { sed -n "s/^[0-9]*:$1://p" /proc/self/cgroup; }
+          cat /sys/fs/cgroup/memory$(own memory)/memory.limit_in_bytes /sys/fs/cgroup$(own '')/memory.max \\
+            >> \(work)/limits 2> /dev/null
+          PATH=/usr/bin:/bin exec tar "$@"
+          END
+          chmod +x bin/tar
+          """
+        )
+        try await cluster.start(environment: ["PATH": "\(work)/bin:/usr/bin:/bin"])
+        if cluster.log("node-0").contains("task limits not enforced") {
+          try Test.cancel("needs control groups")
+        }
+        // The upload is unpacked twice. The checkpoint is saved after the time limit, and restored.
+        let ended = try await cluster.shell(
+          """
+          reeve submit -q --wait --memory 200MiB --upload project --checkpoint state --time 2s --retries 1 \\
+            --retry-delay 0s -- sh -c '[ -e state/a ] && exit; trap "touch state/a; exit 1" TERM; sleep 99 & wait' >&2
+          uniq -c limits
+          """
+        )
+        #expect(ended.stdout.split(whereSeparator: \.isWhitespace) == ["4", "\(200 << 20)"], "\(ended)")
+      }
+    }
+
     @Test func `providers, drivers and health checks of another user are rejected`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         let ended = try await cluster.shell(

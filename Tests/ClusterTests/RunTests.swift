@@ -152,6 +152,22 @@ extension ClusterTests.ParallelTests {
       }
     }
 
+    @Test func `exit code 141 gets a hint about head`() async throws {
+      try await TemporaryCluster.run(nodes: 1) { cluster in
+        let ended = try await cluster.reeve(
+          "run",
+          "-n",
+          "--",
+          "bash",
+          "-o",
+          "pipefail",
+          "-c",
+          "yes | head -1"
+        )
+        #expect(ended.status == 141 && ended.stderr.contains("such as `head`"), "\(ended)")
+      }
+    }
+
     @Test func `a task whose output nobody reads any more is cancelled`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         let ended = try await cluster.shell("reeve run --id endless -- yes | head -1; echo ${PIPESTATUS[0]}")

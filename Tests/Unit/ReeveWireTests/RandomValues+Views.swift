@@ -160,7 +160,7 @@ extension RandomValues {
   }
   mutating func nodeView() -> NodeView {
     var status = nodeStatus()
-    status.awaitingDriver = []
+    (status.awaitingDriver, status.writes) = ([], nil)
     return NodeView(status: status, rack: word(), drain: some { $0.drain() })
   }
   mutating func drain() -> Drain { Drain(endsAt: some { WallTime(microseconds: max(1, $0.amount())) }) }

@@ -7,9 +7,10 @@ import Testing
 @Suite("Wire: round trips")
 struct RoundTripTests {
   /// Fields that clients get in another form: a failed dependency as a message, the image with each attempt,
-  /// fetches as the phase of each task, and the locality as counts of the job.
+  /// fetches as the phase of each task, the locality as counts of the job, and writes as marks of tasks.
   private static let unsentInViews = [
     ".failedDependency", ".details.end.image", ".status.awaitingDriver", ".details.end.locality",
+    ".status.writes",
   ]
 
   @Test(arguments: Form.all)

@@ -1,0 +1,256 @@
+import ReeveCore
+import ReeveModel
+import ReeveTestSupport
+import Testing
+
+@Suite("Master: power cuts") struct PowerCutTests {
+  private var master = MasterStory()
+
+  /// Node 1 runs tasks in epoch 10. After its power cut, it is in epoch 12.
+  private static let before = NodeWrites(unsynced: WriteEpoch(10)...WriteEpoch(11))
+  private static let synced = NodeWrites(unsynced: WriteEpoch(11)...WriteEpoch(12))
+  private static let cut = NodeWrites(unsynced: WriteEpoch(12)...WriteEpoch(13), lost: before.unsynced)
+
+  init() {
+    master.connect()
+    _ = master.place("n1")
+    report(Self.before)
+  }
+
+  private static func status(_ writes: NodeWrites, _ state: NodeStatus.Liveness = .up) -> NodeStatus {
+    var status = NodeStatus(number: 1, name: "n1", state: state, total: .cores(100, memory: 64))
+    status.writes = writes
+    return status
+  }
+
+  private mutating func report(_ writes: NodeWrites, _ state: NodeStatus.Liveness = .up) {
+    master.report { $0.nodes = [Self.status(writes, state)] }
+  }
+
+  private mutating func offer() { master.offer(.cores(100, memory: 64)) }
+
+  private mutating func end(_ task: Int, _ reason: FailureReason = .none, epoch: UInt32 = 10) {
+    var end = master.end(task, reason)
+    end.epoch = WriteEpoch(epoch)
+    end.detail = (try? TaskOutputs([.init(name: "n", value: "\(epoch)")])).map { TaskEnd.Detail(outputs: $0) }
+    master.report { [end] in $0.ends = [end] }
+  }
+
+  /// Completes task 1, the only one of the job `first`.
+  private mutating func completeFirst(outputs: [String] = []) {
+    var spec = JobSpec.of(1, id: "first")
+    spec.templates[0].outputs = outputs
+    master.submit(spec)
+    offer()
+    end(1)
+  }
+
+  private mutating func submitDependent(
+    _ id: String = "second",
+    isHeld: Bool = false,
+    inputs: [String] = [],
+    user: String = ""
+  ) {
+    var spec = JobSpec.of(1, id: id)
+    spec.externalDependencies = [ExternalDependency(entry: 0, job: "first")]
+    (spec.isHeld, spec.user, spec.templates[0].inputs) = (isHeld, user, inputs)
+    master.submit(spec)
+  }
+
+  private mutating func view(_ job: String) throws -> TaskView {
+    let request = master.request()
+    master.turn(.asked(request, .tasks(Query.TaskFilter(what: TaskSelector(job: job), details: true))))
+    let views = master.sent.compactMap { if case .answered(_, .tasks(let all, _)) = $0 { all } else { nil } }
+    return try #require(views.first?.first)
+  }
+
+  private func check() throws {
+    var restoration = Restoration()
+    for part in master.core.state.parts() { try restoration.take(part) }
+    #expect(try restoration.finish().state == master.core.state)
+    #expect(master.core.violations() == [] && master.replayed == master.core.state)
+  }
+
+  @Test mutating func `a power cut marks unsynced tasks once, and each report is confirmed`() throws {
+    completeFirst()
+    try check()
+    let confirmed = [RecordedPowerCut(node: 1, epoch: WriteEpoch(11))]
+    for entries in [[JournalEntry.writesSettled(1, Self.cut)], []] {
+      report(Self.cut)
+      #expect(master.newEntries == entries)
+      #expect(
+        master.commands.contains {
+          if case .order(_, let all) = $0 { all.recordedPowerCuts == confirmed } else { false }
+        }
+      )
+    }
+    #expect(try view("first").isHitByPowerCut && master.state(1) == .succeeded)
+    try check()
+  }
+
+  @Test mutating func `synced tasks aren't marked`() throws {
+    completeFirst()
+    report(Self.synced)
+    report(NodeWrites(unsynced: WriteEpoch(13)...WriteEpoch(14), lost: Self.synced.unsynced))
+    submitDependent()
+    offer()
+    #expect(try !view("first").isHitByPowerCut && master.state(2) == .assigned)
+    try check()
+  }
+
+  @Test mutating func `a result that arrives after the report is marked`() throws {
+    report(Self.cut)
+    completeFirst()
+    #expect(try view("first").isHitByPowerCut)
+    try check()
+  }
+
+  @Test mutating func `held and later dependents fail, and name the power cut`() throws {
+    completeFirst()
+    submitDependent(isHeld: true)
+    report(Self.cut)
+    master.order(.release, "second")
+    submitDependent("third")
+    #expect([2, 3].map(master.reason) == [.dataMissing, .dataMissing] && master.launches.count == 1)
+    let message = try #require(try view("second").details?.end?.message)
+    #expect(message.contains("first/t0") && message.contains("node \"n1\" had a power cut"))
+    try check()
+  }
+
+  @Test mutating func `an assigned dependent is stopped, and a running one fails if it must start again`()
+    throws
+  {
+    master.submit(.of(4, edges: [[], [0], [0], [1]]))
+    offer()
+    end(1)
+    offer()
+    master.report { [start = master.start(3)] in $0.started = [start] }
+    report(Self.cut)
+    #expect(master.kills.map(\.attempt) == [master.attempt(2)] && master.state(3) == .running)
+    master.report { [returned = master.named(2), lost = master.lost(3)] in
+      ($0.returned, $0.lost) = ([returned], [lost])
+    }
+    #expect([2, 3, 4].map(master.reason) == [.dataMissing, .dataMissing, .dependencyFailed])
+    try check()
+  }
+
+  @Test mutating func `in arrays, only the counterparts of marked tasks fail`() throws {
+    var first = JobSpec.of(1, id: "first")
+    first.arrays = [TaskArray(entry: 0, runs: [.init(first: 1, count: 3)])]
+    var second = first
+    (second.id, second.isHeld) = ("second", true)
+    second.externalDependencies = [ExternalDependency(entry: 0, job: "first", DependencyKind(isEach: true))]
+    master.submit(first)
+    master.submit(second)
+    offer()
+    for task in [1, 3] { end(task) }
+    end(2, epoch: 11)
+    report(Self.synced)
+    report(NodeWrites(unsynced: WriteEpoch(13)...WriteEpoch(14), lost: Self.synced.unsynced))
+    master.order(.release, "second")
+    offer()
+    #expect([4, 5, 6].map(master.state) == [.assigned, .failed, .assigned])
+    try check()
+  }
+
+  @Test mutating func `a reader of declared outputs runs, and other dependents don't`() throws {
+    completeFirst(outputs: ["result"])
+    report(Self.cut)
+    submitDependent("reader", inputs: ["first:result"])
+    submitDependent("other")
+    #expect(!master.state(2).isTerminal && master.reason(3) == .dataMissing)
+  }
+
+  @Test mutating func `a retry repeats the marked dependency first`() throws {
+    completeFirst()
+    report(Self.cut)
+    submitDependent()
+    submitDependent("held", isHeld: true)
+    master.order(.retry(alsoCancelled: false), "second")
+    master.order(.release, "held")
+    offer()
+    #expect([1, 2, 3].map(master.state) == [.assigned, .blocked, .blocked])
+    try check()
+    end(1, epoch: 12)
+    offer()
+    #expect(try [2, 3].map(master.state) == [.assigned, .assigned] && !view("first").isHitByPowerCut)
+    try check()
+  }
+
+  @Test mutating func `a retry doesn't repeat the task of another user`() throws {
+    completeFirst()
+    report(Self.cut)
+    submitDependent(user: "bob")
+    master.order(.retry(alsoCancelled: false), "second")
+    #expect([1, 2].map(master.state) == [.succeeded, .failed])
+    #expect(try view("second").details?.end?.message.hasSuffix("Its owner must repeat it first.") == true)
+  }
+
+  @Test mutating func `a repeated task of a completed job gets the values of its dependency`() throws {
+    var spec = JobSpec.of(1)
+    spec.append(name: "use", template: 0, arguments: ["%{t0.n}"], after: [0])
+    master.submit(spec)
+    offer()
+    end(1)
+    offer()
+    end(2, epoch: 11)
+    report(Self.synced)
+    report(NodeWrites(unsynced: WriteEpoch(13)...WriteEpoch(14), lost: Self.synced.unsynced))
+    try check()
+    master.order(.retry(alsoCancelled: false), "j")
+    offer()
+    #expect(master.launches.map(\.task) == [1, 2, 2] && master.referred[2]?.map(\.value) == ["10"])
+    end(2, epoch: 13)
+    report(NodeWrites(unsynced: WriteEpoch(14)...WriteEpoch(15)))
+    #expect(master.core.state.outputs.isEmpty)
+    try check()
+  }
+
+  enum Outcome: CaseIterable { case returns, reportsPowerCut, isLost, staysSilent }
+
+  @Test(arguments: Outcome.allCases)
+  mutating func `a dependent waits for the report of a node that is away`(outcome: Outcome) throws {
+    completeFirst()
+    report(Self.before, .suspect)
+    submitDependent()
+    offer()
+    #expect(master.state(2) == .queued)
+    switch outcome {
+    case .returns: report(Self.before)
+    case .reportsPowerCut: report(Self.cut)
+    case .isLost: report(Self.before, .lost)
+    case .staysSilent: master.time += Limits.defaultNodeTimeout.milliseconds
+    }
+    offer()
+    #expect(master.state(2) == (outcome == .reportsPowerCut ? .failed : .assigned))
+    try check()
+  }
+
+  @Test mutating func `a dependent that started while the node was lost is stopped`() throws {
+    completeFirst()
+    let other = master.place("n2")
+    report(Self.before, .lost)
+    submitDependent()
+    offer()
+    master.report { [start = master.start(2, on: other)] in $0.started = [start] }
+    report(Self.cut)
+    #expect(master.kills.map(\.attempt) == [master.attempt(2)])
+    try check()
+  }
+
+  @Test mutating func `a new leader waits for the node, too`() throws {
+    completeFirst()
+    submitDependent(isHeld: true)
+    master = MasterStory(after: master.entries)
+    master.connect("other", on: 2, incarnation: 8)
+    _ = master.place("n2", rack: "other")
+    master.order(.release, "second")
+    master.offer(.cores(100, memory: 64), on: 2)
+    #expect(master.state(2) == .queued)
+    var registration = RackReport()
+    registration.nodes = [Self.status(Self.cut)]
+    master.connect(registering: registration)
+    #expect(master.reason(2) == .dataMissing && master.launches.isEmpty)
+    try check()
+  }
+}
