@@ -1,11 +1,11 @@
-import Dispatch
+import Glibc
 import Synchronization
 
 /// The requests for control groups that wait for the supervisor's answer.
 final class GroupLoans: Sendable {
   private struct GroupLoansState {
     var lastTicket: UInt64 = 0
-    var waiting: [UInt64: DispatchSemaphore] = [:]
+    var waiting: Set<UInt64> = []
     var answers: [UInt64: [String]] = [:]
     var isClosed = false
   }
@@ -13,20 +13,24 @@ final class GroupLoans: Sendable {
   private let state = Mutex(GroupLoansState())
 
   /// A supervisor that hangs for this time is replaced.
-  private static let timeout = DispatchTimeInterval.seconds(60)
+  private static let timeout = Duration.seconds(60)
+  /// Microseconds between two looks for the answer. Starting `tar` takes longer.
+  private static let pause: useconds_t = 500
 
   /// Sends a request with a new ticket, and blocks until its answer or the end of the connection.
   func borrow(_ send: (UInt64) -> Void) -> (ticket: UInt64, directories: [String]) {
-    let answered = DispatchSemaphore(value: 0)
-    let (ticket, isClosed) = state.withLock { state in
+    let ticket = state.withLock { state in
       state.lastTicket += 1
-      state.waiting[state.lastTicket] = answered
-      return (state.lastTicket, state.isClosed)
+      state.waiting.insert(state.lastTicket)
+      return state.lastTicket
     }
     send(ticket)
-    if !isClosed { _ = answered.wait(timeout: .now() + Self.timeout) }
+    let deadline = ContinuousClock.now + Self.timeout
+    while ContinuousClock.now < deadline, state.withLock({ !$0.isClosed && $0.waiting.contains(ticket) }) {
+      usleep(Self.pause)
+    }
     return state.withLock { state in
-      state.waiting[ticket] = nil
+      state.waiting.remove(ticket)
       return (ticket, state.answers.removeValue(forKey: ticket) ?? [])
     }
   }
@@ -38,16 +42,9 @@ final class GroupLoans: Sendable {
     var directories: [String] = []
     for _ in 0..<(try frame.take(UInt32.self)) { directories.append(try frame.takeString()) }
     state.withLock { state in
-      guard let answered = state.waiting[ticket] else { return }
-      state.answers[ticket] = directories
-      answered.signal()
+      if state.waiting.remove(ticket) != nil { state.answers[ticket] = directories }
     }
   }
 
-  func close() {
-    state.withLock { state in
-      state.isClosed = true
-      for answered in state.waiting.values { answered.signal() }
-    }
-  }
+  func close() { state.withLock { $0.isClosed = true } }
 }

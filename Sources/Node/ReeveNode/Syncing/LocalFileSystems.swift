@@ -6,7 +6,7 @@ import Synchronization
 /// Network file systems are left out. They send a file to their server when it is closed, and they may hang.
 /// Each sync is a process, so that a disk that hangs can't keep the agent from exiting.
 package final class LocalFileSystems: Sendable {
-  package enum Outcome: Equatable, Sendable {
+  package enum SyncOutcome: Equatable, Sendable {
     /// `problems` describes the file systems that were given up.
     case synced(problems: [String])
     /// The sync should be repeated, for this reason.
@@ -23,7 +23,7 @@ package final class LocalFileSystems: Sendable {
   package init() {}
 
   /// Blocks until all earlier writes are durable.
-  package func sync() -> Outcome {
+  package func sync() -> SyncOutcome {
     guard let mounts = Files.text("/proc/self/mountinfo"), let types = Files.text("/proc/filesystems") else {
       return .notStarted("can't read the list of mounts")
     }

@@ -43,7 +43,7 @@ extension ClusterState {
   }
 
   /// The first of the given tasks whose files a task may read.
-  func firstSource(among others: NodesOfTasks, of place: Int, in job: JobNumber) -> NodesOfTasks.Run? {
+  func firstSource(among others: NodesOfTasks, of place: Int, in job: JobNumber) -> NodesOfTasks.EndedRun? {
     for dependency in targets(of: place, in: job) {
       if let run = sources(among: others, in: dependency.target, of: place, in: job).first { return run }
     }
@@ -100,9 +100,9 @@ extension ClusterState {
     of place: Int,
     in job: JobNumber
   )
-    -> [NodesOfTasks.Run]
+    -> [NodesOfTasks.EndedRun]
   {
-    var found: [NodesOfTasks.Run] = []
+    var found: [NodesOfTasks.EndedRun] = []
     for run in others.runs(in: target, jobs) {
       let readsOutputs = readsData(of: run.job, at: place, in: job)
       jobs[run.job].forEachRun(in: run.places) { state, _, places in
@@ -111,7 +111,7 @@ extension ClusterState {
           let end = jobs[run.job].end(ofTasksLike: start, before: places.upperBound)
           let hasOutputs = !templates[jobs.template(at: start, of: run.job).index].outputs.isEmpty
           if !(readsOutputs && hasOutputs && state == .succeeded) {
-            found.append(NodesOfTasks.Run(job: run.job, places: start..<end, node: run.node))
+            found.append(NodesOfTasks.EndedRun(job: run.job, places: start..<end, node: run.node))
           }
           start = end
         }

@@ -3,7 +3,7 @@ import ReeveModel
 /// A set of tasks, each with the node on which it ended. A range of tasks takes as much memory as one task.
 struct NodesOfTasks: Equatable, Sendable {
   /// Neighbouring tasks of one job and one node.
-  struct Run {
+  struct EndedRun {
     var job: JobNumber
     var places: Range<Int>
     var node: NodeNumber
@@ -27,19 +27,19 @@ struct NodesOfTasks: Equatable, Sendable {
   }
 
   /// The tasks of the set in a range of one job.
-  func runs(in places: Range<Int>, of job: JobNumber) -> [Run] {
+  func runs(in places: Range<Int>, of job: JobNumber) -> [EndedRun] {
     guard let map = nodes[job] else { return [] }
-    var (found, rest): ([Run], Range<Int>) = ([], places)
+    var (found, rest): ([EndedRun], Range<Int>) = ([], places)
     while !rest.isEmpty {
       let run = map.run(in: rest)
-      if let node = run.value { found.append(Run(job: job, places: run.indices, node: node)) }
+      if let node = run.value { found.append(EndedRun(job: job, places: run.indices, node: node)) }
       rest = run.indices.upperBound..<rest.upperBound
     }
     return found
   }
 
   /// The tasks of the set that belong to the target of a dependency.
-  func runs(in target: ExternalTarget, _ jobs: JobTable) -> [Run] {
+  func runs(in target: ExternalTarget, _ jobs: JobTable) -> [EndedRun] {
     guard !isEmpty else { return [] }
     guard target.isWhole else { return runs(in: target.indices, of: target.job) }
     return jobs.parts(of: target.job).flatMap { runs(in: 0..<jobs[$0].count, of: $0) }

@@ -4,14 +4,14 @@ import ReeveModel
 ///
 /// A node that is away may be rebooting. The dependents of its unsynced tasks therefore wait for its report.
 struct PowerCutGuard: Sendable {
-  private enum Absence: Sendable {
+  private enum AbsentNode: Sendable {
     case awaited(until: Instant)
     /// Attempts from this one on were assigned without the node's report.
     case givenUp(before: AttemptID)
   }
 
   /// The nodes with unsynced tasks that aren't up.
-  private var absences: [NodeNumber: Absence] = [:]
+  private var absences: [NodeNumber: AbsentNode] = [:]
   /// The unsynced tasks of awaited nodes.
   private(set) var doubted = NodesOfTasks()
   /// Queued tasks that depend on doubted ones. The ranges are distinct.
