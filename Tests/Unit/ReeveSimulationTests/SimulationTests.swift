@@ -69,6 +69,15 @@ import Testing
     for mark in PoolMark.allCases { #expect(summary.tally[mark] > 0, "\(mark.name) in \(seeds.count) seeds") }
   }
 
+  @Test func `no task runs on files that a power cut has destroyed`() async {
+    let worlds = Self.seeds(30).map { seed in
+      var options = SimulationOptions(seed: seed, nodes: 2, jobs: 8)
+      options.hasPowerCuts = true
+      return options
+    }
+    for result in await simulate(worlds).failures { Issue.record("\(result.command): \(result.findings)") }
+  }
+
   @Test func `a seed with pools gives the same world each time`() {
     for seed in 1...3 as ClosedRange<UInt64> {
       let options = SimulationOptions(seed: seed, nodes: 2, jobs: 6, trace: true, hasPools: true)
