@@ -3,7 +3,9 @@
 
 #include <jansson.h>
 
-/// Pulls an image as the pull policy says, and prints its digest, its size, and `new` if the node didn't have it.
+/// Pulls an image as the pull policy says, and prints its digest and its size.
+///
+/// The word `new` follows if the node didn't have it, and `pulled` if it may have been pulled for another user.
 int engine_fetch(const char *image);
 
 /// Removes an image by its name. A digest stands for a version that a later pull has replaced.

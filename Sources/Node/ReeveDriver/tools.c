@@ -103,6 +103,13 @@ char *last_line(const char *text) {
   return lines.count == 0 ? "" : lines.items[lines.count - 1];
 }
 
+const char *path_below(const char *path, const char *directory) {
+  size_t length = strlen(directory);
+  while (length > 0 && directory[length - 1] == '/') length--;
+  if (strncmp(path, directory, length) != 0 || (path[length] != 0 && path[length] != '/')) return NULL;
+  return path + length + strspn(path + length, "/");
+}
+
 bool make_directories(const char *path, unsigned mode) {
   if (mkdir(path, mode) == 0 || errno == EEXIST) return true;
   const char *slash = strrchr(path, '/');

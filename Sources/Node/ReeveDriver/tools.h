@@ -35,6 +35,9 @@ char *file_text(const char *path);
 /// The last line that isn't empty, without codes for colours.
 char *last_line(const char *text);
 
+/// The rest of `path` below `directory`. Empty: both are the same. NULL: it is elsewhere.
+const char *path_below(const char *path, const char *directory);
+
 /// Creates a directory and its parents, unless they exist. Returns false and sets `errno` if that fails.
 bool make_directories(const char *path, unsigned mode);
 

@@ -35,7 +35,7 @@ def copy_libraries(root, program):
 
 def make_busybox(root):
     """Makes a root directory like Debian's, in which /bin is a link. It has the libraries that `reeve` needs."""
-    for name in "usr/bin usr/lib usr/lib64 usr/local/bin etc dev proc sys tmp var/tmp home root mnt".split():
+    for name in "usr/bin usr/lib usr/lib64 usr/local/bin etc dev proc sys tmp var/tmp home root mnt of-image".split():
         (root / name).mkdir(parents=True)
     for name in ["bin", "lib", "lib64"]:
         (root / name).symlink_to(f"usr/{name}")
@@ -46,7 +46,9 @@ def make_busybox(root):
         copy_libraries(root, shutil.which(program))
     # glibc loads this library when a thread exits.
     copy_into(root, f"/usr/lib/{sysconfig.get_config_var('MULTIARCH')}/libgcc_s.so.1")
-    files = {"passwd": "root:x:0:0::/root:/bin/sh\n", "group": "root:x:0:\n", "hosts": "", "resolv.conf": ""}
+    (root / "of-image/file").touch()
+    users = "root:x:0:0::/root:/bin/sh\nof-image:x:77:0::/:/bin/sh\n"
+    files = {"passwd": users, "group": "root:x:0:\n", "hosts": "", "resolv.conf": ""}
     for name, text in {**files, "image-name": "busybox\n"}.items():
         (root / "etc" / name).write_text(text)
     return root
@@ -79,6 +81,8 @@ class Registry(http.server.ThreadingHTTPServer):
         self.contents = {"/v2/": (b"{}", "application/json")}
         # The number of downloads of each image's layer.
         self.downloads = collections.Counter()
+        self.is_serving_layers = threading.Event()
+        self.is_serving_layers.set()
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def handle_error(self, request, address):
@@ -145,6 +149,7 @@ class RegistryRequest(http.server.BaseHTTPRequestHandler):
         content = self.do_HEAD()
         if content.startswith(b"\x1f\x8b"):
             self.server.downloads[self.path.split("/")[2]] += 1
+            self.server.is_serving_layers.wait()
         self.wfile.write(content)
 
     def log_message(self, *arguments):

@@ -65,7 +65,7 @@ class EngineTest:
         yield
         self.output(self.start("clean", self.attempt))
         assert daemon.containers() == []
-        assert list(BASE.glob("cache/*/*")) == []
+        assert list(BASE.glob("cache/*-sockets/*")) == []
         assert str(self.work) not in Path("/proc/mounts").read_text()
 
     def directory(self, path, owner, mode=0o755):
@@ -257,7 +257,25 @@ class TestRegistries(EngineTest):
         name, digest = public.push("aliased", root, Cmd=["echo", "aliased"])
         found = re.search(r" id=(\S+)", self.output(self.start("fetch", name)))[1]
         for alias in [found, found.removeprefix("sha256:")[:8], f"{name}@{digest}"]:
-            assert self.output(self.start("fetch", alias, PULL="never")).endswith(f" id={found}\n")
+            assert self.output(self.start("fetch", alias, PULL="never", UID=0)).endswith(f" id={found} pulled\n")
+
+    def test_image_of_a_killed_fetch_counts_as_pulled(self):
+        name, _ = public.push("interrupted", root)
+        public.is_serving_layers.clear()
+        try:
+            fetch = self.start("fetch", name)
+            wait_for("the download", lambda: public.downloads["interrupted"])
+            fetch.kill()
+            self.finish(fetch)
+        finally:
+            public.is_serving_layers.set()
+        # The engine may or may not complete the pull of a killed driver.
+        output_of(DRIVER, "pull", name)
+        found = output_of(DRIVER, "inspect", "--format={{.Id}}", name).strip().removeprefix("sha256:")
+        assert self.output(self.start("fetch", found[:8], PULL="never")).endswith(" pulled\n")
+        of_operator, _ = public.push("of-operator", root)
+        output_of(DRIVER, "pull", of_operator)
+        assert "pulled" not in self.output(self.start("fetch", of_operator))
 
     def test_moved_tag(self):
         name, old = public.push("moving", root, Cmd=["echo", "old"])

@@ -34,8 +34,8 @@ struct DriverRule {
 
   private static func digest(from driver: DriverUnderTest) throws -> String {
     let line = try driver.call("fetch", driver.image).expect(status: 0).output.split(separator: "\n").last
-    guard line?.wholeMatch(of: /\S+( \d+)?( id=\S+)?( new)?/) != nil else {
-      throw BrokenRule("expected DIGEST [BYTES] [id=ID] [new] as the last line, got \"\(line ?? "")\"")
+    guard line?.wholeMatch(of: /\S+( \d+)?( id=\S+)?( new| pulled)?/) != nil else {
+      throw BrokenRule("expected DIGEST [BYTES] [id=ID] [new|pulled] as the last line, got \"\(line ?? "")\"")
     }
     return String((line ?? "").prefix { $0 != " " })
   }

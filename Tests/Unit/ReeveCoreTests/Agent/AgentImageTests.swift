@@ -50,6 +50,15 @@ import Testing
     #expect(story.spawned == [] && story.calls == [.fetch(key("4"), user: "eve", .always)])
   }
 
+  @Test mutating func `an image is closed while the fetch that has pulled it still runs`() {
+    story.launch(1, in: ContainerSpec(image: "private"), at: 1)
+    story.launch(2, in: ContainerSpec(image: "4"), user: "eve", at: 1)
+    story.at(2, .fetched(key("4"), "4abc 5 id=4abc pulled"))
+    #expect(story.spawned == [] && story.calls == [.fetch(key("4"), user: "eve", .always)])
+    story.at(3, .fetched(key("private"), "d1 5 id=4abc new"))
+    #expect(story.spawned == [1])
+  }
+
   @Test mutating func `all users may run an image that an operator has put into the engine`() {
     use("local", "d1 5", as: 1, at: 1)
     story.launch(2, in: ContainerSpec(image: "local"), user: "eve", at: 2)

@@ -52,13 +52,16 @@ package struct FetchedImage: Hashable, Sendable {
   package var bytes: Int64
   /// Whether this fetch has brought the image to the node.
   package var isNew: Bool
+  /// Whether another call of the driver may have pulled the image for another user, even if it was killed.
+  package var wasPulled: Bool
 
-  /// Reads `DIGEST [BYTES] [id=ID] [new]` in the last line of the output of `fetch`.
+  /// Reads `DIGEST [BYTES] [id=ID] [new|pulled]` in the last line of the output of `fetch`.
   package init(parsing output: String) {
     let words = output.split(whereSeparator: \.isNewline).last?.split(whereSeparator: \.isWhitespace) ?? []
     digest = ImageUse(driver: "", digest: String(words.first ?? "")).digest
     bytes = (words.dropFirst().first.flatMap { Int64($0) } ?? 0).clamped(to: Limits.amounts)
     id = words.dropFirst().first { $0.hasPrefix("id=") }.map { String($0.dropFirst(3)) } ?? digest
     isNew = words.dropFirst().contains("new")
+    wasPulled = words.dropFirst().contains("pulled")
   }
 }

@@ -45,7 +45,8 @@ struct ImageCache: Sendable {
   func isClosed(_ found: FetchedImage, of driver: String, to user: String) -> Bool {
     guard DriverSettings.usesEngine(driver) else { return false }
     let same = rows.values.map(\.image).filter { $0.key.driver == driver && $0.id == found.id }
-    return same.contains(where: \.isFetched) && !same.contains { $0.users.contains(user) }
+    return (found.wasPulled || same.contains(where: \.isFetched))
+      && !same.contains { $0.users.contains(user) }
   }
 
   mutating func add(_ found: FetchedImage, as key: ImageKey, for user: String, job: JobID, at now: WallTime) {
