@@ -172,8 +172,10 @@ extension ClusterClient {
     if !defaults.hasUmask, let umask = currentUmask() { defaults.umask = Int32(umask) }
     guard !defaults.hasDirectory, !usesSandbox(defaults) else { return }
     defaults.directory = FileManager.default.currentDirectoryPath
-    for index in tasks.indices where !tasks[index].hasDirectory && usesSandbox(tasks[index]) {
-      tasks[index].directory = ""
+    for index in tasks.indices where !tasks[index].hasDirectory {
+      if usesSandbox(tasks[index]) { tasks[index].directory = "" }
+      // This tells the node that the working directory of an image takes precedence.
+      if tasks[index].hasImage || defaults.hasImage { tasks[index].inheritedEnv["PWD"] = defaults.directory }
     }
   }
 }

@@ -18,7 +18,7 @@ from reeve_scheduler import AsyncClient, Client, Cluster, FailureReason, JobStat
 from reeve_scheduler._api import common_pb2, job_pb2, job_service_pb2, node_service_pb2, task_pb2
 from reeve_scheduler._api.task_service_pb2 import StreamLogsResponse
 from reeve_scheduler.client.logs import LogReader
-from reeve_scheduler.client.spec import _FIELDS, Settings
+from reeve_scheduler.client.spec import _FIELDS, Settings, _inherited_directory
 from reeve_scheduler.client.status import decode_job, encode_word
 
 
@@ -129,6 +129,11 @@ def test_repeated_output_is_dropped_and_lines_are_joined(caplog: pytest.LogCaptu
 def test_each_enum_has_all_values_of_the_api(kind: Any, wire: Any) -> None:
     words = [member for member in kind if member != "unknown" or kind is NodeState]
     assert {encode_word(wire, word, "") for word in words} == set(wire.values()) - {0}
+
+
+def test_only_a_task_with_an_image_and_no_directory_of_its_own_inherits_pwd() -> None:
+    assert _inherited_directory({}, {"image": "app"}) == str(Path.cwd())
+    assert _inherited_directory({"directory": "."}, {"image": "app"}) == _inherited_directory({}, {}) == ""
 
 
 def test_the_client_can_set_each_task_field_of_the_api() -> None:

@@ -100,6 +100,7 @@ extension TaskOptions {
       checkpoint: try checkpointRule(),
       container: try container(in: context)
     )
+    template.inheritedEnvironment = context.environment(of: template)
     template.directory = context.directory(of: template)
     return template
   }

@@ -148,7 +148,7 @@ struct JobFileReader {
     }
     if let submitter {
       for i in job.templates.indices {
-        job.templates[i].inheritedEnvironment = submitter.environment
+        if !job.templates[i].hasImage { job.templates[i].inheritedEnvironment = submitter.environment }
         job.templates[i].umask = submitter.umask
       }
     }

@@ -22,6 +22,10 @@ extension JobFileReader {
     }
     try appendArray(fields, owner)
     var template = fields.template
+    // Other tasks get the variables later, so that each comparison of templates needn't read them.
+    if let submitter, template.hasImage {
+      template.inheritedEnvironment = submitter.environment(of: template)
+    }
     template.directory = try directory(of: fields, owner)
     if let command = fields.command {
       template.command = try takeCommand(command, JobFileField(owner: owner, key: .command))

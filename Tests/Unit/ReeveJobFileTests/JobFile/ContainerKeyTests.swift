@@ -8,6 +8,12 @@ import Testing
     return try readJobFile(Array(text.utf8), id: nil, user: "ann", submitter: submitter)
   }
 
+  @Test func `only a task with an image and no directory of its own inherits PWD`() throws {
+    let job = try read("tasks: [{image: a}, {image: a, directory: .}, {command: [x]}]", in: "/home/ann")
+    #expect(job.templates.map(\.directory) == ["/home/ann", "/home/ann", "/home/ann"])
+    #expect(job.templates.map { $0.inheritedEnvironment.map(\.value) } == [["/home/ann"], [], []])
+  }
+
   @Test func `tasks change the container of the defaults, or leave it`() throws {
     let job = try read(
       """

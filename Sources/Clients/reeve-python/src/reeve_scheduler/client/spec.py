@@ -248,15 +248,28 @@ def encode_tasks(
     if (umask := inherited_umask()) is not None:
         shared.umask = umask
     shared.directory = _directory(defaults, {})
+    if shared_pwd := _inherited_directory(defaults, {}):
+        shared.inherited_env["PWD"] = shared_pwd
     messages = []
     for task in tasks:
-        message = task._message
+        changes: dict[str, Any] = {}
         if task._settings and (directory := _directory(task._settings, defaults)) != shared.directory:
+            changes["directory"] = directory
+        if task._settings and (pwd := _inherited_directory(task._settings, defaults)) != shared_pwd:
+            changes["inherited_env"] = {"PWD": pwd}
+        message = task._message
+        if changes:
             # The caller may submit the same `TaskSpec` again, with other defaults.
-            message = job_pb2.TaskSpec(directory=directory)
+            message = job_pb2.TaskSpec(**changes)
             message.MergeFrom(task._message)
         messages.append(message)
     return shared, messages
+
+
+def _inherited_directory(own: Mapping[str, Any], defaults: Mapping[str, Any]) -> str:
+    """The value of PWD that tells the node that the working directory of an image takes precedence. Empty: none."""
+    is_named = "directory" in own or ("directory" in defaults and "sandbox" not in own)
+    return _directory(own, defaults) if own.get("image", defaults.get("image")) and not is_named else ""
 
 
 def _directory(own: Mapping[str, Any], defaults: Mapping[str, Any]) -> str:
