@@ -23,7 +23,8 @@ struct DiskUsageMonitor: Sendable {
     while !Task.isCancelled {
       let took = clock.measure {
         for (attempt, name) in processes.withDisk {
-          post(.filled(attempt, SandboxUse.bytes(in: sandboxes.directory(of: attempt, name: name))))
+          let bytes = SandboxUse.bytes(in: sandboxes.directory(of: attempt, name: name))
+          post(.filled(attempt, bytes + processes.drivers.scratchBytes(of: attempt)))
         }
       }
       do { try await Task.sleep(for: max(Self.interval, took * Self.rest)) } catch { return }

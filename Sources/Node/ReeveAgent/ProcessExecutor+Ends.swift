@@ -41,7 +41,7 @@ extension ProcessExecutor {
     live.desk.ended(attempt)
     guard let tag = tag ?? AttemptMetadata(bytes: process.tag) else { return nil }
     live.supervision.ended(attempt)
-    let verdict = tag.image.map { drivers.verdict(on: attempt, $0) }
+    let verdict = tag.image.map { drivers.verdict(on: attempt, $0, lastSample: live.uses[attempt]?.total) }
     // Ends from before the agent's start don't wait for the driver, because the registration must have them.
     let waitsForDriver = verdict != nil && drivers.attempts.isActive(attempt)
     guard tag.hasFiles || tag.outputFiles != .none || waitsForDriver else {

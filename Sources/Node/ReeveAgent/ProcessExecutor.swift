@@ -107,6 +107,7 @@ final class ProcessExecutor: Executor {
         container: container,
         use: use,
         sandbox: work,
+        temporary: "\(options.data)/\(slot.path)/tmp",
         shares: options.shares,
         drivers: drivers
       )

@@ -9,6 +9,8 @@ final class UsageSampler: Sendable {
   private let supervisor: Supervisor
   private let history = Mutex(UsageHistory())
   private let meter: Mutex<MachineMeter>
+  /// The report of an attempt's driver. `nil`: it has no driver.
+  private let driverUsage: @Sendable (AttemptID) -> DriverUsage?
   private let post: @Sendable (AgentEvent) -> Void
   /// The requests that the supervisor hasn't answered yet, oldest first. `nil`: a sample for the history.
   private let unanswered = Mutex<[Promise<[ProcessUse]?>?]>([])
@@ -18,7 +20,13 @@ final class UsageSampler: Sendable {
   /// The number of measurements of tasks per measurement of the machine.
   private static let looksToOne = 5
 
-  init(_ supervisor: Supervisor, directory: String, post: @escaping @Sendable (AgentEvent) -> Void) {
+  init(
+    _ supervisor: Supervisor,
+    directory: String,
+    driverUsage: @escaping @Sendable (AttemptID) -> DriverUsage?,
+    post: @escaping @Sendable (AgentEvent) -> Void
+  ) {
+    self.driverUsage = driverUsage
     self.supervisor = supervisor
     meter = Mutex(MachineMeter(directory: directory))
     self.post = post
@@ -73,7 +81,11 @@ final class UsageSampler: Sendable {
         processes: Int(clamping: use.processes)
       )
     }
-    history.withLock { $0.note(looks, at: BootClock.boot()) }
+    let corrected = looks.compactMap { look -> UsageHistory.CounterSample? in
+      guard let usage = driverUsage(look.attempt) else { return look }
+      return usage.correct(look)
+    }
+    history.withLock { $0.note(corrected, at: BootClock.boot()) }
   }
 
   subscript(attempt: AttemptID) -> AttemptUse? { history.withLock { $0[attempt] } }

@@ -1,11 +1,14 @@
 // The driver for Apptainer. It keeps images of registries as directories, so that tasks need no FUSE.
 #define _GNU_SOURCE
 #include <errno.h>
+#include <fcntl.h>
+#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "accounts.h"
 #include "driver.h"
 #include "failure.h"
 #include "launcher.h"
@@ -13,6 +16,8 @@
 #include "tools.h"
 
 #define RUNSCRIPT "/.singularity.d/runscript"
+// Offsets in the header of a SIF file, and in each of its descriptors.
+enum { SIF_COUNT = 88, SIF_DESCRIPTORS = 96, SIF_OFFSET = 17, SIF_NAME = 73, SIF_DESCRIPTOR_BYTES = 585 };
 
 /// Keeps all temporary files and settings of Apptainer in a new directory.
 static void use_directory(const char *path) {
@@ -20,6 +25,38 @@ static void use_directory(const char *path) {
   setenv("APPTAINER_TMPDIR", path, 1);
   setenv("APPTAINER_CACHEDIR", path, 1);
   setenv("APPTAINER_CONFIGDIR", path, 1);
+}
+
+static const char *directory_in(const json_t *config) { return json_string_value(json_object_get(config, "WorkingDir")); }
+
+/// The JSON file in Apptainer's cache that a descriptor names. NULL: none.
+static json_t *blob(const char *cache, const json_t *descriptor) {
+  const char *digest = json_string_value(json_object_get(descriptor, "digest"));
+  if (digest == NULL || !has_prefix(digest, "sha256:")) return NULL;
+  return json_load_file(formatted("%s/cache/blob/blobs/sha256/%s", cache, digest + strlen("sha256:")), 0, NULL);
+}
+
+/// An unpacked image lacks its working directory, so it is stored as `skopeo_pull` does.
+static void store_settings(const char *cache, const json_t *manifest, const char *path) {
+  const char *text = directory_in(json_object_get(blob(cache, json_object_get(manifest, "config")), "config"));
+  FILE *file = fopen(path, "we");
+  if (file != NULL) fputc('D', file);
+  for (; file != NULL && text != NULL && *text != 0; text++) fprintf(file, "%02hhx", *text);
+  if (file == NULL || fclose(file) != 0) fail(REASON_DRIVER, "cannot write %s: %s", path, strerror(errno));
+}
+
+/// A SIF file that was built from a registry has the configuration of that image. NULL: it has no working directory.
+static const char *directory_of_sif(const char *path) {
+  int file = open(path, O_RDONLY | O_CLOEXEC);
+  int64_t count, start, offset;
+  if (pread(file, &count, sizeof count, SIF_COUNT) != sizeof count || pread(file, &start, sizeof start, SIF_DESCRIPTORS) < 0) return NULL;
+  char descriptor[SIF_DESCRIPTOR_BYTES + 1] = "";
+  for (; count > 0 && pread(file, descriptor, SIF_DESCRIPTOR_BYTES, start) > 0; count--, start += SIF_DESCRIPTOR_BYTES) {
+    if (strcmp(descriptor + SIF_NAME, "oci-config.json") != 0) continue;
+    memcpy(&offset, descriptor + SIF_OFFSET, sizeof offset);
+    return lseek(file, offset, SEEK_SET) < 0 ? NULL : directory_in(json_loadfd(file, JSON_DISABLE_EOF_CHECK, NULL));
+  }
+  return NULL;
 }
 
 static char *pull(const char *name, const char *known_digest, const char *directory) {
@@ -36,11 +73,13 @@ static char *pull(const char *name, const char *known_digest, const char *direct
     fail(REASON_IMAGE, "cannot pull %s: %s: check the name, the registry and ~/.docker/config.json", name, result.message);
   }
   // Apptainer prints no digest. But its cache was empty, so the index lists only this image.
-  const char *index = file_text(formatted("%s/cache/blob/index.json", temporary));
-  const char *digest = index == NULL ? NULL : strstr(index, "sha256:");
+  const json_t *index = json_load_file(formatted("%s/cache/blob/index.json", temporary), 0, NULL);
+  const json_t *entry = json_array_get(json_object_get(index, "manifests"), 0);
+  const char *digest = json_string_value(json_object_get(entry, "digest"));
+  store_settings(temporary, blob(temporary, entry), formatted("%s/settings", directory));
   remove_tree(temporary);
   if (digest == NULL) fail(REASON_IMAGE, "apptainer hasn't stored the digest of %s: use a .sif file", name);
-  return formatted("%.*s", (int)strcspn(digest, "\""), digest);
+  return formatted("%s", digest);
 }
 
 static const struct image_store store = {.driver = "apptainer", .takes_sif = true, .pull = pull};
@@ -75,17 +114,31 @@ static bool lacks_command(const char *root) {
   return script == NULL ? errno != ENOTDIR : strstr(script, "OCI_ENTRYPOINT=''\nOCI_CMD=''\n") != NULL;
 }
 
+/// Apptainer adds the user to the account files of the image, but doesn't create them.
+static void add_account(struct words *engine, const char *root) {
+  const char *home = setting("SET_HOME");
+  if (*setting("TEMPORARY") != 0 && *home == '/' && strchr(home, ':') == NULL) {
+    words_add_all(engine, WORDS("--home", formatted("/:%s", home)));
+  }
+  ACCOUNT_FILES_EACH(file) {
+    if (access(formatted("%s%s", root, file->path), F_OK) == 0 || errno != ENOENT) continue;
+    add_mount(engine, (struct task_mount){account_file_store(file, NULL), file->path, true});
+  }
+}
+
 static int run(const char *image, char **command) {
   if (*image == 0) fail(REASON_START, "apptainer needs an image: add --image");
   struct launch launch = {.image = image_open(&store, image), .has_image_variables = true};
   if (!lacks_command(launch.image.root)) words_add(&launch.image.command, RUNSCRIPT);
+  if (*image == '/' && *command == NULL) launch.image.directory = directory_of_sif(image);
+  image_choose_directory(&launch.image, command);
   char *directory = formatted("%s/%s", attempts_path(), checked_attempt(setting_required("ATTEMPT")));
   use_directory(directory);
   struct words *engine = &launch.engine;
   words_add_all(engine, WORDS(tool_required("apptainer"), "exec"));
   words_add_all(engine, WORDS("--cleanenv", "--no-eval", "--no-privs", "--pwd", "/"));
-  // Without a work directory, /tmp would be limited to 64 MiB.
-  words_add_all(engine, WORDS("--contain", "--workdir", directory, "--no-mount", "home,cwd"));
+  words_add_all(engine, WORDS("--contain", "--no-mount", *setting("TEMPORARY") == 0 ? "home,cwd" : "home,cwd,tmp"));
+  add_account(engine, launch.image.root);
   if (access("/dev/fuse", R_OK | W_OK) != 0) words_add(engine, "--unsquash");
   if (!setting_has_network()) words_add_all(engine, WORDS("--net", "--network", "none"));
   if (setting_gpus().count > 0) words_add(engine, access("/dev/kfd", F_OK) == 0 ? "--rocm" : "--nv");

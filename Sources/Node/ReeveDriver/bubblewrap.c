@@ -50,6 +50,7 @@ static void add_gpus(struct words *engine) {
 
 static int run(const char *image, char **command) {
   struct launch launch = {.image = image_open(&store, *image == 0 ? "/" : image)};
+  image_choose_directory(&launch.image, command);
   words_add_all(&launch.engine, WORDS(tool_required("bwrap"), "--unshare-ipc", "--chdir", "/"));
   if (!setting_has_network()) words_add(&launch.engine, "--unshare-net");
   add_layout(&launch.engine, root_layout_plan(launch.image.root));

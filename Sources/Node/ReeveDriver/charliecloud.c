@@ -88,7 +88,9 @@ static void perform(const struct layout_step *step, const char *root) {
   require(make_directories(directory, 0755), "create", step->target);
   if (is_file && access(path, F_OK) != 0) require(mknod(path, S_IFREG | 0644, 0) == 0, "create", step->target);
   if (step->action == LAYOUT_LINK) require(symlink(step->source, path) == 0, "create", step->target);
-  if (step->action == LAYOUT_TMPFS) require(mount("tmpfs", path, "tmpfs", 0, "mode=755") == 0, "mount", step->target);
+  // The image's /dev may lack a mount point for shm.
+  bool is_tmpfs = step->action == LAYOUT_TMPFS || strcmp(step->target, "/dev") == 0;
+  if (is_tmpfs) require(mount("tmpfs", path, "tmpfs", 0, "mode=755") == 0, "mount", step->target);
   if (is_bind(step)) require(mount(step->source, path, NULL, MS_BIND | MS_REC, NULL) == 0, "mount", step->target);
   if (step->action == LAYOUT_BIND_READ_ONLY) make_read_only(path);
 }
@@ -104,27 +106,17 @@ static void assemble_root(void) {
   enter_namespaces(setting_has_network());
   require(mount("tmpfs", root, "tmpfs", 0, "mode=755") == 0, "mount", root);
   for (size_t i = 0; i < layout.count; i++) perform(&layout.steps[i], root);
+  // ch-run shows this process's /dev.
+  require(mount(formatted("%s/dev/shm", root), "/dev/shm", NULL, MS_BIND | MS_REC, NULL) == 0, "mount", "/dev/shm");
   // ch-run mounts this directory as /tmp.
   setenv("TMPDIR", formatted("%s/tmp", root), 1);
-}
-
-static bool is_within(const char *path, const char *directory) {
-  return has_prefix(formatted("%s/", path), formatted("%s/", directory));
-}
-
-/// ch-run adds the user to the files `passwd` and `group`, but can't create them.
-static bool has_account_files(const char *image) {
-  const char *directory = formatted("%s/etc", image);
-  for (size_t i = 0; i < layout.count; i++) {
-    if (is_bind(&layout.steps[i]) && strcmp(layout.steps[i].target, "/etc") == 0) directory = layout.steps[i].source;
-  }
-  return access(formatted("%s/passwd", directory), F_OK) == 0 && access(formatted("%s/group", directory), F_OK) == 0;
 }
 
 static void reject_hidden_mounts(void) {
   struct task_mounts own = setting_own_mounts();
   for (const struct task_mount *mount = own.items; mount < own.items + own.count; mount++) {
-    if (!is_within(mount->target, "/dev") && !is_within(mount->target, "/sys")) continue;
+    if (path_below(mount->target, "/dev") == NULL && path_below(mount->target, "/sys") == NULL) continue;
+    if (path_below(mount->target, "/dev/shm") != NULL) continue;
     // The mount is the node's own directory, which ch-run shows anyway.
     if (strcmp(mount->source, mount->target) == 0) continue;
     fail_to_mount(mount, "Charliecloud always shows the node's /dev and /sys");
@@ -134,12 +126,11 @@ static void reject_hidden_mounts(void) {
 static int run(const char *image, char **command) {
   if (*image == 0) fail(REASON_START, "charliecloud needs an image: add --image");
   struct launch launch = {.image = image_open(&store, image), .prepare = assemble_root};
+  image_choose_directory(&launch.image, command);
   reject_hidden_mounts();
   layout = root_layout_plan(launch.image.root);
   name_user();
-  words_add(&launch.engine, tool_required("ch-run"));
-  if (!has_account_files(launch.image.root)) words_add(&launch.engine, "--no-passwd");
-  words_add_all(&launch.engine, WORDS(root_path(), "--"));
+  words_add_all(&launch.engine, WORDS(tool_required("ch-run"), "--no-passwd", root_path(), "--"));
   launcher_run(launch, command);
 }
 

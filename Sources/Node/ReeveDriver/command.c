@@ -37,7 +37,8 @@ int plan_finish(FILE *plan, char *const *command) {
 noreturn void command_fail(struct report failure, const char *program) {
   const char *problem = strerror(failure.value);
   if (failure.kind == REPORT_NO_DIRECTORY) {
-    fail(REASON_START, "cannot enter %s in the container: %s; mount it, or choose another directory", setting("DIRECTORY"), problem);
+    fail(REASON_START, "cannot enter %s on the node or in the image: %s; choose another directory, or use --upload or --sandbox",
+         setting("DIRECTORY"), problem);
   }
   if (failure.kind != REPORT_NO_COMMAND) fail(REASON_DRIVER, "cannot prepare the command in the container: %s", problem);
   if (failure.value != ENOENT) {

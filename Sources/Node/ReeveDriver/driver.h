@@ -15,6 +15,8 @@ struct driver {
   int (*clean)(const char *attempt);
   /// Prints the attempts of this node that have remains, one in each line. NULL: not supported.
   int (*list)(void);
+  /// Prints the bytes on the node's disk that an attempt has written outside its mounts. NULL: it can't write there.
+  int (*size)(const char *attempt);
   /// Removes an image. NULL: not supported.
   int (*remove)(const char *image);
   /// Runs before each command. NULL: not needed.

@@ -5,6 +5,7 @@
 
 #include "engine_api.h"
 #include "engine_containers.h"
+#include "engine_files.h"
 #include "engine_images.h"
 #include "engine_run.h"
 #include "failure.h"
@@ -46,6 +47,7 @@ const struct driver docker_driver = {
     .run = engine_run,
     .clean = engine_clean,
     .list = engine_list,
+    .size = engine_size,
     .remove = engine_remove_image,
 };
 
@@ -58,5 +60,6 @@ const struct driver podman_driver = {
     .run = engine_run,
     .clean = engine_clean,
     .list = engine_list,
+    .size = engine_size,
     .remove = engine_remove_image,
 };

@@ -132,7 +132,9 @@ bool engine_is_rootless(void) { return engine_user != 0; }
 /// Sends the request, and receives the answer until it is complete or the engine closes the connection.
 static void exchange(const struct engine_request *request, struct http_stream *stream) {
   const char *headers = request->registry_auth == NULL ? "" : formatted("X-Registry-Auth: %s\r\n", request->registry_auth);
-  http_send(stream, await_engine(request), request->method, request->path, headers, request->body);
+  int file = await_engine(request);
+  if (request->archive == NULL) http_send(stream, file, request->method, request->path, headers, request->body);
+  else http_send_bytes(stream, file, request->method, request->path, headers, "application/x-tar", request->archive, request->archive_size);
   for (int64_t next_line_ms = 0; stream->is_open;) {
     http_receive(stream);
     if (stream->has_timed_out) fail(REASON_DRIVER, "%s doesn't answer: read its log, and restart it", engine->name);

@@ -21,6 +21,8 @@ struct engine_request {
   const char *method;
   const char *path;           // without a version, because no version is accepted by both old and new engines
   json_t *body;               // NULL: none
+  char *archive;              // a tar file instead of `body`; NULL: none
+  size_t archive_size;
   const char *registry_auth;  // the header X-Registry-Auth; NULL: none
   bool shows_progress;        // prints a line now and then while the answer arrives
   bool is_probe;              // fails at once if the engine is down

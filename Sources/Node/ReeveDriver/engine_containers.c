@@ -21,8 +21,10 @@
 /// Several clusters and nodes may share an engine.
 static char *name_of(const char *attempt) { return formatted("reeve-%s-%s", attempt, engine_hash(setting_required("NODE"))); }
 
+char *engine_container_path(const char *attempt, const char *rest) { return formatted("/containers/%s%s", name_of(attempt), rest); }
+
 static struct engine_answer call(const char *method, const char *attempt, const char *rest) {
-  return engine_call((struct engine_request){method, formatted("/containers/%s%s", name_of(attempt), rest), .body = NULL});
+  return engine_call((struct engine_request){method, engine_container_path(attempt, rest), .body = NULL});
 }
 
 char *engine_socket_file(const char *attempt) { return engine_cache_file("sockets", engine_hash(name_of(attempt))); }

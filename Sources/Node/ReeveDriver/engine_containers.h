@@ -7,6 +7,9 @@
 /// The path of the socket to which the entrypoint of an attempt connects. It exists while the container is being created.
 char *engine_socket_file(const char *attempt);
 
+/// The path of a request about the container of an attempt. `rest` follows its name.
+char *engine_container_path(const char *attempt, const char *rest);
+
 /// Creates and starts the container of an attempt. A former container of that attempt is replaced.
 ///
 /// False: the engine restarted meanwhile, so the state of the container is unknown.

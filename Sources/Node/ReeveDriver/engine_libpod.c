@@ -69,6 +69,9 @@ json_t *engine_libpod_specification(const char *name, const json_t *container) {
   if (result == NULL) fail(REASON_DRIVER, "the driver is out of memory");
   // Otherwise a forced removal first waits for the answer to SIGTERM.
   json_object_set_new(result, "stop_timeout", json_integer(0));
+  json_object_set_new(result, "ipcns", json_pack("{ss}", "nsmode", engine_text(host, "IpcMode")));
+  // Podman's own entry would have a number as its name, and no home directory.
+  json_object_set_new(result, "manage_password", json_boolean(engine_is_rootless()));
   copy(result, "image", container, "Image");
   copy(result, "entrypoint", container, "Entrypoint");
   copy(result, "command", container, "Cmd");

@@ -18,13 +18,17 @@
 #include "command.h"
 #include "engine_api.h"
 #include "engine_containers.h"
+#include "engine_files.h"
 #include "engine_images.h"
 #include "engine_mounts.h"
 #include "engine_process.h"
 #include "engine_specification.h"
+#include "engine_usage.h"
 #include "entrypoint.h"
 #include "failure.h"
 #include "relay.h"
+#include "start_directory.h"
+#include "usage_report.h"
 #include "user_rights.h"
 
 // Each restart of the engine during the start of a container costs one try.
@@ -32,8 +36,12 @@
 // The entrypoint connects within milliseconds, unless the node is overloaded.
 #define CONNECTION_WAIT_MS 120000
 #define CONNECTION_LOOK_MS 2000
+// The agent reads the usage every two seconds.
+#define SAMPLE_MS 1000
 
 static const char *attempt, *socket_file;
+/// The container's own /proc. NULL: the supervisor measures its processes, or nothing can.
+static DIR *detached_processes;
 
 /// A connection from the container.
 struct peer {
@@ -88,6 +96,14 @@ static int write_plan(const json_t *description, struct words command) {
   return plan_finish(plan, command.items);
 }
 
+/// Returns whether the command starts in the image's working directory.
+static bool choose_directory(const json_t *description, char **given_command) {
+  const char *directory = engine_text(json_object_get(description, "Config"), "WorkingDir");
+  if (*directory == 0 || !start_directory_is_of_image(given_command)) return *setting("DIRECTORY") == 0;
+  start_directory_move(directory, true);
+  return true;
+}
+
 // MARK: Start
 
 /// Only the agent's user can enter the directory of the socket.
@@ -131,12 +147,19 @@ static struct peer accept_peer(int listener) {
   return (struct peer){connection, credentials.pid};
 }
 
-/// Gives the waiting process its mounts and limits. Returns whether the supervisor watches its memory.
-static bool prepare_process(pid_t pid, const struct task_user *user, const struct opened_mounts *mounts) {
+/// Gives the waiting process its user's name, its mounts and its limits. Returns whether the supervisor watches its memory.
+static bool prepare_process(pid_t pid, const struct task_user *user, const struct opened_mounts *mounts, const json_t *description) {
   int process = open(formatted("/proc/%d", (int)pid), O_PATH | O_DIRECTORY | O_CLOEXEC);
   if (is_other_user(user)) engine_check_rights(process, user);
+  int root = engine_open_root(process, socket_file);
+  engine_add_account(attempt, root, description);
   if (mounts->are_attached_by_driver) engine_attach_mounts(mounts, user, process, socket_file);
-  return process >= 0 && engine_join_groups(process, pid);
+  bool has_joined = process >= 0 && engine_join_groups(process, pid);
+  if (!has_joined && root >= 0) detached_processes = fdopendir(openat(root, "proc", O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+  usage_set(USAGE_DETACHED, !has_joined);
+  usage_set(USAGE_HELPERS, 1);
+  usage_publish();
+  return has_joined;
 }
 
 static void start_command(int connection, int plan, const char *program) {
@@ -162,14 +185,19 @@ static int await_command(int connection, const sigset_t *blocked) {
   if (signals < 0) fail(REASON_DRIVER, "cannot wait for signals: %s", strerror(errno));
   for (;;) {
     struct pollfd files[] = {{connection, POLLIN, 0}, {signals, POLLIN, 0}};
-    if (poll(files, 2, -1) < 0) continue;
+    int ready = poll(files, 2, detached_processes == NULL ? -1 : SAMPLE_MS);
+    if (ready == 0) engine_usage_sample(detached_processes);
+    if (ready <= 0) continue;
     if (files[0].revents != 0) break;
     struct signalfd_siginfo received;
     if (read(signals, &received, sizeof received) != sizeof received || received.ssi_signo == SIGCHLD) continue;
     relay_send(connection, &received);
   }
-  int status;
-  if (recv(connection, &status, sizeof status, 0) == sizeof status) return status;
+  struct entrypoint_end end;
+  if (recv(connection, &end, sizeof end, 0) == sizeof end) {
+    engine_usage_finish(&end.used);
+    return end.status;
+  }
   fail(REASON_DRIVER, "the container was killed from outside: check whether %s was restarted without live-restore, or ran "
        "`%s kill`", engine->name, engine->name);
 }
@@ -179,11 +207,15 @@ int engine_run(const char *image, char **given_command) {
   failure_prepare();
   socket_file = engine_socket_file(attempt);
   struct task_user user = setting_user();
+  usage_set(USAGE_DETACHED, 1);
+  usage_publish();
   struct opened_mounts mounts = engine_open_mounts(&user);
   json_t *description = engine_image_to_run(image);
+  bool has_directory_of_image = choose_directory(description, given_command);
+  // That directory may have removed some mounts.
+  if (has_directory_of_image) mounts = engine_open_mounts(&user);
   struct words command = command_of(image, description, given_command);
-  int plan = write_plan(description, command);
-  json_t *specification = engine_specification(engine_text(description, "Id"), socket_file, &mounts);
+  json_t *specification = engine_specification(engine_text(description, "Id"), socket_file, &mounts, has_directory_of_image);
 
   // A signal must not interrupt the creation, because `clean` can't find a container that doesn't exist yet.
   sigset_t all;
@@ -192,12 +224,12 @@ int engine_run(const char *image, char **given_command) {
   failure_undo_with(remove_container);
   int listener = start_container(specification);
   struct peer first = accept_peer(listener), child = accept_peer(listener);
-  bool is_memory_watched = prepare_process(child.pid, &user, &mounts);
+  bool is_memory_watched = prepare_process(child.pid, &user, &mounts, description);
   close(listener);
   unlink(socket_file);
   // A task that was stopped meanwhile doesn't start its command.
   engine_pause(0);
-  start_command(child.connection, plan, command.items[0]);
+  start_command(child.connection, write_plan(description, command), command.items[0]);
 
   failure_undo_with(NULL);
   int status = await_command(first.connection, &all);

@@ -94,19 +94,22 @@ static void add_gpus(json_t *container, json_t *host) {
   append(host, "DeviceRequests", request);
 }
 
-json_t *engine_specification(const char *image_id, const char *socket_file, const struct opened_mounts *mounts) {
+json_t *engine_specification(const char *image_id, const char *socket_file, const struct opened_mounts *mounts,
+                             bool has_directory_of_image) {
   json_t *container = json_object(), *host = json_object();
   set(container, "Image", json_string(image_id));
   append(container, "Entrypoint", json_string(ENTRYPOINT_PROGRAM));
   append(container, "Cmd", json_string(ENTRYPOINT_OPTION));
   // The entrypoint enters the task's directory, because the engine would create a missing one as root.
-  if (*setting("DIRECTORY") != 0) set(container, "WorkingDir", json_string("/"));
+  if (!has_directory_of_image) set(container, "WorkingDir", json_string("/"));
   set(container, "Labels", json_pack("{ss ss}", "reeve.node", setting("NODE"), "reeve.attempt", setting("ATTEMPT")));
   set(container, "Healthcheck", json_pack("{s[s]}", "Test", "NONE"));
   set(container, "HostConfig", host);
   // When Docker 20.10 restarts, it kills containers with this option, even with live-restore. `clean` removes them instead.
   set(host, "AutoRemove", json_boolean(engine->is_podman));
   set(host, "Init", json_false());
+  // This includes /dev/shm.
+  set(host, "IpcMode", json_string("private"));
   set(host, "LogConfig", json_pack("{ss}", "Type", "none"));
   set(host, "NetworkMode", json_string(setting_has_network() ? "host" : "none"));
   // Programs find their limits through /proc/self/cgroup, which names a group outside the container's.

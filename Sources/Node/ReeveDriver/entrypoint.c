@@ -77,11 +77,12 @@ int entrypoint_main(void) {
   if (command == 0) become_command();
   // The task can't trace this process then.
   prctl(PR_SET_DUMPABLE, 0);
-  int status;
-  if (!relay_serve(connection, command, &status)) return 0;
+  struct entrypoint_end end = {0};
+  if (!relay_serve(connection, command, &end.status)) return 0;
   kill(-1, SIGKILL);
   while (wait(NULL) > 0) continue;
-  send(connection, &status, sizeof status, MSG_NOSIGNAL);
+  getrusage(RUSAGE_CHILDREN, &end.used);
+  send(connection, &end, sizeof end, MSG_NOSIGNAL);
   // The driver may still read the container's control group.
   while (recv(connection, &(char){0}, 1, 0) > 0) continue;
   return 0;

@@ -12,6 +12,7 @@
 #define REASON_DRIVER "driver-failed"
 #define REASON_START "could-not-start"
 #define REASON_MEMORY "out-of-memory"
+#define REASON_DISK "out-of-disk"
 #define REASON_EXIT_CODE "exit-code"
 #define REASON_IMAGE "image-missing"
 

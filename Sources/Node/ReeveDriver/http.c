@@ -37,24 +37,32 @@ void http_close(struct http_stream *stream) {
   stream->is_open = false;
 }
 
-void http_send(struct http_stream *stream, int file, const char *method, const char *path, const char *headers, const json_t *body) {
+static void send_all(int file, const char *bytes, size_t size) {
+  for (size_t sent = 0; sent < size;) {
+    ssize_t count = send(file, bytes + sent, size - sent, MSG_NOSIGNAL);
+    if (count < 0 && errno != EINTR) break;
+    if (count > 0) sent += (size_t)count;
+  }
+}
+
+void http_send_bytes(struct http_stream *stream, int file, const char *method, const char *path, const char *headers,
+                     const char *type, const char *content, size_t size) {
   http_close(stream);
   // Callers poll the descriptor, so a failed connection needs one that is at its end.
   if (file < 0) file = open("/dev/null", O_RDONLY | O_CLOEXEC);
   *stream = (struct http_stream){.is_open = true, .file = file, .body = resized(stream->body, 1)};
   *stream->body = 0;
+  char *head = formatted("%s %s HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Type: %s\r\nContent-Length: %zu\r\n%s\r\n",
+                         method, path, type, size, headers);
+  send_all(file, head, strlen(head));
+  send_all(file, content, size);
+  free(head);
+}
+
+void http_send(struct http_stream *stream, int file, const char *method, const char *path, const char *headers, const json_t *body) {
   const char *content = body == NULL ? "" : json_dumps(body, JSON_COMPACT);
   if (content == NULL) fail(REASON_DRIVER, "the driver is out of memory");
-  char *request = formatted(
-      "%s %s HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Type: application/json\r\n"
-      "Content-Length: %zu\r\n%s\r\n%s",
-      method, path, strlen(content), headers, content);
-  for (size_t sent = 0, size = strlen(request); sent < size;) {
-    ssize_t count = send(file, request + sent, size - sent, MSG_NOSIGNAL);
-    if (count < 0 && errno != EINTR) break;
-    if (count > 0) sent += (size_t)count;
-  }
-  free(request);
+  http_send_bytes(stream, file, method, path, headers, "application/json", content, strlen(content));
 }
 
 /// Removes the undecoded bytes up to `end`.

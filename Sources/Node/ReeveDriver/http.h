@@ -26,6 +26,10 @@ int http_connect(const char *path, int silence_seconds);
 /// If `file` is -1 or the request can't be sent, the next `http_receive` ends the stream without an answer.
 void http_send(struct http_stream *stream, int file, const char *method, const char *path, const char *headers, const json_t *body);
 
+/// The same for a body of any type.
+void http_send_bytes(struct http_stream *stream, int file, const char *method, const char *path, const char *headers,
+                     const char *type, const char *content, size_t size);
+
 /// Waits for more bytes. Closes the stream at its end, or after too long a silence.
 void http_receive(struct http_stream *stream);
 

@@ -16,6 +16,7 @@
 
 #include "failure.h"
 #include "settings.h"
+#include "start_directory.h"
 #include "tools.h"
 
 static noreturn void fail_on(const char *action, const char *path) {
@@ -188,6 +189,11 @@ struct stored_image image_open(const struct image_store *store, const char *imag
   struct stored_image stored = {.root = formatted("%s/rootfs", version)};
   skopeo_read_settings(version, &stored);
   return stored;
+}
+
+void image_choose_directory(const struct stored_image *image, char *const *given_command) {
+  if (image->directory == NULL || *image->directory == 0 || !start_directory_is_of_image(given_command)) return;
+  start_directory_move(image->directory, directory_names(formatted("%s/%s", image->root, image->directory)).count > 0);
 }
 
 char *image_passwords(void) {

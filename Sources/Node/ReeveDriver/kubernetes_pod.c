@@ -4,16 +4,23 @@
 #include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "accounts.h"
 #include "engine_api.h"
 #include "failure.h"
+#include "kubernetes_scripts.h"
 #include "settings.h"
+#include "start_directory.h"
+#include "tools.h"
 
 #define NODE_KEY "reeve/node"
+// Container runtimes set this one.
+#define POD_UMASK 022
 
 const char *kubernetes_pod_name(const char *attempt) {
   // The name is also the host name, which has at most 63 letters in lower case. The hash keeps it unique.
@@ -69,13 +76,14 @@ static bool is_local(const char *name) {
   return false;
 }
 
-static json_t *variables(void) {
+static json_t *variables(bool has_directory) {
   json_t *list = json_array();
   struct words all = setting_variables();
   for (size_t i = 0; i < all.count; i++) {
     const char *value = strchr(all.items[i], '=') + 1;
     const char *name = formatted("%.*s", (int)(value - 1 - all.items[i]), all.items[i]);
-    if (!is_local(name)) json_array_append_new(list, json_pack("{s:o,s:o}", "name", checked_string(name), "value", literal(value)));
+    if (is_local(name) || (!has_directory && strcmp(name, "PWD") == 0)) continue;
+    json_array_append_new(list, json_pack("{s:o,s:o}", "name", checked_string(name), "value", literal(value)));
   }
   return list;
 }
@@ -101,13 +109,6 @@ static void reject_local_needs(const char *image) {
   if (fstat(STDIN_FILENO, &input) == 0 && S_ISREG(input.st_mode) && input.st_size > 0) {
     fail(REASON_DRIVER, "a pod can't get standard input: %s", hint);
   }
-}
-
-/// The rest of `path` below `directory`. NULL: it is elsewhere.
-static const char *path_below(const char *path, const char *directory) {
-  if (!has_prefix(path, directory)) return NULL;
-  const char *rest = path + strlen(directory);
-  return *rest == 0 ? rest : *rest == '/' ? rest + 1 : NULL;
 }
 
 /// Returns the name of the claim's volume, and adds the volume if it is new.
@@ -148,18 +149,58 @@ static bool add_mount(struct task_mount mount, json_t *mounts, json_t *volumes) 
   return true;
 }
 
-/// The task's own mounts must be shared. The working directory is mounted if it is shared.
-static json_t *mounts_with(json_t *volumes) {
+/// Mounts the start directory if it is shared, and returns the working directory. Empty: that of the image.
+static const char *add_directory(char **command, json_t *mounts, json_t *volumes) {
+  const char *directory = formatted("%s", setting("DIRECTORY"));
+  bool is_of_image = start_directory_is_of_image(command), is_there = mount_containing(setting_own_mounts(), directory) != NULL;
+  if (!is_there && !is_of_image && access(directory, F_OK) == 0) {
+    is_there = add_mount((struct task_mount){.source = directory, .target = directory}, mounts, volumes);
+  }
+  if (!is_there) start_directory_reveal(directory, false);
+  // The unknown working directory of the image may be in /tmp.
+  if (is_of_image) start_directory_reveal("/tmp", true);
+  return is_of_image || (!is_there && *setting("DIRECTORY_IS_DEFAULT") != 0) ? "" : directory;
+}
+
+static void add_volume(json_t *volume, const char *target, const char *part, json_t *mounts, json_t *volumes) {
+  json_object_set_new(volume, "name", json_sprintf("volume-%zu", json_array_size(volumes)));
+  json_array_append_new(volumes, volume);
+  json_array_append_new(mounts, json_pack("{s:O,s:o,s:s}", "name", json_object_get(volume, "name"), "mountPath",
+                                          checked_string(target), "subPath", part));
+}
+
+/// The temporary directories of the node become empty ones of the pod. The account files come from its annotations.
+static void add_private_files(json_t *annotations, json_t *mounts, json_t *volumes) {
+  if (*setting("TEMPORARY") == 0) return;
+  struct task_mounts all = setting_mounts();
+  for (const struct task_mount *mount = all.items; mount < all.items + all.count; mount++) {
+    const char *part = path_below(mount->source, setting("TEMPORARY"));
+    if (part != NULL && *part != 0) add_volume(json_pack("{s:{}}", "emptyDir"), mount->target, "", mounts, volumes);
+  }
+  for (char **name = WORDS("SET_HOME", "SET_TMPDIR"); *name != NULL; name++) {
+    if (path_below(setting(*name), setting("TEMPORARY")) == NULL) continue;
+    add_volume(json_pack("{s:{}}", "emptyDir"), setting(*name), "", mounts, volumes);
+  }
+  // The default of 64 MiB is too small for PyTorch and MPI.
+  if (mount_containing(setting_own_mounts(), "/dev/shm") == NULL) {
+    add_volume(json_pack("{s:{s:s}}", "emptyDir", "medium", "Memory"), "/dev/shm", "", mounts, volumes);
+  }
+  ACCOUNT_FILES_EACH(file) {
+    const char *name = strrchr(file->path, '/') + 1, *key = formatted("reeve/%s", name);
+    json_object_set_new(annotations, key, checked_string(file->complete(NULL)));
+    json_t *item = json_pack("{s:s,s:{s:s}}", "path", name, "fieldRef", "fieldPath", formatted("metadata.annotations['%s']", key));
+    add_volume(json_pack("{s:{s:[o]}}", "downwardAPI", "items", item), file->path, name, mounts, volumes);
+  }
+}
+
+/// The task's own mounts must be shared.
+static json_t *own_mounts(json_t *volumes) {
   json_t *mounts = json_array();
-  const char *directory = setting("DIRECTORY");
   struct task_mounts own = setting_own_mounts();
-  bool has_directory = *directory == 0;
   for (size_t i = 0; i < own.count; i++) {
-    has_directory |= path_below(directory, own.items[i].target) != NULL;
     if (add_mount(own.items[i], mounts, volumes)) continue;
     fail(REASON_DRIVER, "a pod can't mount %s: ask the operator to add it to REEVE_KUBERNETES_VOLUMES", own.items[i].source);
   }
-  if (!has_directory) add_mount((struct task_mount){.source = directory, .target = directory}, mounts, volumes);
   return mounts;
 }
 
@@ -174,6 +215,7 @@ static json_t *resources(void) {
   json_t *requests = json_object(), *limits = json_object();
   set_amount(requests, "cpu", setting_number("CPU_MILLIS"), "m");
   set_amount(limits, "memory", setting_number("MEMORY"), "");
+  set_amount(limits, "ephemeral-storage", setting_number("DISK"), "");
   set_amount(limits, "nvidia.com/gpu", setting_gpus().count, "");
   return json_pack("{s:o,s:o}", "requests", requests, "limits", limits);
 }
@@ -186,22 +228,41 @@ static json_t *rights(void) {
                    "supplementalGroups", groups, "runAsNonRoot", user.uid != 0, "seccompProfile", "type", "RuntimeDefault");
 }
 
-static json_t *container(const char *image, char **command, json_t *volumes) {
-  static const char *const policies[] = {[PULL_MISSING] = "IfNotPresent", [PULL_ALWAYS] = "Always", [PULL_NEVER] = "Never"};
+static json_t *command_words(char **command, bool has_shell) {
+  mode_t mask = umask(0);
+  umask(mask);
   json_t *words = json_array();
+  char **wrapper = WORDS(KUBERNETES_SHELL, "-c", KUBERNETES_WRAPPER, formatted("%03o", mask));
+  for (; has_shell && *command != NULL && *wrapper != NULL; wrapper++) json_array_append_new(words, literal(*wrapper));
+  if (json_array_size(words) == 0 && mask != POD_UMASK) {
+    dprintf(STDERR_FILENO, "reeve: the pod has the umask %03o instead of %03o, because that needs a command and " KUBERNETES_SHELL "\n",
+            POD_UMASK, mask);
+  }
   for (; *command != NULL; command++) json_array_append_new(words, literal(*command));
-  return json_pack(
-      "{s:s,s:o,s:s,s:o,s:o,s:o,s:o,s:o,s:{s:b,s:{s:[s]}}}", "name", KUBERNETES_CONTAINER, "image", checked_string(image),
-      "imagePullPolicy", policies[setting_pull()], "command", words, "env", variables(), "workingDir",
-      checked_string(setting("DIRECTORY")), "volumeMounts", mounts_with(volumes), "resources", resources(), "securityContext",
-      "allowPrivilegeEscalation", false, "capabilities", "drop", "ALL");
+  return words;
 }
 
-json_t *kubernetes_pod_specification(const char *attempt, const char *image, char **command) {
+static json_t *container(const char *image, char **command, bool has_shell, json_t *annotations, json_t *volumes) {
+  static const char *const policies[] = {[PULL_MISSING] = "IfNotPresent", [PULL_ALWAYS] = "Always", [PULL_NEVER] = "Never"};
+  json_t *mounts = own_mounts(volumes);
+  const char *directory = add_directory(command, mounts, volumes);
+  add_private_files(annotations, mounts, volumes);
+  json_t *result = json_pack(
+      "{s:s,s:o,s:s,s:o,s:o,s:o,s:o,s:o,s:{s:b,s:{s:[s]}}}", "name", KUBERNETES_CONTAINER, "image", checked_string(image),
+      "imagePullPolicy", policies[setting_pull()], "command", command_words(command, has_shell), "env", variables(*directory != 0),
+      "workingDir", checked_string(directory), "volumeMounts", mounts, "resources", resources(), "securityContext",
+      "allowPrivilegeEscalation", false, "capabilities", "drop", "ALL");
+  const char *stop = *command == NULL ? KUBERNETES_STOP_OTHERS : KUBERNETES_STOP_ALL;
+  json_t *hook = json_pack("{s:{s:{s:[s,s,s]}}}", "preStop", "exec", "command", KUBERNETES_SHELL, "-c", stop);
+  if (has_shell) json_object_set_new(result, "lifecycle", hook);
+  return result;
+}
+
+json_t *kubernetes_pod_specification(const char *attempt, const char *image, char **command, bool has_shell) {
   reject_local_needs(image);
-  json_t *metadata = json_pack(
-      "{s:s,s:{s:s,s:s},s:{s:s,s:o}}", "name", kubernetes_pod_name(attempt), "labels", "app.kubernetes.io/managed-by", "reeve",
-      NODE_KEY, node_label(), "annotations", KUBERNETES_ATTEMPT_KEY, attempt, NODE_KEY, checked_string(setting("NODE")));
+  json_t *annotations = json_pack("{s:s,s:o}", KUBERNETES_ATTEMPT_KEY, attempt, NODE_KEY, checked_string(setting("NODE")));
+  json_t *metadata = json_pack("{s:s,s:{s:s,s:s},s:o}", "name", kubernetes_pod_name(attempt), "labels",
+                               "app.kubernetes.io/managed-by", "reeve", NODE_KEY, node_label(), "annotations", annotations);
   json_t *volumes = json_array();
   // A grace period of 0 would remove the pod from the API while it still runs.
   json_int_t grace_seconds = (json_int_t)setting_number("GRACE_MILLIS") / 1000 + 1;
@@ -209,6 +270,6 @@ json_t *kubernetes_pod_specification(const char *attempt, const char *image, cha
   json_t *specification = json_pack(
       "{s:s,s:b,s:b,s:b,s:I,s:o,s:[o],s:o}", "restartPolicy", "Never", "shareProcessNamespace", true,
       "automountServiceAccountToken", false, "enableServiceLinks", false, "terminationGracePeriodSeconds", grace_seconds,
-      "securityContext", rights(), "containers", container(image, command, volumes), "volumes", volumes);
+      "securityContext", rights(), "containers", container(image, command, has_shell, annotations, volumes), "volumes", volumes);
   return json_pack("{s:s,s:s,s:o,s:o}", "apiVersion", "v1", "kind", "Pod", "metadata", metadata, "spec", specification);
 }

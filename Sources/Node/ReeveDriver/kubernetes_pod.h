@@ -16,7 +16,9 @@ const char *kubernetes_pod_query(const char *name);
 const char *kubernetes_node_query(void);
 
 /// Describes the pod of the task. Fails if the task needs something that a pod can't have.
-json_t *kubernetes_pod_specification(const char *attempt, const char *image, char **command);
+///
+/// `has_shell`: the image is expected to have a shell for the scripts of kubernetes_scripts.h.
+json_t *kubernetes_pod_specification(const char *attempt, const char *image, char **command, bool has_shell);
 
 /// Deletes the pod, unless another one has taken its name. Its processes get SIGTERM, and SIGKILL after the grace period.
 struct kubernetes_answer kubernetes_delete_pod(const json_t *pod);

@@ -15,6 +15,7 @@
 #include "kubernetes_pod.h"
 #include "kubernetes_status.h"
 #include "settings.h"
+#include "usage_report.h"
 
 // The pause before a failed request is repeated, and between two looks at the limits.
 #define RETRY_MS 500
@@ -250,13 +251,26 @@ static void finish_output(void) {
   dprintf(STDERR_FILENO, "reeve: the end of the pod's output may be missing: %s\n", kubernetes_message(&output));
 }
 
+/// Replaces a pod that has never run.
+static void replace_pod(const char *attempt, const json_t *specification) {
+  http_close(&watch);
+  http_close(&output);
+  kubernetes_driver.clean(attempt);
+  *version = 0;
+  is_gone = false;
+  start_limit.deadline_ms = 0;
+  create_pod(specification);
+}
+
 int kubernetes_run(const char *image, char **command) {
   const char *attempt = checked_attempt(setting_required("ATTEMPT"));
   name = kubernetes_pod_name(attempt);
   start_limit = limit_of("START_SECONDS", "600");
   pull_limit = limit_of("PULL_SECONDS", "60");
   outage_limit = limit_of("OUTAGE_SECONDS", "300");
-  json_t *specification = kubernetes_pod_specification(attempt, image, command);
+  json_t *specification = kubernetes_pod_specification(attempt, image, command, true);
+  usage_set(USAGE_DETACHED, 1);
+  usage_publish();
 
   // A signal must not interrupt the creation, because `clean` can't find a pod that doesn't exist yet.
   sigset_t all;
@@ -269,6 +283,10 @@ int kubernetes_run(const char *image, char **command) {
   // The supervisor asks whether a task handles SIGTERM, and the command may do so.
   signal(SIGTERM, ignore_signal);
   follow_pod(signals);
+  if (*command != NULL && !is_stopped && kubernetes_lacks_shell(pod)) {
+    replace_pod(attempt, kubernetes_pod_specification(attempt, image, command, false));
+    follow_pod(signals);
+  }
   finish_output();
   return kubernetes_exit_code(pod, is_stopped, is_gone);
 }

@@ -5,6 +5,7 @@
 
 #include "failure.h"
 #include "kubernetes_pod.h"
+#include "kubernetes_scripts.h"
 #include "text.h"
 
 #define REASON_LOST "exit-unknown"
@@ -45,6 +46,14 @@ bool kubernetes_has_ended(const json_t *pod) {
   return container(pod, "state.terminated") != NULL || is(pod, "status.phase", "Failed");
 }
 
+/// The second name is that of Docker as the kubelet's engine.
+static bool is_start_error(const json_t *end) { return is(end, "reason", "StartError") || is(end, "reason", "ContainerCannotRun"); }
+
+bool kubernetes_lacks_shell(const json_t *pod) {
+  const json_t *end = container(pod, "state.terminated");
+  return is_start_error(end) && strstr(kubernetes_text(end, "message"), KUBERNETES_SHELL) != NULL;
+}
+
 bool kubernetes_is_being_deleted(const json_t *pod) { return kubernetes_value(pod, "metadata.deletionTimestamp") != NULL; }
 
 const char *kubernetes_wait_reason(const json_t *pod) {
@@ -83,6 +92,10 @@ int kubernetes_exit_code(const json_t *pod, bool is_stopped, bool is_gone) {
   const json_t *end = container(pod, "state.terminated");
   if (is_stopped && end == NULL) return 128 + SIGKILL;
   const char *cause = is_stopped ? NULL : disruption(pod, is_gone);
+  // The kubelet has other words for a machine that runs low.
+  if (cause != NULL && (strstr(cause, "ephemeral local storage usage") != NULL || strstr(cause, "local ephemeral storage limit") != NULL)) {
+    fail(REASON_DISK, "the pod exceeded its disk space (%s): raise --disk", cause);
+  }
   if (cause != NULL) {
     fail(REASON_LOST, "Kubernetes ended the pod %s (%s): retry the task", kubernetes_text(pod, "metadata.name"), cause);
   }
@@ -91,9 +104,10 @@ int kubernetes_exit_code(const json_t *pod, bool is_stopped, bool is_gone) {
     failure_note(REASON_MEMORY, "the pod exceeded its memory limit (OOMKilled): raise --memory");
     return code == 0 ? 128 + SIGKILL : code;
   }
-  // The second name is that of Docker as the kubelet's engine.
-  if (is(end, "reason", "StartError") || is(end, "reason", "ContainerCannotRun")) {
-    const char *message = kubernetes_text(end, "message");
+  const char *message = kubernetes_text(end, "message");
+  bool is_of_wrapper = has_prefix(message, KUBERNETES_START_FAILURE);
+  if (is_of_wrapper) message += strlen(KUBERNETES_START_FAILURE);
+  if (is_of_wrapper || is_start_error(end)) {
     failure_note(REASON_START, formatted("the pod can't start its command (%.*s): check the command and the image",
                                          (int)strcspn(message, "\n"), message));
     return strstr(message, "not found") || strstr(message, "no such file") ? EXIT_NOT_FOUND : EXIT_NOT_EXECUTABLE;

@@ -10,6 +10,9 @@ bool kubernetes_has_started(const json_t *pod);
 /// Whether the task's container has ended, or will never start.
 bool kubernetes_has_ended(const json_t *pod);
 
+/// Whether the container couldn't start, because its image has no shell for the wrapper.
+bool kubernetes_lacks_shell(const json_t *pod);
+
 bool kubernetes_is_being_deleted(const json_t *pod);
 
 /// The reason why a pod waits, with the message of Kubernetes.

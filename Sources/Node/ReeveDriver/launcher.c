@@ -17,11 +17,13 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "../ReeveSpawn/process_tree.h"
 #include "command.h"
 #include "failure.h"
 #include "mount_failure.h"
 #include "relay.h"
 #include "tools.h"
+#include "usage_report.h"
 
 /// Descriptors that pass through the engine. Shells use the low numbers.
 enum { CHANNEL = 100, PLAN, TASK_STDERR, PROGRAM };
@@ -110,10 +112,24 @@ static void forward_signal(int signals, int channel) {
   relay_send(channel, &received);
 }
 
+/// Until the command starts, this process and all its descendants but one are helpers.
+static void report_helpers(void) {
+  struct process_tree tree = {0};
+  tree_read(&tree);
+  pid_t own = getpid();
+  TREE_EACH(process, &tree) process->is_selected = process->parent == own;
+  tree_select_descendants(&tree);
+  uint64_t count = 0;
+  TREE_EACH(process, &tree) count += process->is_selected;
+  usage_set(USAGE_HELPERS, count);
+  usage_publish();
+}
+
 /// Serves the container until it reports an end or a failure. `REPORT_READY`: the engine has ended without either.
 static struct report await_end(int channel) {
   struct report last = {REPORT_READY, 0};
   if (recv(channel, &last, sizeof last, 0) != sizeof last || last.kind != REPORT_READY) return last;
+  report_helpers();
   sigset_t all;
   sigfillset(&all);
   block_signals();

@@ -13,6 +13,7 @@
 #include "failure.h"
 #include "kubernetes.h"
 #include "launcher.h"
+#include "scratch.h"
 #include "settings.h"
 
 #define EXIT_USAGE 2
@@ -36,6 +37,7 @@ static void usage(FILE *to) {
       "  run IMAGE [COMMAND...]  run a task\n"
       "  clean ATTEMPT           remove the remains of an attempt\n"
       "  list                    print the attempts that have remains\n"
+      "  size ATTEMPT            print the bytes that an attempt has written outside its mounts\n"
       "  remove IMAGE            remove an image\n"
       "Agents start this program. `reeve-driver --list` prints the drivers.\n"
       "`reeve-driver --missing` prints those that aren't installed, with the missing part.\n",
@@ -71,6 +73,9 @@ static int perform(const struct driver *driver, const char *command, int count, 
   if (strcmp(command, "run") == 0 && count >= 1) return driver->run(arguments[0], arguments + 1);
   if (strcmp(command, "clean") == 0 && count == 1) return driver->clean(checked_attempt(arguments[0]));
   if (strcmp(command, "list") == 0 && count == 0) return driver->list == NULL ? EXIT_NOT_SUPPORTED : driver->list();
+  if (strcmp(command, "size") == 0 && count == 1) {
+    return driver->size == NULL ? EXIT_NOT_SUPPORTED : driver->size(checked_attempt(arguments[0]));
+  }
   if (strcmp(command, "remove") == 0 && count == 1) {
     return driver->remove == NULL ? EXIT_NOT_SUPPORTED : driver->remove(arguments[0]);
   }
@@ -82,6 +87,7 @@ static int dispatch(int count, char **arguments) {
   if (count == 1 && strcmp(arguments[0], ENTRYPOINT_OPTION) == 0) return entrypoint_main();
   if (count == 1 && strcmp(arguments[0], LAUNCHER_INSIDE_OPTION) == 0) return launcher_inside();
   if (count > 3 && strcmp(arguments[0], CALL_OPTION) == 0) return call_main(arguments + 1);
+  if (count > 1 && strcmp(arguments[0], SCRATCH_OPTION) == 0) scratch_main(arguments + 1);
   if (count == 1 && strcmp(arguments[0], "--list") == 0) return list_drivers();
   if (count == 1 && strcmp(arguments[0], "--missing") == 0) return list_missing();
   if (count == 1 && (strcmp(arguments[0], "--help") == 0 || strcmp(arguments[0], "-h") == 0)) {

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "accounts.h"
 #include "failure.h"
 #include "settings.h"
 #include "tools.h"
@@ -109,12 +110,18 @@ static int compare_paths(const void *left, const void *right) { return strcmp(*(
 
 static void plan_mounts(struct planner *planner) {
   for (char **path = WORDS("/dev", "/proc", "/sys"); *path != NULL; path++) mount_at(planner, LAYOUT_DIRECTORY, NULL, *path);
-  mount_at(planner, LAYOUT_TMPFS, NULL, "/tmp");
+  mount_at(planner, LAYOUT_TMPFS, NULL, "/dev/shm");
+  if (*setting("TEMPORARY") == 0) mount_at(planner, LAYOUT_TMPFS, NULL, "/tmp");
   for (char **path = WORDS("/home", "/root", "/run"); *planner->image == 0 && *path != NULL; path++) {
     if (access(*path, F_OK) == 0) mount_at(planner, LAYOUT_TMPFS, NULL, *path);
   }
   for (char **path = WORDS("/etc/hosts", "/etc/resolv.conf"); *path != NULL; path++) {
     if (access(*path, R_OK) == 0) mount_at(planner, LAYOUT_BIND_READ_ONLY, *path, *path);
+  }
+  ACCOUNT_FILES_EACH(file) {
+    char *target = resolve(planner, file->path);
+    const char *of_image = file_text(formatted("%s%s", planner->image, target));
+    add(&planner->mounts, LAYOUT_BIND_READ_ONLY, account_file_store(file, of_image), target);
   }
   struct task_mounts mounts = setting_mounts();
   for (struct task_mount *mount = mounts.items; mount < mounts.items + mounts.count; mount++) {

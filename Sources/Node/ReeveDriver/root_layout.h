@@ -23,7 +23,7 @@ struct root_layout {
   size_t count;
 };
 
-/// The image with a private /tmp, the node's files for name resolution, and the mounts of the task.
+/// The image with a private /tmp and /dev/shm, the task's user, the node's files for name resolution, and the task's mounts.
 ///
 /// /dev, /proc and /sys exist, but the engine must fill them. If `image` is `/`, the home directories and /run are empty.
 struct root_layout root_layout_plan(const char *image);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "failure.h"
+#include "tools.h"
 
 static noreturn void reject(const char *name, const char *value, const char *expected) {
   fail(REASON_DRIVER, "invalid value \"%s\" for REEVE_DRIVER_%s: use %s", value, name, expected);
@@ -25,6 +26,8 @@ const char *setting_required(const char *name) {
   if (*value == 0) fail(REASON_DRIVER, "REEVE_DRIVER_%s is not set: try drivers with `reeve driver test`", name);
   return value;
 }
+
+void setting_change(const char *name, const char *value) { setenv(formatted("REEVE_DRIVER_%s", name), value, 1); }
 
 static uint64_t parse_number(const char *name, const char *text, uint64_t most) {
   char *end;
@@ -72,6 +75,13 @@ static struct task_mounts parse_mounts(const char *text) {
 struct task_mounts setting_mounts(void) { return parse_mounts(setting("MOUNTS")); }
 
 struct task_mounts setting_own_mounts(void) { return parse_mounts(setting("TASK_MOUNTS")); }
+
+const struct task_mount *mount_containing(struct task_mounts mounts, const char *path) {
+  for (size_t i = mounts.count; i > 0; i--) {
+    if (path_below(path, mounts.items[i - 1].target) != NULL) return &mounts.items[i - 1];
+  }
+  return NULL;
+}
 
 /// The highest number isn't an ID: system calls read it as "leave unchanged".
 static uint32_t parse_id(const char *name, const char *text) { return (uint32_t)parse_number(name, text, UINT32_MAX - 1); }

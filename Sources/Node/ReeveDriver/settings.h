@@ -32,6 +32,9 @@ const char *setting(const char *name);
 /// The same, but a missing value is a failure.
 const char *setting_required(const char *name);
 
+/// Replaces a value, also for the programs that this process starts.
+void setting_change(const char *name, const char *value);
+
 /// A number such as `MEMORY` or `CPU_MILLIS`. 0: not set.
 uint64_t setting_number(const char *name);
 
@@ -44,6 +47,9 @@ struct task_mounts setting_mounts(void);
 
 /// The mounts that the user has requested, without those that the agent adds.
 struct task_mounts setting_own_mounts(void);
+
+/// The last of the mounts that contains a path of the container. NULL: none.
+const struct task_mount *mount_containing(struct task_mounts mounts, const char *path);
 
 /// The user of the task. Without `UID`, it is the user of this process.
 struct task_user setting_user(void);

@@ -10,10 +10,10 @@
 #include "image_store.h"
 #include "tools.h"
 
-/// Prints a word for each variable (V) and for each part of the command (C). Hexadecimal digits protect their spaces.
+/// Prints a word for each variable (V), each part of the command (C) and its directory (D). Hexadecimal digits protect spaces.
 #define SETTINGS_FORMAT                                                                               \
   "{{range .Config.Env}}V{{printf \"%x\" .}} {{end}}{{range .Config.Entrypoint}}C{{printf \"%x\" .}} {{end}}" \
-  "{{range .Config.Cmd}}C{{printf \"%x\" .}} {{end}}"
+  "{{range .Config.Cmd}}C{{printf \"%x\" .}} {{end}}D{{printf \"%x\" .Config.WorkingDir}}"
 
 static bool has_tools(void) { return tool_find("skopeo") != NULL && tool_find("umoci") != NULL; }
 
@@ -77,6 +77,7 @@ void skopeo_read_settings(const char *directory, struct stored_image *image) {
   const char *text = file_text(formatted("%s/settings", directory));
   struct words words = words_split(text == NULL ? "" : text, " \n");
   for (size_t i = 0; i < words.count; i++) {
-    words_add(*words.items[i] == 'V' ? &image->variables : &image->command, decoded(words.items[i] + 1));
+    if (*words.items[i] == 'D') image->directory = decoded(words.items[i] + 1);
+    else words_add(*words.items[i] == 'V' ? &image->variables : &image->command, decoded(words.items[i] + 1));
   }
 }

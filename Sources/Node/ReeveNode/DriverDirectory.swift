@@ -6,13 +6,18 @@ import ReeveProcess
 /// Users can pass through all directories, but only the agent can create files in them.
 package struct DriverDirectory: Sendable {
   private let path: String
+  /// The directory that contains the node's directory, and those of other nodes with the same data directory.
+  package let nodes: String
 
   /// The longest report of a driver in bytes.
   private static let reportMax = 2_000
 
   package init(in directory: String) throws(FileError) {
     path = "\(directory)/drivers"
-    for one in [path, sockets, "\(path)/attempts", "\(path)/caches"] { try Files.makePassage(one) }
+    nodes = String(directory[..<(directory.lastIndex(of: "/") ?? directory.startIndex)])
+    for one in [path, sockets, "\(path)/attempts", "\(path)/usage", "\(path)/caches"] {
+      try Files.makePassage(one)
+    }
   }
 
   /// The directory with the sockets for containers. A mount of a socket itself would be useless after a
@@ -38,7 +43,16 @@ package struct DriverDirectory: Sendable {
   /// Creates the file in which a driver reports why an attempt has failed.
   /// - Returns: its path.
   package func makeAttemptFile(_ name: String, for account: Account?) throws(FileError) -> String {
-    let file = "\(path)/attempts/\(name)"
+    try makeFile("\(path)/attempts/\(name)", for: account)
+  }
+
+  /// Creates the file in which a driver reports the usage of an attempt.
+  /// - Returns: its path.
+  package func makeUsageFile(of attempt: String, for account: Account?) throws(FileError) -> String {
+    try makeFile("\(path)/usage/\(attempt)", for: account)
+  }
+
+  private func makeFile(_ file: String, for account: Account?) throws(FileError) -> String {
     try Files.makeEmptyFile(file)
     if let account, lchown(file, account.user, account.groups[0]) != 0 {
       throw FileError(action: "change the owner of \(file) to \(account.name)", errno: errno)
@@ -48,13 +62,26 @@ package struct DriverDirectory: Sendable {
 
   /// The last line in the file of an attempt. `nil`: there is none.
   package func report(in name: String) -> String? {
-    let file = Files.open(name, in: "\(path)/attempts", O_RDONLY)
-    guard file >= 0 else { return nil }
+    ProgramResult.lastLine(of: head(of: name, in: "attempts"))
+  }
+
+  /// The text in the usage file of an attempt.
+  package func usage(of attempt: String) -> String {
+    String(decoding: head(of: attempt, in: "usage"), as: UTF8.self)
+  }
+
+  private func head(of name: String, in folder: String) -> [UInt8] {
+    let file = Files.open(name, in: "\(path)/\(folder)", O_RDONLY)
+    guard file >= 0 else { return [] }
     defer { close(file) }
     var bytes = [UInt8](repeating: 0, count: Self.reportMax)
     let count = max(0, read(file, &bytes, bytes.count))
-    return ProgramResult.lastLine(of: Array(bytes[..<count]))
+    return Array(bytes[..<count])
   }
 
-  package func removeAttemptFile(_ name: String) { unlink("\(path)/attempts/\(name)") }
+  /// Removes the file of an attempt, and its usage file.
+  package func removeAttemptFile(_ name: String, of attempt: String) {
+    unlink("\(path)/usage/\(attempt)")
+    unlink("\(path)/attempts/\(name)")
+  }
 }

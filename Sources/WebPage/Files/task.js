@@ -145,7 +145,7 @@ function drawDetails(holder, task) {
         task.resources.gpu > 0 && `, ${count(task.resources.gpu, 'GPU')}`,
         task.time && `, time limit ${span(task.time)}`,
       ),
-      task.started && fact(
+      task.started && task.cpuSeconds !== null && fact(
         'Used',
         `${span(task.cpuSeconds)} of CPU time, up to ${size(task.memoryPeak)} of memory, `,
         `${size(task.readBytes)} read, ${size(task.writeBytes)} written`,

@@ -40,12 +40,12 @@ def isolate():
     output_of("ip", "link", "set", "pods", "up")
 
 
-def import_image(name, config, files=()):
-    """Makes an image of BusyBox and `files`, which are pairs of source and target."""
+def import_image(name, config, files=(), without="busybox"):
+    """Makes an image of BusyBox and `files`, which are pairs of source and target. It lacks the program `without`."""
     with tarfile.open("layer.tar", "w", dereference=True) as layer:
         for source, target in [("/bin/busybox", "bin/busybox"), *files]:
             layer.add(source, target)
-        for applet in set(output_of("/bin/busybox", "--list").split()) - {"busybox"}:
+        for applet in set(output_of("/bin/busybox", "--list").split()) - {"busybox", without}:
             link = tarfile.TarInfo(f"bin/{applet}")
             link.type, link.linkname = tarfile.SYMTYPE, "busybox"
             layer.addfile(link)
@@ -76,7 +76,7 @@ def start_kubelet(plane):
         "authentication": {"anonymous": {"enabled": True}, "webhook": {"enabled": False}},
         "authorization": {"mode": "AlwaysAllow"}, "cgroupRoot": f"/{group}", "failSwapOn": False,
         "resolvConf": "", "makeIPTablesUtilChains": False, "imageGCHighThresholdPercent": 100, "oomScoreAdj": 0,
-        "evictionHard": {"memory.available": "1Mi"}, "localStorageCapacityIsolation": False}))
+        "evictionHard": {"memory.available": "1Mi"}, "localStorageCapacityIsolation": True}))
     start_daemon("kubelet", "--config", "kubelet.json", "--kubeconfig", plane.admin_config, "--hostname-override", "real",
                  "--node-ip", HOST)
     start_daemon("kube-controller-manager", "--kubeconfig", plane.admin_config, "--leader-elect=false", "--secure-port=0",

@@ -114,7 +114,7 @@ class DriverTests(PodTestCase):
         shared = os.path.abspath("shared")
         claim = {"accessModes": ["ReadWriteMany"], "resources": {"requests": {"storage": "1Gi"}}}
         plane.call("POST", PODS.replace("pods", "persistentvolumeclaims"), {"metadata": {"name": "data"}, "spec": claim})
-        run = Run("sh", "-c", 'echo "$(A)"', variables="A", set_a="ä\n$(B)", cpu_millis="1500", memory=str(2**30), gpus="2,3",
+        run = Run("sh", "-c", 'echo "$(A)"', variables="A", set_a="ä\n$(B)", cpu_millis="1500", memory=str(2**30), gpus="2,3", disk="4096",
                   pull="always", task_mounts=f"{shared}/in\t/in\tro", grace_millis="5000",
                   directory=shared, REEVE_KUBERNETES_VOLUMES=f"{shared}=data")
         spec = wait_for("the pod exists", run.pod)["spec"]
@@ -127,10 +127,10 @@ class DriverTests(PodTestCase):
             "runAsUser": 1234, "runAsGroup": 2345, "supplementalGroups": [2345, 3456],
             "runAsNonRoot": True, "seccompProfile": {"type": "RuntimeDefault"}})
         self.assertEqual(container["securityContext"], {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}})
-        self.assertEqual(container["command"], ["sh", "-c", 'echo "$$(A)"'])
+        self.assertEqual(container["command"][3:], ["022", "sh", "-c", 'echo "$$(A)"'])
         self.assertEqual(container["env"], [{"name": "A", "value": "ä\n$$(B)"}])
         self.assertEqual((container["imagePullPolicy"], container["workingDir"]), ("Always", shared))
-        limits = {"memory": "1073741824", "nvidia.com/gpu": "2"}
+        limits = {"memory": "1073741824", "ephemeral-storage": "4096", "nvidia.com/gpu": "2"}
         self.assertEqual(container["resources"], {"limits": limits, "requests": {"cpu": "1500m", **limits}})
         self.assertEqual(spec["volumes"], [{"name": "volume-0", "persistentVolumeClaim": {"claimName": "data"}}])
         self.assertEqual(container["volumeMounts"], [
@@ -148,12 +148,14 @@ class DriverTests(PodTestCase):
 
     def test_the_end_of_the_container_is_the_end_of_the_task(self):
         evicted = {"reason": "Evicted", "message": "The node was low on resource: memory."}
+        full = {"reason": "Evicted", "message": "Pod ephemeral local storage usage exceeds the total limit of containers 20Mi."}
         for end, code, error in [
             ((0, "Completed"), 0, "^$"),
             ((3,), 3, "^$"),
             ((125,), 125, "^exit-code "),
             ((137, "OOMKilled"), 137, "^out-of-memory "),
             ((128, "StartError", 'exec: "x": executable file not found in $PATH'), 127, "^could-not-start .*not found"),
+            ((0, "Completed", "", full), 125, "^out-of-disk "),
             ((137, "Error", "", evicted), 125, "^exit-unknown .*low on resource"),
         ]:
             run = Run("true")

@@ -100,6 +100,30 @@ class TaskTests(unittest.TestCase):
         self.assertEqual(pathlib.Path(SHARED, "file").read_text(), "saved\n")
         self.assertEqual(try_reeve("run", *POD).stdout, "own command\n")
 
+    def test_ordinary_images_work(self):
+        script = 'whoami; umask; mkdir ~/.cache && mktemp >/dev/null && touch /var/tmp/file /dev/shm/file && pwd'
+        ended = try_reeve("run", "--id", "ordinary", *POD, "--directory", "/bin", "--", "sh", "-c", script, umask=0o027)
+        self.assertEqual(ended.stdout, "nobody\n0027\n/bin\n", ended.stderr)
+        self.assertEqual([task_of("ordinary")[name] for name in ["cpuSeconds", "memoryPeak"]], [None, None])
+        import_image("test.invalid/bare:1", {"Cmd": ["pwd"], "WorkingDir": "/bin"}, without="sh")
+        bare = [*POD, "--image", "test.invalid/bare:1"]
+        self.assertEqual(try_reeve("run", *bare).stdout, "/bin\n")
+        self.assertEqual(try_reeve("run", *bare, "--", "pwd").stdout, f"{SHARED}\n")
+
+    def test_a_program_under_a_wrapper_gets_the_grace_period(self):
+        program = "trap 'sleep 1; echo saved; exit' TERM; echo ready; sleep 1000 & wait"
+        command = ["sh", "-c", 'sh -c "$0"; echo continued', program]
+        import_image("test.invalid/wrapped:1", {"Cmd": command})
+        for job, arguments in [("given", ["--", *command]), ("own", ["--image", "test.invalid/wrapped:1"])]:
+            submit_until_it_prints(job, *POD, "--grace", "100s", *arguments)
+            try_reeve("cancel", job)
+            try_reeve("wait", job)
+            self.assertEqual((try_reeve("logs", job).stdout, task_of(job)["exitCode"]), ("ready\nsaved\n", 143), job)
+
+    def test_files_count_towards_the_disk_limit(self):
+        script = "head -c 30000000 /dev/zero >/tmp/file; sleep 1000"
+        self.assert_fails("disk", "out-of-disk", "--disk", "--disk", "20MiB", "--", "sh", "-c", script)
+
     def test_failures_have_their_reason(self):
         greedy = ["dd", "if=/dev/zero", "of=/dev/null", "bs=200M", "count=1"]
         self.assert_fails("memory", "out-of-memory", "OOMKilled", "--memory", "64MiB", "--", *greedy)
@@ -116,7 +140,7 @@ class TaskTests(unittest.TestCase):
         self.assertNotEqual(try_reeve("run", "--image", IMAGE, "--", "true").returncode, 0)
 
     def test_cancel_signals_the_pod_and_then_kills_it(self):
-        submit_until_it_prints("stubborn", *POD, "--", "sh", "-c", "trap 'echo signalled' TERM; echo ready; while :; do sleep 0.1; done")
+        submit_until_it_prints("stubborn", *POD, "--", "sh", "-c", "exec 2>&-; trap 'echo signalled' TERM; echo ready; while :; do sleep 0.1; done")
         try_reeve("cancel", "stubborn")
         try_reeve("wait", "stubborn")
         self.assertEqual(try_reeve("logs", "stubborn").stdout, "ready\nsignalled\n")

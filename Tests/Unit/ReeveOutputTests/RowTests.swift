@@ -29,8 +29,9 @@ import Testing
         == #"{"id":"j/tile","job":"j","name":"tile","index":null,"state":"failed","phase":"failed","#
         + #""reason":"signal","node":"node-1","rack":null,"attempts":2,"exitCode":null,"signal":9,"#
         + #""priority":0,"cpus":0.5,"memory":67108864,"disk":0,"submitted":"1970-01-01T00:00:01.000Z","#
-        + #""started":"1970-01-01T00:00:01.000Z","ended":"1970-01-01T00:00:03.500Z","cpuSeconds":0,"#
-        + #""memoryPeak":0,"readBytes":0,"writeBytes":0,"labels":{"team":"x"},"inputs":[],"outputs":[],"constraints":[],"#
+        + #""started":"1970-01-01T00:00:01.000Z","ended":"1970-01-01T00:00:03.500Z","cpuSeconds":null,"#
+        + #""memoryPeak":null,"readBytes":null,"writeBytes":null,"#
+        + #""labels":{"team":"x"},"inputs":[],"outputs":[],"constraints":[],"#
         + #""placement":null,"exclusive":null,"apart":null,"apartBy":null,"resources":{},"memoryMax":null}"#
     )
   }
@@ -160,10 +161,10 @@ import Testing
             "submitted": "1970-01-01T00:00:01.000Z",
             "started": "1970-01-01T00:00:01.000Z",
             "ended": "1970-01-01T00:00:03.500Z",
-            "cpuSeconds": 0,
-            "memoryPeak": 0,
-            "readBytes": 0,
-            "writeBytes": 0,
+            "cpuSeconds": null,
+            "memoryPeak": null,
+            "readBytes": null,
+            "writeBytes": null,
             "labels": {
               "team": "x"
             },

@@ -10,16 +10,19 @@ struct ContainerLaunch {
   let use: ImageUse
   /// The absolute path of the attempt's sandbox.
   let sandbox: String
+  /// The absolute path of the attempt's temporary directory.
+  let temporary: String
   let shares: [AgentOptions.DataShare]
   let drivers: NodeDrivers
 
   /// The beginnings of inherited variables that describe the programs of a machine. They would break an image.
   private static let machinePrefixes = [
-    "PATH=", "MANPATH=", "SHELL=", "TMPDIR=", "BASH_ENV=", "LD_", "XDG_", "SSL_CERT_", "PYTHON", "CONDA",
+    "PATH=", "MANPATH=", "SHELL=", "BASH_ENV=", "LD_", "XDG_", "SSL_CERT_", "PYTHON", "CONDA",
     "VIRTUAL_ENV", "PERL5LIB=", "R_LIBS", "R_HOME=", "JAVA_HOME=", "NODE_PATH=",
   ]
   /// The variables for which the agent only has defaults.
-  private static let defaults: Set<String> = ["PATH", "LANG", "TZ", "HOME", "USER", "LOGNAME"]
+  private static let defaults: Set<String> = ["PATH", "LANG", "TZ", "USER", "LOGNAME"]
+  private static let agentUser = NSUserName()
 
   func apply(to request: inout SpawnRequest) throws {
     guard let program = drivers.caller.program(use.driver) else {
@@ -27,30 +30,74 @@ struct ContainerLaunch {
     }
     let account = request.rights.account
     let directory = request.directory.isEmpty ? sandbox : request.directory
-    var settings = try variables(from: request.environment)
+    let mounts = mounts(in: directory, for: account)
+    var settings = try variables(from: request.environment, with: mounts)
     settings["ATTEMPT"] = drivers.caller.name(of: spawn.attempt)
     settings["DIGEST"] = use.digest
-    settings["MOUNTS"] = try Self.lines(of: mounts(in: directory, for: account))
+    settings["MOUNTS"] = try Self.lines(of: mounts)
     settings["TASK_MOUNTS"] = try Self.lines(of: container.mounts)
     settings["DIRECTORY"] = directory
+    settings["DIRECTORY_IS_DEFAULT"] = namesDirectory ? "" : "yes"
+    settings["TEMPORARY"] = temporary
+    settings["USER"] = account?.name ?? Self.agentUser
+    settings["DISK"] = "\(spawn.template.resources.disk)"
     settings["NETWORK"] = container.network.word
     settings["CPU_MILLIS"] = "\(spawn.template.resources.cpuMillis)"
     settings["GRACE_MILLIS"] = "\(spawn.template.grace.milliseconds)"
     settings["MEMORY"] = "\(request.limits.memory)"
     settings["GPUS"] = spawn.units["gpu"]?.ids.joined(separator: ",") ?? ""
     settings["ERROR"] = try drivers.attempts.begin(spawn.attempt, with: program, as: account)
+    settings["USAGE"] = try drivers.caller.files.makeUsageFile(
+      of: "\(spawn.attempt)",
+      for: program.usesEngine ? nil : account
+    )
+    if mayStartInImage(request) { (settings["FIND_DIRECTORY"], request.directory) = ("yes", "") }
     let common = try drivers.caller.environment(of: program, for: account, pull: container.pull)
     request.environment =
       common.map { "\($0.key)=\($0.value)" } + settings.map { "REEVE_DRIVER_\($0.key)=\($0.value)" }
-    request.arguments = program.command + ["run", container.image] + request.arguments
+    request.arguments =
+      [drivers.caller.builtIn, "--prepare"] + program.command + ["run", container.image] + request.arguments
     request.directory = container.pathOnNode(of: request.directory)
     request.rights.isForFiles = program.usesEngine
     // The container has its own /tmp, and the engine's socket may be in that of the node.
     if program.usesEngine { request.rights.hasOwnTmp = false }
   }
 
+  /// Whether the user has chosen the start directory. Clients pass on `PWD` if they have filled in their own.
+  private var namesDirectory: Bool {
+    guard let directory = spawn.template.directory, !directory.isEmpty else { return false }
+    return !spawn.template.inheritedEnvironment.contains { $0.name == "PWD" && $0.value == directory }
+  }
+
+  /// Whether the task can start although the node lacks its directory.
+  private func mayStartInImage(_ request: SpawnRequest) -> Bool {
+    let files = [request.outputFiles.stdout, request.outputFiles.stderr]
+    return !container.image.isEmpty && !request.directory.isEmpty
+      && (namesDirectory || request.arguments.isEmpty)
+      && container.mount(containing: request.directory) == nil
+      && files.allSatisfy { $0?.hasPrefix("/") ?? true }
+  }
+
+  /// The variable `HOME` or `TMPDIR` in the container. `nil`: the variable is another one.
+  private func privateDirectory(_ name: String, onNode value: String, with mounts: [ContainerMount])
+    -> String?
+  {
+    let inContainer = ContainerSpec(mounts: mounts)
+    switch name {
+    case "HOME":
+      let mount = inContainer.mount(containing: value)
+      return mount?.isReadOnly == false && mount?.source == mount?.target ? value : "\(temporary)/home"
+    case "TMPDIR":
+      let isAtUsualPath = !container.image.isEmpty && inContainer.pathOnNode(of: "/tmp") == "\(temporary)/tmp"
+      return isAtUsualPath ? "/tmp" : "\(temporary)/tmp"
+    default: return nil
+    }
+  }
+
   /// Wraps the variables of the command, so that none of them can affect the driver.
-  private func variables(from environment: [String]) throws(Refusal) -> [String: String] {
+  private func variables(from environment: [String], with mounts: [ContainerMount]) throws(Refusal)
+    -> [String: String]
+  {
     let own = Set(spawn.template.environment.map(\.name))
     let inherited = Set(spawn.template.inheritedEnvironment.map { "\($0.name)=\($0.value)" })
     let sockets = drivers.caller.files.sockets
@@ -58,7 +105,8 @@ struct ContainerLaunch {
       "REEVE_SOCKET": TaskSocket.path(in: sockets), "REEVE_LOGIN_SOCKET": TaskLogins.path(in: sockets),
     ]
     var (settings, names, defaults) = ([String: String](), [String](), [String]())
-    for variable in environment {
+    let missing = ["HOME=", "TMPDIR="].filter { start in !environment.contains { $0.hasPrefix(start) } }
+    for variable in environment + missing {
       let bytes = variable.utf8.prefix { $0 != UInt8(ascii: "=") }
       let name = String(decoding: bytes, as: UTF8.self)
       // Drivers may be shell scripts, which lose variables with other names.
@@ -71,15 +119,17 @@ struct ContainerLaunch {
           hint: "use letters, digits and '_', and don't start with REEVE_DRIVER_"
         )
       }
+      let value = String(decoding: variable.utf8.dropFirst(bytes.count + 1), as: UTF8.self)
+      let directory = own.contains(name) ? nil : privateDirectory(name, onNode: value, with: mounts)
       if !own.contains(name), Self.defaults.contains(name) || inherited.contains(variable), name != "PWD",
+        directory == nil,
         !name.hasPrefix("REEVE_"), !name.hasSuffix("_VISIBLE_DEVICES")
       {
         if !container.image.isEmpty, Self.machinePrefixes.contains(where: variable.hasPrefix) { continue }
         defaults.append(name)
       }
       names.append(name)
-      settings["SET_\(name)"] =
-        replaced[name] ?? String(decoding: variable.utf8.dropFirst(bytes.count + 1), as: UTF8.self)
+      settings["SET_\(name)"] = replaced[name] ?? directory ?? value
     }
     settings["VARIABLES"] = names.joined(separator: " ")
     settings["DEFAULTS"] = defaults.joined(separator: " ")
@@ -100,11 +150,17 @@ struct ContainerLaunch {
       let target = container.image.isEmpty ? program : "/usr/local/bin/reeve"
       added.append(ContainerMount(source: program, target: target, isReadOnly: true))
     }
-    var writable = [ContainerMount(source: sandbox)]
+    var writable = [ContainerMount(source: sandbox), ContainerMount(source: temporary)]
     if directory != sandbox, !directory.pathParts.isEmpty, container.mount(containing: directory) == nil {
       writable.append(ContainerMount(source: directory))
     }
-    return added.overridden(by: writable).overridden(by: container.mounts)
+    let ofTask = ContainerSpec(mounts: added.overridden(by: writable).overridden(by: container.mounts))
+    // `reeve-driver --prepare` creates these sources.
+    let usual = [
+      ContainerMount(source: "\(temporary)/tmp", target: "/tmp"),
+      ContainerMount(source: "\(temporary)/var-tmp", target: "/var/tmp"),
+    ]
+    return (ofTask.mounts + usual.filter { ofTask.mount(containing: $0.target) == nil })
       .sorted { $0.target.pathParts.lexicographicallyPrecedes($1.target.pathParts) }
   }
 

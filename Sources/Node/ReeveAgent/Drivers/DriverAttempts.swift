@@ -1,3 +1,4 @@
+import Foundation
 import Logging
 import ReeveModel
 import ReeveNode
@@ -17,7 +18,14 @@ final class DriverAttempts: Sendable {
     var needsCleaning = false
     var isClean = false
     var isAcknowledged = false
+    /// The last answer to `size`.
+    var scratchBytes: Int64 = 0
+    /// The earliest time for the next call of `size`. `nil`: a call runs, or the driver lacks the command.
+    var nextSizeAt: ContinuousClock.Instant? = .now
   }
+
+  /// The pause after a call of `size`, as a multiple of its duration. It bounds the load on the engine.
+  private static let sizeRest = 10
 
   private let caller: DriverCaller
   private let rows: Mutex<[AttemptID: DriverAttempt]>
@@ -61,6 +69,43 @@ final class DriverAttempts: Sendable {
   /// The line with which the driver has explained a failure. `nil`: none.
   func report(of attempt: AttemptID) -> String? {
     rows.withLock { $0[attempt]?.file }.flatMap(caller.files.report)
+  }
+
+  /// The bytes that a container has written outside its slot, as last measured. Starts the next measurement.
+  ///
+  /// It doesn't wait for the driver, because an engine that hangs must not delay the limits of other tasks.
+  func scratchBytes(of attempt: AttemptID) -> Int64 {
+    var due: DriverAttempt?
+    var bytes: Int64 = 0
+    change(attempt) { row in
+      bytes = row.scratchBytes
+      guard let next = row.nextSizeAt, next <= .now else { return }
+      row.nextSizeAt = nil
+      due = row
+    }
+    if let due, let program = caller.program(due.driver), program.mayWriteOutside {
+      Thread.detachNewThread { [self] in measureScratch(of: attempt, as: due.user, with: program) }
+    }
+    return bytes
+  }
+
+  private func measureScratch(of attempt: AttemptID, as user: String, with program: DriverProgram) {
+    let start = ContinuousClock.now
+    var bytes: Int64?
+    do {
+      let account = try caller.accounts.account(startedAs: user)
+      // A layer with millions of files takes longer than other commands may.
+      let limit = DriverCall.Patience.total(.microseconds(caller.timeout.microseconds) * Self.sizeRest)
+      let reply = try caller.prepare(program, ["size", caller.name(of: attempt)], for: account, limit).run()
+      if reply.isUnsupported { return }
+      if reply.hasSucceeded { bytes = reply.output.split(separator: "\n").last.flatMap { Int64($0) } }
+    } catch {
+      log.debug("container not measured", metadata: ["attempt": "\(attempt)", "reason": "\(error)"])
+    }
+    change(attempt) { row in
+      if let bytes, Limits.amounts.contains(bytes) { row.scratchBytes = bytes }
+      row.nextSizeAt = .now + start.duration(to: .now) * Self.sizeRest
+    }
   }
 
   /// Whether an attempt has started under this agent, or was running at its start, and wasn't cleaned up.
@@ -140,6 +185,6 @@ final class DriverAttempts: Sendable {
       rows[attempt] = isDone ? nil : row
       return isDone ? row : nil
     }
-    if let done { caller.files.removeAttemptFile(done.file) }
+    if let done { caller.files.removeAttemptFile(done.file, of: "\(attempt)") }
   }
 }

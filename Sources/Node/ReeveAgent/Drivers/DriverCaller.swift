@@ -114,6 +114,7 @@ struct DriverCaller: Sendable {
       "HOME": account?.home ?? variables["HOME"] ?? NSHomeDirectory(),
     ]
     for (name, value) in settings { all["REEVE_DRIVER_\(name)"] = value }
+    if program.isBuiltIn, program.usesEngine { all["REEVE_DRIVER_NODES"] = files.nodes }
     return all
   }
 

@@ -60,6 +60,9 @@ struct DriverProgram: Sendable {
   /// Whether the program runs as the agent instead of the task's user.
   var usesEngine: Bool { DriverSettings.usesEngine(name) }
 
+  /// Whether `size` has anything to measure. The other built-in drivers have read-only images, or another disk.
+  var mayWriteOutside: Bool { !isBuiltIn || usesEngine }
+
   /// Whether `clean` has anything to do. The containers of these two drivers end with their processes.
   var needsCleaning: Bool { !isBuiltIn || !["bubblewrap", "charliecloud"].contains(name) }
 }

@@ -54,12 +54,17 @@ struct NodeDrivers: Sendable {
     images.flush()
   }
 
+  /// The bytes on the node's disk that an attempt has written outside its slot, such as the layer of its container.
+  func scratchBytes(of attempt: AttemptID) -> Int64 { attempts.scratchBytes(of: attempt) }
+
   /// The driver's part of the result of an ended attempt, before `clean`.
-  func verdict(on attempt: AttemptID, _ use: ImageUse) -> DriverVerdict {
+  func verdict(on attempt: AttemptID, _ use: ImageUse, lastSample: TaskEnd.Usage?) -> DriverVerdict {
     DriverVerdict(
       use: use,
       isBuiltIn: caller.program(use.driver)?.isBuiltIn == true,
-      report: attempts.report(of: attempt)
+      report: attempts.report(of: attempt),
+      usage: DriverUsage(of: attempt, in: caller.files),
+      lastSample: lastSample ?? TaskEnd.Usage()
     )
   }
 }
@@ -71,6 +76,9 @@ struct DriverVerdict: Sendable {
   var isBuiltIn: Bool
   /// The line `REASON message` in `REEVE_DRIVER_ERROR`. `nil`: none.
   var report: String?
+  var usage: DriverUsage
+  /// The last measurement while the attempt ran. A killed driver can't report the total.
+  var lastSample: TaskEnd.Usage
   /// Why `clean` has failed. `nil`: it hasn't.
   var cleaningProblem: String?
   /// Whether `clean` has succeeded.
@@ -104,8 +112,9 @@ struct DriverVerdict: Sendable {
     end.detail = TaskEnd.Detail(message: "\(driver) reports: \(text)\(text.hasSuffix(".") ? "" : ".")")
   }
 
-  /// Adds the image, and a note if something may be left.
+  /// Adds the image, the usage, and a note if something may be left.
   func complete(_ end: inout TaskEnd) {
+    end.usage = usage.correct(end.usage).atLeast(lastSample)
     var detail = end.detail ?? TaskEnd.Detail()
     detail.image = use
     if let cleaningProblem {

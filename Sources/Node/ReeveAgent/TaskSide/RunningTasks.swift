@@ -56,7 +56,13 @@ struct RunningTasks: Sendable {
       options.limits == .none || supervision.limitsMemory
       ? nil : MemoryLimiter(offered: options.membership.resources.memory, supervisor, self.running)
     self.inputs = inputs
-    uses = UsageSampler(supervisor, directory: options.data, post: post)
+    let (tags, driverFiles) = (self.running, try DriverDirectory(in: options.data))
+    uses = UsageSampler(
+      supervisor,
+      directory: options.data,
+      driverUsage: { tags[$0]?.image == nil ? nil : DriverUsage(of: $0, in: driverFiles) },
+      post: post
+    )
     let store: any CheckpointStore
     (store, copies) = try options.checkpointStore(fence: fence, log: log)
     checkpoints = TaskCheckpoints(

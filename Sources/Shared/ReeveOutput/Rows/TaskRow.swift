@@ -37,10 +37,10 @@ package struct TaskRow: Row {
       Field("submitted", .time(task.submitted)),
       Field("started", .time(task.started)),
       Field("ended", .time(task.ended)),
-      Field("cpuSeconds", .thousandths(task.usage.cpu.milliseconds)),
-      Field("memoryPeak", .integer(task.usage.memoryPeak)),
-      Field("readBytes", .integer(task.usage.readBytes)),
-      Field("writeBytes", .integer(task.usage.writeBytes)),
+      Field("cpuSeconds", isUsageUnknown ? .null : .thousandths(task.usage.cpu.milliseconds)),
+      Field("memoryPeak", isUsageUnknown ? .null : .integer(task.usage.memoryPeak)),
+      Field("readBytes", isUsageUnknown ? .null : .integer(task.usage.readBytes)),
+      Field("writeBytes", isUsageUnknown ? .null : .integer(task.usage.writeBytes)),
       Field("labels", .variables(allLabels)),
       Field("inputs", .strings(task.inputs.filter { !DataName.isUpload($0) })),
       Field("outputs", .strings(task.outputs)),
@@ -116,6 +116,12 @@ package struct TaskRow: Row {
     guard !task.labels.isEmpty else { return labels }
     let own = Set(task.labels.map(\.name))
     return (labels.filter { !own.contains($0.name) } + task.labels).sorted { $0.name < $1.name }
+  }
+
+  /// Whether the task has run without being measured, such as a pod. A measured process has used some memory.
+  private var isUsageUnknown: Bool {
+    task.usage == TaskEnd.Usage() && task.started != .none
+      && (task.state.isTerminal || task.details?.container != nil)
   }
 
   private var index: Value { task.index.map { .integer(Int64($0)) } ?? .null }

@@ -1,0 +1,21 @@
+// The files /etc/passwd and /etc/group of a container, which give the task's user and groups their names.
+#pragma once
+
+#include <sys/types.h>
+
+struct account_file {
+  const char *path;
+  /// Adds the task's user to the text of the image. NULL: the image has no such file.
+  char *(*complete)(const char *of_image);
+};
+
+#define ACCOUNT_FILES_EACH(file) for (const struct account_file *file = account_files(); file->path != NULL; file++)
+
+/// Ends with a NULL path. Files that the user mounts are left out.
+const struct account_file *account_files(void);
+
+/// Writes the completed file into the task's temporary directory, and returns its path.
+char *account_file_store(const struct account_file *file, const char *of_image);
+
+/// The home directory of a user in the text of /etc/passwd. Empty: none.
+const char *account_home(const char *users, uid_t uid);
