@@ -57,9 +57,10 @@ def start_registries():
 
 
 class Daemon:
-    """The service of Docker or Podman, at its usual socket."""
+    """The service of Docker or Podman, at its usual socket. If it `is_open`, all users may use it."""
 
-    def __init__(self, driver):
+    def __init__(self, driver, is_open=False):
+        self.is_open = is_open
         if driver == "docker":
             self.socket = "/run/docker.sock"
             Path("/etc/docker").mkdir(exist_ok=True)
@@ -84,6 +85,8 @@ class Daemon:
     def start(self):
         self.process = support.start_daemon(*self.command, log=BASE / "engine.log")
         wait_for("the engine", self.answers)
+        if self.is_open:
+            os.chmod(self.socket, 0o666)
 
     def answers(self):
         assert self.process.poll() is None, (BASE / "engine.log").read_text()[-3000:]

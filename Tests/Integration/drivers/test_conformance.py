@@ -1,4 +1,7 @@
-"""The same tests for every driver."""
+"""The same tests for every driver. An ordinary user submits their tasks.
+
+Each test has two long variants: its commands run under a wrapper script, or the same user runs the agents.
+"""
 
 import functools
 import json
@@ -11,7 +14,7 @@ from pathlib import Path
 import images
 import machine
 import pytest
-from machine import AS_USER, GID, HOME, TEAM, UID, WITH_DAEMON
+from machine import AS_USER, GID, HOME, TEAM, UID, USER, WITH_DAEMON
 from support import BASE, PATIENCE_SECONDS, Cluster, output_of, processes, wait_for
 
 pytestmark = pytest.mark.isolated
@@ -25,6 +28,10 @@ needs_registry = needs_reasons = only_with(*WITH_CACHE, *WITH_DAEMON)
 shared_code = usually_with("bubblewrap", "docker")
 # A script that says that it runs, and then waits for the test.
 PAUSE = "touch started; until [ -e continue ]; do sleep 0.05; done"
+VARIANTS = ["wrapped", "unprivileged"]
+# It has another child, and ends as the command ends.
+WRAPPER = ["sh", "-c", 'sleep 1000 & "$@"; code=$?; [ $code -le 128 ] || kill -$((code - 128)) $$; exit $code', "wrapper"]
+MIB = 1 << 20
 
 
 def pytest_generate_tests(metafunc):
@@ -32,11 +39,15 @@ def pytest_generate_tests(metafunc):
         mark = metafunc.definition.get_closest_marker(marker)
         return mark.args if mark else machine.NEEDS
 
-    def case(name):
+    def case(name, variant):
         marks = [getattr(pytest.mark, "bubblewrap" if name == "example" else name), pytest.mark.needs(*machine.NEEDS[name])]
-        return pytest.param(name, marks=marks if name in drivers_of("usually_with") else [*marks, pytest.mark.long])
+        marks += [pytest.mark.long] if variant or name not in drivers_of("usually_with") else []
+        # Two services of Podman would share their control groups.
+        marks += [pytest.mark.alone] if variant and name == "podman" else []
+        return pytest.param(f"{name}-{variant}" if variant else name, marks=marks)
 
-    metafunc.parametrize("driver", [case(name) for name in drivers_of("drivers")], indirect=True)
+    variants = [None] if metafunc.definition.get_closest_marker("without_cluster") else [None, *VARIANTS]
+    metafunc.parametrize("driver", [case(name, variant) for name in drivers_of("drivers") for variant in variants], indirect=True)
 
 
 def mount_points():
@@ -49,24 +60,41 @@ earlier_mounts = mount_points()
 
 @pytest.fixture(scope="module")
 def driver(request):
-    """Starts the engine, and two nodes with agents of root. Each driver has a process of its own."""
-    global DRIVER, HAS_DAEMON, PULLS, public, private, root, image, digest, daemon, cluster, groups
-    DRIVER, HAS_DAEMON, PULLS = request.param, request.param in WITH_DAEMON, request.param != "example"
+    """Starts the engine, and two nodes. Each driver and variant has a process of its own."""
+    global DRIVER, HAS_DAEMON, PULLS, IS_WRAPPED, HAS_ROOT, public, private, root, image, digest, daemon, cluster, groups
+    DRIVER, _, variant = request.param.partition("-")
+    HAS_DAEMON, PULLS = DRIVER in WITH_DAEMON, DRIVER != "example"
+    IS_WRAPPED, HAS_ROOT = variant == "wrapped", variant != "unprivileged"
     machine.prepare(DRIVER)
     public, private = machine.start_registries()
     root = images.make_busybox(BASE / "busybox")
-    image, digest = public.push("busybox", root, Entrypoint=["echo", "its own"], Cmd=["command"])
+    image, digest = public.push("busybox", root, Entrypoint=wrapped("sh", "-c", 'echo its own $0 in $(pwd)'), Cmd=["command"],
+                                WorkingDir="/usr/local")
     if not PULLS:
         image = str(root)
         # Then no driver of the nodes can pull images.
         if os.path.exists("/usr/bin/skopeo"):
             output_of("mount", "--bind", "/dev/null", "/usr/bin/skopeo")
-    daemon = machine.Daemon(DRIVER) if HAS_DAEMON else None
+    daemon = machine.Daemon(DRIVER, is_open=not HAS_ROOT) if HAS_DAEMON else None
     cluster = Cluster(BASE, REEVE_DATA=BASE / "data")
+    if not HAS_ROOT:
+        (BASE / "data").mkdir()
+        os.chown(BASE / "data", UID, GID)
+        cluster.environment["HOME"] = HOME
+        cluster.defaults.update(AS_USER)
     example = [] if PULLS else ["--driver", f"example={BASE}/examples/driver/chroot"]
     cluster.up("--nodes", "2", "--cpus", "2", "--memory", "4GiB", "--min-free-disk", "0B", *example)
     groups = [Path(line) for file in BASE.glob("data/agent/*/groups") for line in file.read_text().split()]
     wait_for_driver()
+
+
+def wrapped(*command):
+    return [*WRAPPER, *command] if IS_WRAPPED else list(command)
+
+
+def code_after_stop(of_handler):
+    """A wrapper dies of SIGTERM at once."""
+    return 143 if IS_WRAPPED else of_handler
 
 
 def wait_for_driver():
@@ -91,12 +119,13 @@ class TaskTest:
         wait_for(lambda: f"the removal of {self.remains()}", lambda: not self.remains())
 
     def remains(self):
-        found = [each.words for each in processes() if each.user == UID]
+        found = [each.words for each in processes() if each.user == UID and Path(each.words[0]).name not in ["reeve", "reeve-spawn"]]
         mounts = sorted(mount_points() - earlier_mounts)
         found += [path for path in mounts if re.search(r"[0-9a-f]{64}|^/run/tests/(data|work)|^/run/reeve", path)]
         # The supervisor keeps the groups of tasks for later ones. Groups below them belong to containers.
         found += [path for group in groups for path, _, _ in os.walk(group) if Path(path).parent.parent == group]
-        found += BASE.glob("data/**/apptainer/attempts/*")
+        found += BASE.glob("data/agent/*/drivers/caches/*/apptainer/attempts/*")
+        found += BASE.glob("data/agent/*/slots/*/tmp/*")
         return found + (daemon.containers() if daemon else [])
 
     def start(self, *command, stdin=subprocess.DEVNULL, **variables):
@@ -115,13 +144,16 @@ class TaskTest:
 
     def submit(self, script, *options, using=None, job=None):
         """Submits a shell script, a list of words, or `None` for the image's own command."""
-        command = ["--", "sh", "-c", script] if isinstance(script, str) else ["--", *script] if script else []
+        command = ["--", *wrapped(*(["sh", "-c", script] if isinstance(script, str) else script))] if script else []
         container = ["--driver", DRIVER, "--image", using or image]
         self.output(self.start("reeve", "submit", "--id", job or self.job, *container, *options, *command))
 
     def result(self, job=None):
         """Waits for the only task of a job, and returns its fields."""
         self.try_reeve("wait", job or self.job)
+        return self.show(job)
+
+    def show(self, job=None):
         name = self.try_reeve("ps", job or self.job, "-o", "name").stdout.strip()
         return json.loads(self.output(self.start("reeve", "show", name, "-o", "json")))
 
@@ -158,6 +190,7 @@ class TaskTest:
             os.kill(pid, signal.SIGKILL)
 
 
+@pytest.mark.without_cluster
 class TestContract(TaskTest):
     def test_reeve_driver_test_passes(self):
         program = f"{BASE}/examples/driver/chroot" if DRIVER == "example" else DRIVER
@@ -187,7 +220,7 @@ class TestContract(TaskTest):
 class TestCommands(TaskTest):
     def test_streams_and_exit_code(self):
         script = "cat - /etc/image-name; echo problem >&2; exit 7"
-        command = ["reeve", "run", "--driver", DRIVER, "--image", image, "--", "sh", "-c", script]
+        command = ["reeve", "run", "--driver", DRIVER, "--image", image, "--", *wrapped("sh", "-c", script)]
         ended = self.finish(self.start(*command, stdin=subprocess.PIPE), "input\n")
         assert (ended.returncode, ended.stdout) == (7, "input\nbusybox\n"), ended.stderr
         assert "problem\n" in ended.stderr
@@ -208,8 +241,8 @@ class TestCommands(TaskTest):
         task = self.expect(state="failed")
         assert self.try_reeve("wait", self.job).returncode == 127
         assert "no-such-command" in f"{task['message']} {task['stderrTail']}"
-        # The example leaves this to its shell.
-        if DRIVER != "example":
+        # The example and the wrapper leave this to a shell.
+        if DRIVER != "example" and not IS_WRAPPED:
             assert task["reason"] == "could-not-start"
             ended = self.try_reeve("run", "--driver", DRIVER, "--image", image, "--", "no-such-command")
             assert ended.stderr.count("not found") == 1, ended.stderr
@@ -222,9 +255,10 @@ class TestCommands(TaskTest):
             (self.work / name).chmod(0o640)
         self.submit(
             "id -u; id -g; grep -E '^(CapPrm|CapEff|NoNewPrivs)' /proc/self/status | cut -f 2; cat of-team of-root;"
-            f"ls {HOME}/.docker; echo changed >/etc/image-name; cat /etc/image-name; touch made"
+            f"ls {HOME}/.docker; echo changed >/etc/image-name; cat /etc/image-name; touch made;"
+            'mkdir "$HOME/.cache" && mktemp >/dev/null && echo "$TMPDIR"'
         )
-        self.expect_output(f"{UID}\n{GID}\n{0:016}\n{0:016}\n1\nreadable\nbusybox\n")
+        self.expect_output(f"{UID}\n{GID}\n{0:016}\n{0:016}\n1\nreadable\nbusybox\n/tmp\n")
         made = (self.work / "made").stat()
         assert (made.st_uid, made.st_gid) == (UID, GID)
 
@@ -269,11 +303,115 @@ class TestCommands(TaskTest):
         self.expect_output("unreachable\n", "no-network")
 
 
+@pytest.mark.long
+class TestOrdinaryImages(TaskTest):
+    @needs_registry
+    def test_directory_of_the_own_command(self):
+        def image_in(name, directory):
+            files = images.make_busybox(BASE / name)
+            (files / directory.lstrip("/")).mkdir(parents=True, exist_ok=True)
+            (files / directory.lstrip("/") / "main.sh").write_text('mktemp >/dev/null && echo "$PWD"')
+            return public.push(name, files, Cmd=wrapped("sh", "main.sh"), WorkingDir=directory)[0]
+
+        cases = {
+            "sandbox": (["--sandbox"], image, "its own command in /usr/local"),
+            "named": (["--directory", "."], image, f"its own command in {self.work}"),
+            "in-tmp": ([], image_in("in-tmp", "/tmp/app"), "/tmp/app"),
+            "same-path": ([], image_in("same-path", str(self.work)), self.work),
+            "none": ([], public.push("none", root, Cmd=wrapped("pwd"))[0], self.work),
+        }
+        for job, (options, name, _) in cases.items():
+            self.submit(None, *options, using=name, job=job)
+        for job, (_, _, output) in cases.items():
+            self.expect_output(f"{output}\n", job)
+        self.submit(None, "--stdout", "log")
+        self.expect(state="completed")
+        assert (self.work / "log").read_text() == "its own command in /usr/local\n"
+
+    def test_directory_only_in_the_image(self):
+        self.submit("pwd; ls", "--directory", "/of-image")
+        self.submit("true", "--directory", "/nowhere", job="nowhere")
+        self.expect_output("/of-image\nfile\n")
+        task = self.expect("nowhere", state="failed")
+        assert "/nowhere" in f"{task['message']} {task['stderrTail']}"
+
+    @needs_reasons
+    def test_name_and_home_of_the_user(self):
+        bare = images.make_busybox(BASE / "bare")
+        for name in ["passwd", "group"]:
+            (bare / "etc" / name).unlink()
+        script = 'whoami; id -gn; id -u root; mkdir ~/.cache && grep -c ":$HOME:" /etc/passwd'
+        self.submit(f"{script}; id -u of-image")
+        self.submit(script, using=public.push("bare", bare, Env=["PATH=/bin", "HOME=/root"])[0], job="bare")
+        self.submit('echo "$HOME"', "--directory", HOME, job="at-home")
+        self.expect_output(f"{USER}\n{USER}\n0\n1\n77\n")
+        self.expect_output(f"{USER}\n{USER}\n0\n1\n", "bare")
+        self.expect_output(f"{HOME}\n", "at-home")
+
+    def test_usage(self):
+        # The sandbox's /run is in memory.
+        disk = Path(os.environ["TMPDIR"], "disk")
+        disk.mkdir()
+        os.chown(disk, UID, GID)
+        os.mkfifo(self.work / "barrier")
+        os.chown(self.work / "barrier", UID, GID)
+        load = (
+            "dd if=/dev/zero of=/disk/file bs=1M count=40 oflag=direct; dd if=/disk/file of=/dev/null bs=1M count=20 iflag=direct;"
+            "sh -c 'ulimit -t 3; while :; do :; done';"
+            "for each in 1 2; do dd if=/dev/zero bs=100M count=1 | sleep 1000 & done; touch started; read -r line <barrier"
+        )
+        self.submit(load, "--mount", f"{disk}:/disk", "--memory", "1GiB")
+        self.await_file()
+        totals = {"cpuSeconds": (2.9, 5), "memoryPeak": (200 * MIB, 270 * MIB)}
+        totals.update(writeBytes=(40 * MIB, 42 * MIB), readBytes=(20 * MIB, 22 * MIB))
+        count = 7 if IS_WRAPPED else 5
+        current = {"memoryUsed": totals["memoryPeak"], "processes": (count, count), "cpusUsed": (0, 0.1)}
+
+        def wrong(task, bounds):
+            return {name: task[name] for name, (low, high) in bounds.items() if task[name] is None or not low <= task[name] <= high}
+
+        wait_for(lambda: f"other values than {wrong(self.show(), totals | current)}", lambda: not wrong(self.show(), totals | current))
+        (self.work / "barrier").write_text("\n")
+        assert not wrong(self.expect(state="completed"), totals)
+
+
+@pytest.mark.long
+class TestScratchSpace(TaskTest):
+    def fill(self, places, **options):
+        for job, place in places.items():
+            self.submit(f"head -c 30000000 /dev/zero >{place}/file && sleep 1000", "--disk", "20MiB", job=job, **options)
+        for job in places:
+            self.expect(job, reason="out-of-disk")
+
+    def test_temporary_files_count(self):
+        self.fill({"tmp": "/tmp", "var-tmp": "/var/tmp", "home": "$HOME"})
+
+    @only_with(*WITH_DAEMON)
+    def test_layer_and_volumes_count(self):
+        files = images.make_busybox(BASE / "writable")
+        for name in ["layer", "volume"]:
+            (files / name).mkdir()
+            (files / name / "of-image").touch()
+            (files / name).chmod(0o777)
+        self.fill({"layer": "/layer", "volume": "/volume"}, using=public.push("writable", files, Volumes={"/volume": {}})[0])
+
+    def test_shared_memory_is_private(self, request):
+        of_node, of_task = (Path(f"/dev/shm/{Path(os.environ['TMPDIR']).name}-{name}") for name in ["node", "task"])
+        of_node.touch()
+        request.addfinalizer(of_node.unlink)
+        script = f"ls /dev/shm; head -c 100000000 /dev/zero >{of_task}"
+        for job in [self.job, "second"]:
+            self.submit(script, job=job)
+            self.expect_output("", job)
+        assert not of_task.exists()
+
+
 class TestLimits(TaskTest):
     def test_out_of_memory(self):
-        if not any(list(group.glob("memory.*")) for group in groups):
+        if HAS_ROOT and not any(list(group.glob("memory.*")) for group in groups):
             pytest.skip("this machine can't limit memory")
-        self.submit("dd if=/dev/zero of=/dev/null bs=600M count=1", "--memory", "128MiB")
+        # Without control groups, the agent needs time to notice it.
+        self.submit(f"dd if=/dev/zero of=/dev/null bs=600M count={1 if HAS_ROOT else 1000}", "--memory", "128MiB")
         self.expect(reason="out-of-memory")
 
     def test_time_limit(self):
@@ -285,7 +423,7 @@ class TestLimits(TaskTest):
         self.submit("trap 'sleep 0.3; touch saved; exit 3' TERM; " + PAUSE, "--grace", "100s")
         self.await_file()
         self.try_reeve("cancel", self.job)
-        self.expect(state="cancelled", exitCode=3)
+        self.expect(state="cancelled", exitCode=code_after_stop(3))
         assert (self.work / "saved").exists()
 
     @shared_code
@@ -310,7 +448,7 @@ class TestLimits(TaskTest):
         self.submit(["setsid", "sh", "-c", "trap 'exit 3' TERM; " + PAUSE], "--grace", "100s")
         self.await_file()
         self.try_reeve("cancel", self.job)
-        self.expect(state="cancelled", exitCode=3)
+        self.expect(state="cancelled", exitCode=code_after_stop(3))
 
     def test_cancel_with_sigterm_ignored(self):
         self.submit("trap '' TERM; setsid sleep 1000 & " + PAUSE, "--grace", "300ms")
@@ -356,7 +494,7 @@ class TestFaults(TaskTest):
     def test_driver_killed(self):
         self.submit(PAUSE)
         self.await_file()
-        self.kill(lambda words: words[1:3] == [DRIVER, "run"] if PULLS else words[-1] == PAUSE)
+        self.kill(lambda words: words[1:3] == [DRIVER, "run"] if PULLS else words == wrapped("sh", "-c", PAUSE))
         self.expect(reason="signal", signal=signal.SIGKILL)
 
     @only_with(*WITH_DAEMON)
@@ -411,7 +549,7 @@ class TestImages(TaskTest):
 
     @usually_with("bubblewrap", "example")
     def test_image_without_a_driver(self):
-        assert self.try_reeve("run", "--image", image, "--", "cat", "/etc/image-name").stdout == "busybox\n"
+        assert self.try_reeve("run", "--image", image, "--", *wrapped("cat", "/etc/image-name")).stdout == "busybox\n"
         if not PULLS:
             ended = self.try_reeve("submit", "--image", "python:3.13", "--", "true")
             assert ended.returncode == 3, "no driver can pull, so the job must be rejected"
@@ -421,7 +559,7 @@ class TestImages(TaskTest):
         self.submit(None)
         self.submit('echo "$FROM_IMAGE $LANG"', job="image-variable")
         self.submit('echo "$FROM_IMAGE"', "--env", "FROM_IMAGE=mine", job="own-variable")
-        self.expect_output("its own command\n")
+        self.expect_output("its own command in /usr/local\n")
         self.expect_output("two words C.UTF-8\n", "image-variable")
         self.expect_output("mine\n", "own-variable")
         assert digest in json.dumps(self.result())
@@ -429,7 +567,8 @@ class TestImages(TaskTest):
     @needs_registry
     @shared_code
     def test_variables_of_the_image_precede_inherited_ones(self):
-        command = ["reeve", "run", "--env-all", "--driver", DRIVER, "--image", image, "--", "sh", "-c", "echo $FROM_IMAGE $OTHER"]
+        command = ["reeve", "run", "--env-all", "--driver", DRIVER, "--image", image, "--"]
+        command += wrapped("sh", "-c", "echo $FROM_IMAGE $OTHER")
         assert self.output(self.start(*command, FROM_IMAGE="inherited", OTHER="kept")) == "two words kept\n"
 
     @needs_registry
@@ -455,12 +594,17 @@ class TestImages(TaskTest):
     def test_password_of_the_user(self):
         name, _ = private.push("private", root)
         ended = subprocess.run(["reeve", "run", "-n", "--driver", DRIVER, "--image", name, "--", "true"], capture_output=True)
-        assert ended.returncode == 125, "root has no password"
+        assert ended.returncode == (125 if HAS_ROOT else 0), "root has no password, unless the user's agent runs its task"
         self.submit("echo allowed", using=name)
         self.expect_output("allowed\n")
+        # Both nodes have the same engine.
+        for node in ["node-0", "node-1"] if HAS_DAEMON and HAS_ROOT else []:
+            ended = cluster.try_reeve("run", "--constraint", f"node={node}", "--driver", DRIVER, "--image", name, "--", "true")
+            assert ended.returncode == 125 and "must confirm your access" in ended.stderr, ended.stderr
 
     @needs_cache
     @usually_with("bubblewrap")
+    @pytest.mark.without_cluster
     def test_parallel_fetches_share_one_download(self):
         name, expected = public.push("parallel", root)
         cache = {"REEVE_DRIVER_CACHE": str(self.work), "REEVE_DRIVER_ATTEMPT": "direct"}
@@ -488,15 +632,15 @@ class TestImages(TaskTest):
     def test_sif_file_as_image(self):
         output_of("apptainer", "--silent", "build", self.work / "image.sif", f"docker://{image}")
         self.submit(None, using=f"{self.work}/image.sif")
-        self.expect_output("its own command\n")
+        self.expect_output("its own command in /usr/local\n")
 
     # The other drivers need an image.
     @only_with("bubblewrap")
     @pytest.mark.needs(images.PYTHON)
     def test_no_image(self):
-        script = "ls /run/tests/work; python3 -c 'print(6 * 7)'; touch /var/tmp/new || echo protected"
-        ended = self.try_reeve("run", "--driver", DRIVER, "--", "sh", "-c", script)
-        assert ended.stdout == f"{self.job}\n42\nprotected\n", ended.stderr
+        script = "ls /run/tests/work; python3 -c 'print(6 * 7)'; touch /var/new || echo protected"
+        ended = self.try_reeve("run", "--driver", DRIVER, "--", *wrapped("sh", "-c", f"{script}; mkdir ~/.cache && whoami"))
+        assert ended.stdout == f"{self.job}\n42\nprotected\n{USER}\n", ended.stderr
 
     @needs_registry
     @usually_with("bubblewrap")
