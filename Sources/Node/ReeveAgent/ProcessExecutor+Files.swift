@@ -7,14 +7,47 @@ import Synchronization
 
 // Puts large files into sandboxes before the start of their attempts.
 extension ProcessExecutor {
+  /// Checks that inputs in shared directories are unchanged, and then starts the attempt.
+  /// - Returns: `false` if it has no such inputs, and nothing was done.
+  func checkSharedInputs(of spawn: AgentEffect.Spawn, on node: NodeNumber) -> Bool {
+    let names = spawn.inputs.filter { data.store.sharedPath(of: $0) != nil }
+    guard let path = names.first.flatMap(data.store.sharedPath) else { return false }
+    restoring.withLock { $0[spawn.attempt] = FailureReason.none }
+    shareChecks.withLock { checks in
+      checks[spawn.attempt] = Task(executorPreference: FileThreads.shared) { [self] in
+        do {
+          defer { shareChecks.withLock { $0[spawn.attempt] = nil } }
+          let lost = try await PathThreads.shared.run(on: path, of: "") { [data] in
+            data.store.dropChanged(names)
+          }
+          if !lost.isEmpty { post([.dataLost(lost)]) }
+          if let request = try prepare(spawn, on: node) {
+            return fillSandbox(of: spawn, on: node, for: request)
+          }
+          restoring.withLock { $0[spawn.attempt] = nil }
+        } catch {
+          let order = restoring.withLock { $0.removeValue(forKey: spawn.attempt) } ?? .none
+          guard order == .none else { return abandon(spawn, on: node, order, "") }
+          guard error is PathThreads.Timeout else {
+            return abandon(spawn, on: node, .couldNotStart, "\(error)")
+          }
+          abandon(spawn, on: node, .dataUnavailable, "An input can't be read: \(error).")
+        }
+      }
+    }
+    return true
+  }
+
   /// Unpacks uploaded files and the checkpoint of an earlier attempt, and then starts the new one.
   func fillSandbox(of spawn: AgentEffect.Spawn, on node: NodeNumber, for request: SpawnRequest) {
-    restoring.withLock { $0[spawn.attempt] = FailureReason.none }
+    restoring.withLock { $0[spawn.attempt] = $0[spawn.attempt] ?? FailureReason.none }
     guard spawn.inputs.contains(where: \.isUpload) else { return restore(spawn, on: node, for: request) }
     data.queue.async { [self] in
       do {
         let work = sandboxes.workDirectory(of: spawn.attempt, name: spawn.keptAs)
-        try data.unpackUploads(of: spawn, into: work, with: archive(of: request.rights.account))
+        try withArchive(of: request.rights.account, request.limits) {
+          try data.unpackUploads(of: spawn, into: work, with: $0)
+        }
         var request = request
         if request.input == .pipe,
           try live.inputs.takeUpload(of: spawn.attempt, from: work, of: request.rights.account)
@@ -28,8 +61,24 @@ extension ProcessExecutor {
     }
   }
 
-  func archive(of account: Account?) -> CheckpointArchive {
-    CheckpointArchive(of: account, below: drivers.caller.builtIn)
+  /// `tar` and `zstd` need this many bytes, even if the task has requested fewer.
+  private static let archiveMemoryMin: UInt64 = 128 << 20
+
+  /// Packs or unpacks with the rights of an attempt, in a control group with its limits.
+  func withArchive<Value>(
+    of account: Account?,
+    _ limits: ProcessLimits,
+    _ body: (CheckpointArchive) throws -> Value
+  ) rethrows -> Value {
+    var archive = CheckpointArchive(of: account, below: drivers.caller.builtIn)
+    // A node without limits has no control groups.
+    guard limits.cpuMillis > 0 else { return try body(archive) }
+    var limits = limits
+    if limits.memory > 0 { limits.memory = max(limits.memory, Self.archiveMemoryMin) }
+    return try supervisor.withGroup(limits) { groups in
+      archive.groups = groups
+      return try body(archive)
+    }
   }
 
   private func restore(_ spawn: AgentEffect.Spawn, on node: NodeNumber, for request: SpawnRequest) {
@@ -39,11 +88,9 @@ extension ProcessExecutor {
       let directory = "\(sandboxes.workDirectory(of: attempt, name: name))/\(rule.directory)"
       do {
         try found.get()
-        try live.checkpoints.restore(
-          attempt,
-          into: directory,
-          with: archive(of: request.rights.account)
-        )
+        try withArchive(of: request.rights.account, request.limits) {
+          try live.checkpoints.restore(attempt, into: directory, with: $0)
+        }
         start(spawn, on: node, request, problem: nil)
       } catch { start(spawn, on: node, request, problem: "The checkpoint couldn't be read: \(error).") }
     }
@@ -85,7 +132,7 @@ extension ProcessExecutor {
     let work = sandboxes.workDirectory(of: spawn.attempt, name: name)
     _ = data.collect(spawn.attempt, in: work, publishing: false)
     UploadMark.removeUploads(from: work)
-    sandboxes.giveBack(spawn.attempt, .all, name: name, hasFailed: true)
+    sandboxes.giveBack(spawn.attempt, [.stdout, .stderr, .work], name: name, hasFailed: true)
     let now = WallTime(Date())
     let end = TaskEnd(
       attempt: spawn.attempt,

@@ -7,7 +7,6 @@ package import ReeveModel
 import ReeveNode
 import ReeveRuntime
 import ReeveWire
-import Synchronization
 
 /// The resources of this machine. An agent offers them by default.
 package func discoverMachine(data: String) throws -> Resources {
@@ -18,6 +17,9 @@ package func discoverMachine(data: String) throws -> Resources {
     disk: Int64(clamping: machine.diskBytes)
   )
 }
+
+/// The bytes that are free now on the disk of a data directory.
+package func freeDisk(data: String) throws -> Int64 { Int64(clamping: try Machine.availableBytes(in: data)) }
 
 /// The GPUs of this machine as a custom resource, which an agent offers by default. `nil`: there are none.
 package func discoverGPUs() -> CustomResourceAmount? {
@@ -46,11 +48,11 @@ package func numberGPUs(count: Int) throws(Refusal) -> CustomResourceAmount {
 /// one. The node's directory may be on a smaller file system, which the health checks monitor.
 package func machineLimits(data: String) throws -> Resources {
   let machine = try discoverMachine(data: data)
-  let disk = max(try Machine.capacityBytes(of: data), try Machine.capacityBytes(of: "/"))
+  let disk = max(machine.disk, Int64(clamping: try Machine.capacityBytes(of: "/")))
   return Resources(
     cpuMillis: machine.cpuMillis * 32,
     memory: machine.memory,
-    disk: Int64(clamping: disk)
+    disk: disk
   )
 }
 
@@ -84,27 +86,44 @@ private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal
   let processes = ProcessExecutor(supervisor, options, sandboxes, opened.data, live, drivers, log) {
     loop.post($0)
   }
-  let runtime = AgentRuntime(options.membership, tasks: processes, fence: opened.fence, log: log, post: post)
+  let runtime = AgentRuntime(
+    options.membership,
+    tasks: processes,
+    fence: opened.fence,
+    writes: opened.writes,
+    log: log,
+    post: post
+  )
   let cleaner = FileCleaner(sandboxes, store, options, node: runtime.node, log: log, post: post)
   let listener = options.listener(for: live, sandboxes, opened.data.fetcher, cleaner, log: log, post: post)
-  let watch = HealthMonitor(options.health, node: node, directory: options.data, log: log, post: post)
-  let sandboxWatch = DiskUsageMonitor(processes: processes, sandboxes: sandboxes, post: post)
+  let watch = HealthMonitor(
+    options.health,
+    node: node,
+    directory: options.data,
+    processes.disk,
+    log: log,
+    post: post
+  )
+  let sandboxWatch = DiskUsageMonitor(processes: processes, cleaner: cleaner, post: post)
   let socketDirectories = [options.data, drivers.caller.files.sockets]
   try await serve(
     listener,
     reachedAt: options.reach,
-    until: { await live.interruptions.awaitEnd(of: live.running) }
+    until: { await live.interruptions.awaitEnd(of: live.running) },
+    finally: { await opened.writes.close() }
   ) { own in
     live.copies?.address.value = own
     let core = options.core(at: own, of: opened, clock.now())
     loop.start("agent core", core: core) { for effect in $0 { runtime.perform(effect) } }
     live.interruptions.recover()
-    processes.handle(found.ended.map { .ended($0) } + found.failed.map { .failed($0) })
+    let ended = opened.writes.withoutDoubtedResults(found.ended)
+    processes.handle(ended.map { .ended($0) } + found.failed.map { .failed($0) })
     early.open { processes.handle($0) }
     let logins = TaskLogins(membership: options.membership, callers: live.desk.callers)
     for directory in socketDirectories { logins.serve(in: directory, log: log) }
     await live.interruptions.poll()
     await watch.start()
+    sandboxWatch.start()
     await drivers.monitor.awaitFirstResults()
     await withDiscardingTaskGroup { group in
       keep(opened.shared, watch, sandboxWatch, post, in: &group)
@@ -129,6 +148,7 @@ private struct OpenedNode {
   let data: TaskData
   let live: RunningTasks
   let drivers: NodeDrivers
+  let writes: WriteSyncer
 
   init(
     _ options: AgentOptions,
@@ -167,6 +187,9 @@ private struct OpenedNode {
     )
     life = try countStart(options.data + "/incarnation")
     drivers = try NodeDrivers(options, accounts, found, incarnation: life.incarnation, log: log, post: post)
+    let results = found.ended.map { AttemptID($0.attempt) }
+    writes = try WriteSyncer(directory: options.data, results: results, log: log, post: post)
+    try writes.open()
   }
 }
 
@@ -259,7 +282,7 @@ extension AgentOptions {
     settings.workEnd = interruptions.plannedEnd.map {
       now.boot + .microseconds($0.drain.microseconds - now.machineWall.microseconds)
     }
-    return AgentCore(
+    var core = AgentCore(
       name: membership.node,
       address: own.description,
       incarnation: node.life.incarnation,
@@ -275,16 +298,19 @@ extension AgentOptions {
       settings: settings,
       at: now
     )
+    core.trackWrites(from: node.writes.first, at: now)
+    return core
   }
 }
 
 /// Serves until `end` or `body` returns. By default, `end` waits for SIGTERM.
 ///
-/// The argument of `body` is the address for other processes.
+/// The argument of `body` is the address for other processes. `finally` runs after `body` was cancelled.
 @concurrent func serve(
   _ listener: Listener,
   reachedAt reach: AgentReach,
   until end: @escaping @concurrent @Sendable () async -> Void = waitForTermination,
+  finally: @concurrent @Sendable () async -> Void = {},
   _ body: @escaping @concurrent @Sendable (Address) async throws -> Void
 ) async throws {
   try await withThrowingTaskGroup(of: Void.self) { group in
@@ -293,8 +319,10 @@ extension AgentOptions {
     group.addTask { try await body(reach.advertised ?? Address(host: reach.address.host, port: port)) }
     defer { group.cancelAll() }
     try await group.next()
-    leaveSoon()
     listener.beginGracefulShutdown()
+    group.cancelAll()
+    await finally()
+    leaveSoon()
   }
 }
 
@@ -350,33 +378,6 @@ private struct Recovered {
         archive.workDirectory(task: tag.name, attempt: attempt) == nil
       else { continue }
       slots[attempt] = Slot(path: end.slot)
-    }
-  }
-}
-
-/// Keeps the supervisor's events until the agent can handle them.
-private final class StartupEventBuffer: Sendable {
-  private struct StartupEventBufferState {
-    var waiting: [SupervisorEvent] = []
-    var handle: (@Sendable ([SupervisorEvent]) -> Void)?
-  }
-
-  private let state = Mutex(StartupEventBufferState())
-
-  func handle(_ events: [SupervisorEvent]) {
-    let handle = state.withLock { state in
-      if state.handle == nil { state.waiting += events }
-      return state.handle
-    }
-    handle?(events)
-  }
-
-  func open(_ handle: @escaping @Sendable ([SupervisorEvent]) -> Void) {
-    // The reader's thread waits for the lock, so later events can't come first.
-    state.withLock { state in
-      handle(state.waiting)
-      state.waiting = []
-      state.handle = handle
     }
   }
 }

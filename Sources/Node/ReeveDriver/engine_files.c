@@ -17,6 +17,7 @@
 #include "failure.h"
 #include "settings.h"
 #include "tools.h"
+#include "usage_report.h"
 
 // The driver reads the files of an image into its memory.
 #define ACCOUNT_FILE_MAX (1 << 20)
@@ -136,7 +137,7 @@ static json_t *inspect(const char *attempt, const char *query) {
   return answer.has_error ? NULL : answer.body;
 }
 
-int engine_size(const char *attempt) {
+static long long bytes_of_container(const char *attempt) {
   json_t *container = inspect(attempt, "/json"), *mount;
   long long bytes = bytes_in(engine_text(json_object_get(json_object_get(container, "GraphDriver"), "Data"), "UpperDir"));
   // The engine's own measurement is slower, and counts the holes in files.
@@ -146,6 +147,20 @@ int engine_size(const char *attempt) {
   json_array_foreach(json_object_get(container, "Mounts"), index, mount) {
     if (strcmp(engine_text(mount, "Type"), "volume") == 0) bytes += bytes_in_volume(mount, first);
   }
-  printf("%lld\n", bytes);
+  return bytes;
+}
+
+int engine_size(const char *attempt) {
+  printf("%lld\n", bytes_of_container(attempt));
   return 0;
+}
+
+void engine_report_final_size(const char *attempt) {
+  pid_t child = fork();
+  if (child > 0) waitpid(child, NULL, 0);
+  if (child != 0) return;
+  failure_silence();
+  usage_set(USAGE_FINAL_SIZE, (uint64_t)bytes_of_container(attempt));
+  usage_publish();
+  _exit(0);
 }

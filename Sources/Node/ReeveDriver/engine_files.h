@@ -13,3 +13,6 @@ void engine_add_account(const char *attempt, int root, const json_t *description
 
 /// Prints the bytes in the writable layer and the anonymous volumes of an attempt's container.
 int engine_size(const char *attempt);
+
+/// Reports these bytes as usage, unless the engine is down. The container is gone before the agent could ask.
+void engine_report_final_size(const char *attempt);

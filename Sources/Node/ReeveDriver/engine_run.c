@@ -233,6 +233,7 @@ int engine_run(const char *image, char **given_command) {
 
   failure_undo_with(NULL);
   int status = await_command(first.connection, &all);
+  if (setting_number("DISK") > 0) engine_report_final_size(attempt);
   if (!is_memory_watched && setting_number("MEMORY") > 0 && engine_ran_out_of_memory(first.pid)) {
     failure_note(REASON_MEMORY, "the container exceeded its memory limit: raise --memory");
     if (WIFEXITED(status)) return WEXITSTATUS(status);

@@ -19,6 +19,9 @@
 /// Opens the file of `REEVE_DRIVER_ERROR` now, so that `fail` also works after the process has changed its user or root.
 void failure_prepare(void);
 
+/// Has `fail` only exit. It is for a child process whose failure isn't that of the task.
+void failure_silence(void);
+
 /// Has `fail` call `undo` before it exits. A failure within `undo` only exits.
 void failure_undo_with(void (*undo)(void));
 

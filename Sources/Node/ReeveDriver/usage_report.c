@@ -11,7 +11,7 @@
 #define LINE_BYTES_MAX 40
 
 static const char *const names[USAGE_FIGURE_COUNT] = {
-    "detached", "helpers", "processes", "cpu-micros", "memory-bytes", "peak-bytes", "read-bytes", "written-bytes",
+    "detached", "helpers", "processes", "cpu-micros", "memory-bytes", "peak-bytes", "read-bytes", "written-bytes", "final-size",
 };
 static uint64_t values[USAGE_FIGURE_COUNT];
 static bool is_set[USAGE_FIGURE_COUNT];

@@ -12,6 +12,7 @@ enum usage_figure {
   USAGE_PEAK_BYTES,
   USAGE_READ_BYTES,
   USAGE_WRITTEN_BYTES,
+  USAGE_FINAL_SIZE,  // the answer to `size` at the end of the command
   USAGE_FIGURE_COUNT,
 };
 

@@ -2,19 +2,23 @@
 enum FrameKind: UInt8 {
   case hello = 1
   case spawn, kill, forget, shutdown, signal, measure, change, ping, endInput
+  case borrow = 20
+  case `return`
   case welcome = 65
   case started, ended, failed, usage, pong
+  case lent = 80
 }
 
 /// The keys of limits, as in `protocol.h`.
 enum LimitKey: UInt8 {
   case memory = 1
   case cpu, cpuMost, processes, time, timeReason, timeGrace, output, user, group, ownTmp, input, keepRights
+  case ownSharedMemory
   case pin = 40
   case umask
 }
 
-let supervisorProtocolVersion: UInt32 = 2
+let supervisorProtocolVersion: UInt32 = 3
 /// The `SUPERVISOR_REVISION` of `protocol.h`.
 let supervisorRevision: UInt32 = 1
 let longestFrame = 4 << 20
@@ -108,7 +112,8 @@ extension ProcessEnd {
     writtenBytes = try frame.take()
     stdoutBytes = try frame.take()
     stderrBytes = try frame.take()
-    workTouched = try frame.take(UInt8.self) != 0
+    let changes: UInt8 = try frame.take()
+    (workTouched, hasTemporaryFiles) = (changes & 1 != 0, changes & 2 != 0)
     tag = try frame.takeBytes()
     slot = try frame.takeString()
     killed = try frame.takeString()

@@ -393,7 +393,10 @@ class TestScratchSpace(TaskTest):
             (files / name).mkdir()
             (files / name / "of-image").touch()
             (files / name).chmod(0o777)
-        self.fill({"layer": "/layer", "volume": "/volume"}, using=public.push("writable", files, Volumes={"/volume": {}})[0])
+        name, _ = public.push("writable", files, Volumes={"/volume": {}})
+        self.fill({"layer": "/layer", "volume": "/volume"}, using=name)
+        self.submit("head -c 30000000 /dev/zero >/layer/file", "--disk", "20MiB", using=name)
+        self.expect(reason="out-of-disk")
 
     def test_shared_memory_is_private(self, request):
         of_node, of_task = (Path(f"/dev/shm/{Path(os.environ['TMPDIR']).name}-{name}") for name in ["node", "task"])

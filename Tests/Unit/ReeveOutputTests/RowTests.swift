@@ -22,7 +22,7 @@ import Testing
     let names =
       "id job name index state phase reason node rack attempts exitCode signal priority cpus memory disk "
       + "submitted started ended cpuSeconds memoryPeak readBytes writeBytes labels inputs outputs constraints "
-      + "placement exclusive apart apartBy resources memoryMax"
+      + "placement exclusive apart apartBy resources memoryMax powerCut"
     #expect(TaskRow(task).fields.map(\.name).joined(separator: " ") == names)
     #expect(
       JSON.line(.object(TaskRow(task, labels: [TaskTemplate.Variable(name: "team", value: "x")]).fields))
@@ -32,7 +32,7 @@ import Testing
         + #""started":"1970-01-01T00:00:01.000Z","ended":"1970-01-01T00:00:03.500Z","cpuSeconds":null,"#
         + #""memoryPeak":null,"readBytes":null,"writeBytes":null,"#
         + #""labels":{"team":"x"},"inputs":[],"outputs":[],"constraints":[],"#
-        + #""placement":null,"exclusive":null,"apart":null,"apartBy":null,"resources":{},"memoryMax":null}"#
+        + #""placement":null,"exclusive":null,"apart":null,"apartBy":null,"resources":{},"memoryMax":null,"powerCut":null}"#
     )
   }
 
@@ -101,7 +101,7 @@ import Testing
     let names =
       "id name user labels state submitted ended tasks pending running completed failed cancelled "
       + "blocked queued assigned open reason exitCode signal skipped keptUntil dependencyFailed "
-      + "nodeLocalStarts rackLocalStarts remoteStarts remoteBytes"
+      + "nodeLocalStarts rackLocalStarts remoteStarts remoteBytes powerCutTasks"
     #expect(JobRow(JobProgress(id: JobID("j"))).fields.map(\.name).joined(separator: " ") == names)
   }
 
@@ -176,7 +176,8 @@ import Testing
             "apart": null,
             "apartBy": null,
             "resources": {},
-            "memoryMax": null
+            "memoryMax": null,
+            "powerCut": null
           }
         ]
 

@@ -79,7 +79,7 @@ final class DriverAttempts: Sendable {
     var bytes: Int64 = 0
     change(attempt) { row in
       bytes = row.scratchBytes
-      guard let next = row.nextSizeAt, next <= .now else { return }
+      guard let next = row.nextSizeAt, next <= .now, !row.isClean, !row.needsCleaning else { return }
       row.nextSizeAt = nil
       due = row
     }

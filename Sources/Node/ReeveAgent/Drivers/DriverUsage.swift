@@ -22,6 +22,9 @@ struct DriverUsage: Sendable {
   /// Whether the supervisor sees only the driver, and not the processes of the task.
   private var isDetached: Bool { self["detached"] != 0 }
 
+  /// The bytes outside the slot at the end of the command. `nil`: not reported.
+  var finalScratchBytes: Int64? { figures["final-size"] }
+
   private subscript(name: String) -> Int64 { figures[name] ?? 0 }
 
   /// The task's usage. Zero: unknown.

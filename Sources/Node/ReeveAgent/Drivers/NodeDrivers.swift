@@ -55,7 +55,9 @@ struct NodeDrivers: Sendable {
   }
 
   /// The bytes on the node's disk that an attempt has written outside its slot, such as the layer of its container.
-  func scratchBytes(of attempt: AttemptID) -> Int64 { attempts.scratchBytes(of: attempt) }
+  func scratchBytes(of attempt: AttemptID) -> Int64 {
+    DriverUsage(of: attempt, in: caller.files).finalScratchBytes ?? attempts.scratchBytes(of: attempt)
+  }
 
   /// The driver's part of the result of an ended attempt, before `clean`.
   func verdict(on attempt: AttemptID, _ use: ImageUse, lastSample: TaskEnd.Usage?) -> DriverVerdict {

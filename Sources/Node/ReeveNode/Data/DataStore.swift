@@ -44,19 +44,21 @@ package final class DataStore: Sendable {
       rows[row.held.item.name] = StoreRow(held: row.held, stamp: row.stamp, path: path)
     }
     try index.rewrite(rows.values.map { DataIndex.IndexedFile(held: $0.held, stamp: $0.stamp) })
+    try GroupSync.shared.sync([self.directory])
     state = Mutex(DataStoreState(rows: rows, index: index))
-    removeOldParts()
+    // A power cut may have left holes in incomplete files, and objects of S3 have no known checksum.
+    removeOldParts(all: !isOfThisBoot)
   }
 
   /// Incomplete files are deleted after this time, in seconds.
   private static let partsAge: Int64 = 86_400
 
   /// Deletes files whose transfer nobody has continued.
-  package func removeOldParts() {
+  package func removeOldParts(all: Bool = false) {
     let directory = "\(directory)/incoming"
     for name in (try? Files.list(directory)) ?? [] {
       guard let stamp = FileStamp(path: "\(directory)/\(name)") else { continue }
-      if stamp.modifiedNanos / 1_000_000_000 < Int64(time(nil)) - Self.partsAge {
+      if all || stamp.modifiedNanos / 1_000_000_000 < Int64(time(nil)) - Self.partsAge {
         Glibc.unlink("\(directory)/\(name)")
       }
     }
@@ -154,9 +156,11 @@ package final class DataStore: Sendable {
   /// - Returns: the given names that the store doesn't have any more.
   package func dropChanged(_ names: [DataName]) -> [DataName] {
     names.filter { name in
-      state.withLock { state in
-        guard let row = state.rows[name] else { return true }
-        guard FileStamp(path: row.path) != row.stamp else { return false }
+      guard let row = row(name) else { return true }
+      // The lock isn't held, because the file system of a shared directory may not answer.
+      guard FileStamp(path: row.path) != row.stamp else { return false }
+      return state.withLock { state in
+        guard state.rows[name]?.stamp == row.stamp else { return state.rows[name] == nil }
         state.rows[name] = nil
         if !row.isShared(in: directory) {
           state.index.remove(name)

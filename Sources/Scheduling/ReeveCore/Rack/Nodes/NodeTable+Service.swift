@@ -32,6 +32,15 @@ extension NodeTable {
     changed(node, .figures)
   }
 
+  /// Changes the disk space that the attempts of a node can request together.
+  mutating func note(usableDisk: Int64, of node: Int) {
+    var total = rooms[node].total
+    total.disk = min(usableDisk, rows[node].diskBytes)
+    rooms[node].resize(to: total, units: rows[node].units)
+    hasGrown = true
+    changed(node, .state)
+  }
+
   /// Replaces the attributes of a node that has lost or regained a driver.
   mutating func note(attributes: [TaskTemplate.Variable], of node: Int) {
     constraints.note(node, name: rows[node].name, attributes: attributes)
@@ -42,6 +51,12 @@ extension NodeTable {
   mutating func note(awaitingDriver: [AttemptID], of node: Int) {
     rows[node].awaitingDriver = awaitingDriver
     // Figures can arrive after the start of an attempt, which would then seem to wait for its clean-up.
+    changed(node, .state)
+  }
+
+  mutating func note(_ writes: NodeWrites, of node: Int) {
+    rows[node].writes = writes
+    // Figures can arrive after results of an epoch that the master doesn't expect yet.
     changed(node, .state)
   }
 
