@@ -58,7 +58,13 @@ struct NodeDisk: Sendable {
 
   private func use(of attempt: AttemptID, _ tag: AttemptMetadata, process: Int32?) -> DiskUse {
     let inputs = tag.hasData ? data.inputInodes(of: attempt) : []
-    return SandboxUse.measure(sandboxes.directory(of: attempt, name: tag.name), except: inputs, of: process)
+    var use = SandboxUse.measure(
+      sandboxes.directory(of: attempt, name: tag.name),
+      except: inputs,
+      of: process
+    )
+    if tag.image != nil { use.bytes = use.bytes.saturatingAdd(drivers.scratchBytes(of: attempt)) }
+    return use
   }
 
   // MARK: The largest consumer

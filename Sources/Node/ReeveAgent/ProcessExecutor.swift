@@ -111,6 +111,7 @@ final class ProcessExecutor: Executor {
         container: container,
         use: use,
         sandbox: work,
+        temporary: "\(options.data)/\(slot.temporary)",
         shares: options.shares,
         drivers: drivers
       )

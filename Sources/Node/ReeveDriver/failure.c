@@ -17,6 +17,7 @@
 
 static int error_file = -1;
 static void (*undo_work)(void);
+static bool is_silent;
 
 void failure_prepare(void) {
   const char *path = getenv("REEVE_DRIVER_ERROR");
@@ -24,6 +25,8 @@ void failure_prepare(void) {
   // The driver may be root, and the directory the user's. So links aren't followed, and a pipe isn't waited for.
   error_file = open(path, O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0644);
 }
+
+void failure_silence(void) { is_silent = true; }
 
 void failure_undo_with(void (*undo)(void)) { undo_work = undo; }
 
@@ -35,9 +38,8 @@ void failure_note(const char *reason, const char *message) {
 }
 
 noreturn void fail(const char *reason, const char *format, ...) {
-  static bool has_failed;
-  if (has_failed) _exit(EXIT_DRIVER_FAILED);
-  has_failed = true;
+  if (is_silent) _exit(EXIT_DRIVER_FAILED);
+  is_silent = true;
   char message[MESSAGE_MAX];
   va_list arguments;
   va_start(arguments, format);

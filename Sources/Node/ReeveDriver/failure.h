@@ -12,11 +12,15 @@
 #define REASON_DRIVER "driver-failed"
 #define REASON_START "could-not-start"
 #define REASON_MEMORY "out-of-memory"
+#define REASON_DISK "out-of-disk"
 #define REASON_EXIT_CODE "exit-code"
 #define REASON_IMAGE "image-missing"
 
 /// Opens the file of `REEVE_DRIVER_ERROR` now, so that `fail` also works after the process has changed its user or root.
 void failure_prepare(void);
+
+/// Has `fail` only exit. It is for a child process whose failure isn't that of the task.
+void failure_silence(void);
 
 /// Has `fail` call `undo` before it exits. A failure within `undo` only exits.
 void failure_undo_with(void (*undo)(void));
