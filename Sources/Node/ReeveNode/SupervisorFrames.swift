@@ -18,9 +18,9 @@ enum LimitKey: UInt8 {
   case umask
 }
 
-let supervisorProtocolVersion: UInt32 = 3
+let supervisorProtocolVersion: UInt32 = 2
 /// The `SUPERVISOR_REVISION` of `protocol.h`.
-let supervisorRevision: UInt32 = 1
+let supervisorRevision: UInt32 = 2
 let longestFrame = 4 << 20
 
 /// Encodes frames for the supervisor.

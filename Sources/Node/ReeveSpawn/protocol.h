@@ -58,9 +58,9 @@
 // A slot is a directory holding work/, tmp/, stdout and stderr. A relative slot path starts at DIR.
 #pragma once
 
-#define PROTOCOL_VERSION 3u
+#define PROTOCOL_VERSION 2u
 // Rises with each release that changes the supervisor. An agent replaces an idle supervisor with a lower revision.
-#define SUPERVISOR_REVISION 1u
+#define SUPERVISOR_REVISION 2u
 
 enum frame_kind {
   FRAME_HELLO = 1,

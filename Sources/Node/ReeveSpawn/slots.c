@@ -97,6 +97,16 @@ static int open_output(int place, const char *name) {
   return -1;
 }
 
+/// Opens the file of a stream that a running task writes to, and keeps its content.
+/// If the task has removed it, its output is dropped. Otherwise the task would wait for the file forever.
+static int reopen_output(int place, const char *name) {
+  int file = open_somehow(place, name, O_WRONLY | O_NOFOLLOW | O_NONBLOCK);
+  struct stat found;
+  if (file >= 0 && fstat(file, &found) == 0 && S_ISREG(found.st_mode)) return file;
+  if (file >= 0) close(file);
+  return open_somehow(AT_FDCWD, "/dev/null", O_WRONLY);
+}
+
 static int slot_open(struct slot *slot, uint8_t *step) {
   *step = STEP_SLOT;
   int place = open_directory(AT_FDCWD, slot->path, 0711);
@@ -184,13 +194,10 @@ struct slot *slot_adopt(struct text path) {
   if (place >= 0) {
     slot->work = open_somehow(place, "work", O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
     slot->temporary = open_somehow(place, "tmp", O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
-    slot->output = open_output(place, "stdout");
-    slot->error = open_output(place, "stderr");
-    close(place);
   }
-  // A task that has removed its slot must not wait for a file forever.
-  if (slot->output < 0) slot->output = open_somehow(AT_FDCWD, "/dev/null", O_WRONLY);
-  if (slot->error < 0) slot->error = open_somehow(AT_FDCWD, "/dev/null", O_WRONLY);
+  slot->output = reopen_output(place, "stdout");
+  slot->error = reopen_output(place, "stderr");
+  if (place >= 0) close(place);
   // The slot will count as touched, because there is no recorded mtime to compare with.
   slot->used = true;
   return slot;
