@@ -82,7 +82,7 @@ struct RefusalTests {
       ),
       ("kind_places: index 1 is out of range for 1 entries", { $0.kindPlaces = [0, 1, 0] }),
       ("kind_places: found 1 entries, but the first column has 3", { $0.kindPlaces = [0] }),
-      ("marks[2]: 16 is not between 0 and 2^4", { $0.marks = Data([1, 2, 16]) }),
+      ("marks[2]: 32 is not between 0 and 2^5", { $0.marks = Data([1, 2, 32]) }),
       ("nodes: index 2 is out of range for 2 entries", { ($0.nodeNames, $0.nodes) = (["n"], [0, 1, 2]) }),
       ("racks: index 1 is out of range for 1 entries", { $0.racks = [0, 1, 0] }),
       ("reasons[0]: unknown reason 99", { $0.reasons = [99, 0, 0] }),
