@@ -97,7 +97,7 @@ import Testing
           limit: limit
         )
       }
-      #expect(error?.description.contains("takes too long. It has 1TiB") == true)
+      #expect(error?.description.contains("takes too long, because it has 1TiB") == true)
     }
   }
 }

@@ -15,11 +15,11 @@ final class PathThreads: Sendable {
 
   private struct Call {
     let number: UInt64
-    let directory: Directory
+    let directory: UserDirectory
     let body: @Sendable () -> Void
   }
 
-  private struct Directory: Hashable {
+  private struct UserDirectory: Hashable {
     var user: String
     var path: Substring
   }
@@ -27,7 +27,7 @@ final class PathThreads: Sendable {
   private struct PathThreadsState {
     var waiting: [Call] = []
     /// One entry for each running call.
-    var busy: [Directory] = []
+    var busy: [UserDirectory] = []
 
     /// Takes the first waiting call that the limits allow.
     mutating func takeNext() -> Call? {
@@ -64,7 +64,7 @@ final class PathThreads: Sendable {
     _ body: @escaping @Sendable () throws -> Value
   ) async throws -> Value {
     let (result, number) = (Promise<Result<Value, any Error>>(), numbers.next())
-    let directory = Directory(user: user, path: path[..<(path.lastIndex(of: "/") ?? path.endIndex)])
+    let directory = UserDirectory(user: user, path: path[..<(path.lastIndex(of: "/") ?? path.endIndex)])
     let first = state.withLock { state in
       state.waiting.append(Call(number: number, directory: directory) { result.give(Result(catching: body)) })
       return state.takeNext()

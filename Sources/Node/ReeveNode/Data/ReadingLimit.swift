@@ -31,7 +31,7 @@ package struct ReadingLimit {
       let sizes = [Int64(found.st_size), onDisk].map { Quantity.text(bytes: $0) }
       throw DataError(
         .system,
-        "reading \(path.quoted) takes too long. It has \(sizes[0]), of which \(sizes[1]) are on disk. Pack "
+        "reading \(path.quoted) takes too long, because it has \(sizes[0]) with only \(sizes[1]) on disk; pack "
           + "sparse files with `tar --sparse`"
       )
     }
