@@ -81,7 +81,9 @@ extension ProcessExecutor {
       if let problem { (end.reason, end.detail) = (.dataMissing, TaskEnd.Detail(message: problem)) }
       if problem != nil, let reason = data.stopReason(of: attempt) {
         end.reason = reason
-        end.detail = TaskEnd.Detail(message: "The command had succeeded, but its outputs weren't published yet.")
+        end.detail = TaskEnd.Detail(
+          message: "The command had succeeded, but its outputs weren't published yet."
+        )
       }
     }
     if let rule = tag.checkpoint { keepState(of: process, tag, rule, &end) }

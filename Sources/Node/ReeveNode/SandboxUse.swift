@@ -10,7 +10,7 @@ package enum SandboxUse {
   /// - Parameters:
   ///   - path: the directory.
   ///   - inputs: the inodes of files that belong to the node's store.
-  ///   - process: the task's first process. Deleted files count while the task has them open for writing.
+  ///   - process: the task's first process. Deleted files count while the task has them open or mapped.
   /// - Returns: the bytes on disk, and the number of files.
   package static func measure(_ path: String, except inputs: Set<UInt64> = [], of process: Int32? = nil)
     -> DiskUse
@@ -27,7 +27,8 @@ package enum SandboxUse {
     var root = cached_status()
     guard let process, get_cached_status(AT_FDCWD, path, false, &root) else { return use }
     for pid in TaskProcesses.all(ofTask: process) {
-      for file in deletedFiles(of: pid) where file.device == root.device {
+      for file in deletedFiles(in: "/proc/\(pid)/fd") + deletedFiles(in: "/proc/\(pid)/map_files")
+      where file.device == root.device {
         if counted.insert(file.inode).inserted { add(file) }
       }
     }
@@ -37,9 +38,9 @@ package enum SandboxUse {
   /// The bytes on disk of all files below a directory.
   package static func bytes(in path: String) -> Int64 { measure(path).bytes }
 
-  /// The files without a name that a process has open for writing.
-  private static func deletedFiles(of pid: Int32) -> [cached_status] {
-    let directory = open("/proc/\(pid)/fd", O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+  /// The files without a name that a process has opened for writing. Only root can follow its mappings.
+  private static func deletedFiles(in links: String) -> [cached_status] {
+    let directory = open(links, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
     guard directory >= 0 else { return [] }
     var files: [cached_status] = []
     Files.visit(directory) { name in

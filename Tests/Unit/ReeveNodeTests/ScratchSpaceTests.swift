@@ -23,6 +23,26 @@ import Testing
     }
   }
 
+  @Test(.enabled(if: geteuid() == 0, "only root can see mapped files"))
+  func `a deleted file counts while it is mapped`() async throws {
+    try await TestNode.run { node in
+      try node.makeSlots()
+      let events = Events()
+      let (supervisor, _) = try node.connect(events)
+      let program = """
+        import ctypes, os, time
+        file = os.open("a", os.O_RDWR | os.O_CREAT)
+        os.write(file, bytes(2 << 20))
+        ctypes.CDLL(None).mmap(None, ctypes.c_size_t(4096), 3, 1, file, ctypes.c_long(0))
+        os.close(file), os.unlink("a"), os.mkdir("../../../ready"), time.sleep(1000)
+        """
+      supervisor.spawn([node.shell(1, "python3 -c '\(program)'; true")])
+      let pid = try await events.pid(of: 1)
+      try await waitUntil("the file is deleted") { access("\(node.directory)/ready", F_OK) == 0 }
+      #expect(SandboxUse.measure("\(node.directory)/slots/1", of: pid).bytes >> 20 == 2)
+    }
+  }
+
   @Test func `files count at any depth`() async throws {
     try await TestNode.run { node in
       let deep = String(repeating: "d/", count: 600)

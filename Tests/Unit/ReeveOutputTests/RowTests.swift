@@ -80,10 +80,10 @@ import Testing
     #expect(
       Sheet.text(fields).hasSuffix(
         """
-        history     attempt=1.7 node=node-1 rack=r cause=best-fit choices=3 why="best fit of 3 nodes with enough free resources" \
+        history    attempt=1.7 node=node-1 rack=r cause=best-fit choices=3 why="best fit of 3 nodes with enough free resources" \
         sent=1970-01-01T00:00:00.750Z started=1970-01-01T00:00:01.000Z ended=1970-01-01T00:00:02.000Z outcome=failed \
         reason=exit-code exitCode=1
-                    attempt=1.8 rack=r outcome=assigned
+                   attempt=1.8 rack=r outcome=assigned
 
         """
       )

@@ -107,6 +107,8 @@ struct ReferenceLedger: Sendable {
   /// The names of the nodes in the node registry.
   private(set) var nodeNames: [NodeNumber: String] = [:]
   private(set) var unfinishedCount = 0
+  /// Whether nodes can lose files. A dependent task then waits while the node of a dependency is away.
+  private var hasUnsyncedFiles = false
   private var taskOf: [AttemptID: Int] = [:]
 
   func task(_ number: TaskNumber) -> LedgerTask? {
@@ -218,7 +220,9 @@ struct ReferenceLedger: Sendable {
         tasks[start.task.index - 1].missing = .none
         tasks[start.task.index - 1].isHeld = false
       }
-    case .ended(let ends): for end in ends { finish(end.task.index, end.reason) }
+    case .ended(let ends):
+      hasUnsyncedFiles = hasUnsyncedFiles || ends.contains { $0.epoch != .none }
+      for end in ends { finish(end.task.index, end.reason) }
     case .retried(let ends): for end in ends { retry(end) }
     case .calledOff(let runs, let reason, let wall):
       lastWall = max(lastWall, wall)
@@ -347,6 +351,7 @@ struct ReferenceLedger: Sendable {
     guard tasks[number - 1].state == .blocked, isReady(tasks[number - 1]) else { return }
     tasks[number - 1].state = .queued
     tasks[number - 1].wasReady = true
+    if hasUnsyncedFiles, !tasks[number - 1].edges.isEmpty { tasks[number - 1].mayWait = true }
   }
 
   private mutating func finish(_ number: Int, _ reason: FailureReason) {
