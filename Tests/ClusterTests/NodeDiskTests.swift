@@ -86,17 +86,23 @@ extension ClusterTests.ParallelTests {
         }
         let ended = try await cluster.shell(
           #"""
-          for n in 1 2 3 4; do reeve logs writer 2>logs-$n & done
+          cancel() {
+            reeve run -n -- echo served
+            for job; do reeve cancel $job >/dev/null; done
+            timeout 60 reeve wait -q "$@"; reeve ps -a | grep -c cancelled
+          }
+          # A lookup that waits holds a lock of the kernel. Tasks that wait for this lock can't be killed.
           reeve submit -q --id directory --directory \#(hung)/a -- true
           reeve submit -q --id path --env PATH=\#(hung) -- true
+          cancel directory path
           reeve submit -q --id output --stdout \#(hung)/a -- true
-          reeve run -n -- echo served
-          for job in writer directory path output; do reeve cancel $job >/dev/null; done
-          timeout 60 reeve wait -q writer directory path output; test $? != 124 && echo ended
+          cancel output
+          for n in 1 2 3 4; do reeve logs writer 2>logs-$n & done
+          cancel writer
           wait; cat logs-* | grep -c "hung/log doesn't answer"
           """#
         )
-        #expect(ended.stdout == "directory\npath\noutput\nserved\nended\n4\n", "\(ended)")
+        #expect(ended.stdout == "directory\npath\nserved\n2\noutput\nserved\n3\nserved\n4\n4\n", "\(ended)")
       }
     }
   }

@@ -71,7 +71,9 @@ struct MemoryLimiter: Sendable {
 
   private func apply(_ limit: Int64) {
     // The record needn't be durable, because no task outlives a boot. If it is lost, no limit is assumed.
-    try? "\(limit)".write(toFile: "\(directory)/\(Self.record)", atomically: false, encoding: .utf8)
+    let record = "\(directory)/\(Self.record)"
+    try? "\(limit)".write(toFile: record, atomically: false, encoding: .utf8)
+    chmod(record, 0o600)
     guard isByKernel else { return }
     do { try NodeMemoryLimit.set(limit, in: directory) } catch {
       log.warning("node memory limit not enforced", metadata: ["reason": "\(error)"])
