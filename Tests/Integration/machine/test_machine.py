@@ -66,7 +66,7 @@ def test_a_task_survives_a_restart_an_upgrade_and_the_death_of_its_supervisor(gu
     guest.start("steady", "touch steady; until [ -e steady.end ]; do sleep 1; done; cat /proc/self/cgroup")
     guest.output("systemctl restart reeve-agent; dpkg --install /srv/reeve.deb")
     guest.output("kill -9 $(cat /var/lib/reeve-agent/agent/guest/spawn.pid)")
-    later = guest.output("alice reeve run -n -- cat /proc/self/cgroup; touch steady.end")
+    later = guest.output("alice reeve run -n --cpus 0.1 -- cat /proc/self/cgroup; touch steady.end")
     task = guest.result("steady")
     assert (task["state"], task["attempts"]) == ("completed", 1), task
     assert guest.output("reeve logs steady").rpartition("/")[0] == later.rpartition("/")[0]
@@ -109,7 +109,7 @@ def test_temporary_files_end_with_a_killed_task(guest):
     guest.output("reeve cancel messy")
     assert guest.result("messy")["state"] == "cancelled"
     guest.wait_until('[ ! -e "$(cat messy)/messy" ]')
-    guest.output("[ ! -e /dev/shm/messy ]; alice reeve run -n -- test ! -e /dev/shm/messy")
+    guest.output("[ ! -e /dev/shm/messy ]; alice reeve run -n --cpus 0.1 -- test ! -e /dev/shm/messy")
 
 
 def test_opening_standard_error_again_keeps_the_log(guest):
@@ -253,7 +253,7 @@ def test_an_upload_survives_a_power_cut(cut):
 def test_a_declared_output_and_its_log_survive_a_power_cut(cut):
     assert cut.result("producer")["state"] == "completed"
     assert cut.output("reeve logs producer").split() == [str(number) for number in range(1, 1001)]
-    assert cut.output("alice reeve run -n --input producer:result -- wc -l result") == "1000 result"
+    assert cut.output("alice reeve run -n --cpus 0.1 --input producer:result -- wc -l result") == "1000 result"
 
 
 def test_a_step_doesnt_read_a_file_that_a_power_cut_has_emptied(cut):
