@@ -278,8 +278,9 @@ def test_tasks_and_a_new_agent_run_after_a_step_of_the_clock(guest, step):
 @pytest.mark.parametrize("step", ["+10d", "-10d"])
 def test_an_agent_with_a_wrong_clock_says_so(guest, step):
     agent = f"faketime --exclude-monotonic -f {step} reeve agent --name skewed --data /srv/skewed"
-    guest.output(f"systemd-run --collect --unit skewed -E REEVE_DATA=/var/lib/reeve -E REEVE_TOKEN_FILE=/var/lib/reeve/token {agent}")
+    unit = "ahead" if step.startswith("+") else "behind"
+    guest.output(f"systemd-run --collect --unit {unit} -E REEVE_DATA=/var/lib/reeve -E REEVE_TOKEN_FILE=/var/lib/reeve/token {agent}")
     try:
-        guest.wait_until("journalctl -u skewed -I | grep -q 'check the clocks of both machines'")
+        guest.wait_until(f"journalctl -u {unit} -I | grep -q 'check the clocks of both machines'")
     finally:
-        guest.output("systemctl stop skewed")
+        guest.output(f"systemctl stop {unit}")
