@@ -49,7 +49,7 @@ extension ProcessExecutor {
       return end(of: process, tag, verdict)
     }
     // Reading the outputs may take long, and other attempts end meanwhile.
-    let queue = tag.checkpoint == nil ? data.queue : live.checkpoints.stopped(attempt, tag)
+    let queue = tag.checkpoint == nil ? FileThreads.newQueue() : live.checkpoints.stopped(attempt, tag)
     guard waitsForDriver else {
       queue.async { [self] in post([.ended(end(of: process, tag, verdict))]) }
       return nil
@@ -147,7 +147,7 @@ extension ProcessExecutor {
     guard let tag = tag ?? AttemptMetadata(bytes: failure.tag) else { return nil }
     guard tag.hasData else { return end(of: failure, tag) }
     // Deleting uploaded files may take long, and other attempts end meanwhile.
-    data.queue.async { [self] in post([.ended(end(of: failure, tag))]) }
+    FileThreads.newQueue().async { [self] in post([.ended(end(of: failure, tag))]) }
     return nil
   }
 

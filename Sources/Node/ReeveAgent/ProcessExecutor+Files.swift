@@ -42,7 +42,7 @@ extension ProcessExecutor {
   func fillSandbox(of spawn: AgentEffect.Spawn, on node: NodeNumber, for request: SpawnRequest) {
     restoring.withLock { $0[spawn.attempt] = $0[spawn.attempt] ?? FailureReason.none }
     guard spawn.inputs.contains(where: \.isUpload) else { return restore(spawn, on: node, for: request) }
-    data.queue.async { [self] in
+    FileThreads.newQueue().async { [self] in
       do {
         let work = sandboxes.workDirectory(of: spawn.attempt, name: spawn.keptAs)
         try withArchive(of: request.rights.account, request.limits) {

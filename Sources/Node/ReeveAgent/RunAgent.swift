@@ -19,7 +19,9 @@ package func discoverMachine(data: String) throws -> Resources {
 }
 
 /// The bytes that are free now on the disk of a data directory.
-package func freeDisk(data: String) throws -> Int64 { Int64(clamping: try Machine.availableBytes(in: data)) }
+package func freeDisk(data: String) throws -> Int64 {
+  Int64(clamping: try NodeDirectory(data).room().available)
+}
 
 /// The GPUs of this machine as a custom resource, which an agent offers by default. `nil`: there are none.
 package func discoverGPUs() -> CustomResourceAmount? {

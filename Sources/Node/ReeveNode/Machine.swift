@@ -10,10 +10,10 @@ package struct Machine: Equatable, Sendable {
   package var diskBytes: UInt64
   /// Changes with every boot. PIDs are only valid together with it.
   package var bootID: String
+  package var hostname: String
 
   /// The ID of the running boot.
   package static let currentBootID = trimmed(Files.text("/proc/sys/kernel/random/boot_id") ?? "")
-  package var hostname: String
 
   /// Reads the resources from the kernel. A limit that can't be read doesn't apply.
   /// - Parameters:
@@ -41,15 +41,6 @@ package struct Machine: Equatable, Sendable {
       throw FileError(action: "get the size of \(directory)", errno: errno)
     }
     return UInt64(found.f_blocks) * UInt64(found.f_frsize)
-  }
-
-  /// Returns the number of bytes that an unprivileged process can still write to a directory.
-  package static func availableBytes(in directory: String) throws(FileError) -> UInt64 {
-    var found = statvfs()
-    guard statvfs(directory, &found) == 0 else {
-      throw FileError(action: "get the free space in \(directory)", errno: errno)
-    }
-    return UInt64(found.f_bavail) * UInt64(found.f_frsize)
   }
 
   /// Counts the CPUs that this process may use.

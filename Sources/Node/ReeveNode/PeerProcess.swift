@@ -1,4 +1,5 @@
 import Glibc
+import ReeveProcess
 
 /// The process at the other end of a local socket.
 package struct PeerProcess: Equatable, Sendable {
@@ -15,12 +16,7 @@ package struct PeerProcess: Equatable, Sendable {
   }
 
   /// Finds the process that listens on the other end of a connected socket.
-  init(of file: Int32) {
-    // `struct ucred`: process, user and group.
-    var credentials: (Int32, UInt32, UInt32) = (0, 0, 0)
-    var size = socklen_t(MemoryLayout.size(ofValue: credentials))
-    pid = getsockopt(file, SOL_SOCKET, SO_PEERCRED, &credentials, &size) == 0 ? credentials.0 : 0
-  }
+  init(of file: Int32) { pid = peerProcessID(of: file) }
 
   init(pid: Int32) { self.pid = pid }
 

@@ -35,9 +35,6 @@ package enum SandboxUse {
     return use
   }
 
-  /// The bytes on disk of all files below a directory.
-  package static func bytes(in path: String) -> Int64 { measure(path).bytes }
-
   /// The files without a name that a process has opened for writing. Only root can follow its mappings.
   private static func deletedFiles(in links: String) -> [cached_status] {
     let directory = open(links, O_RDONLY | O_DIRECTORY | O_CLOEXEC)

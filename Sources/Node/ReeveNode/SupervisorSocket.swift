@@ -9,29 +9,14 @@ enum SupervisorSocket {
     let parent = Glibc.open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
     guard parent >= 0 else { throw .cannotConnect(directory: directory, errno: errno) }
     defer { close(parent) }
-    let file = socket(AF_UNIX, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
-    guard file >= 0 else { throw .cannotConnect(directory: directory, errno: errno) }
-    var address = sockaddr_un()
-    address.sun_family = sa_family_t(AF_UNIX)
-    withUnsafeMutableBytes(of: &address.sun_path) {
-      $0.copyBytes(from: "/proc/self/fd/\(parent)/spawn.sock".utf8)
-    }
-    let connected = withUnsafePointer(to: &address) {
-      $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-        Glibc.connect(file, $0, socklen_t(MemoryLayout<sockaddr_un>.size))
-      }
-    }
-    guard connected != 0 else {
-      var size: Int32 = 1 << 20
-      setsockopt(file, SOL_SOCKET, SO_SNDBUF, &size, socklen_t(MemoryLayout<Int32>.size))
-      return file
-    }
-    let reason = errno
-    close(file)
-    guard reason == ENOENT || reason == ECONNREFUSED else {
+    guard let file = connectSocket(to: "/proc/self/fd/\(parent)/spawn.sock", type: SOCK_STREAM) else {
+      let reason = errno
+      if reason == ENOENT || reason == ECONNREFUSED { return nil }
       throw .cannotConnect(directory: directory, errno: reason)
     }
-    return nil
+    var size: Int32 = 1 << 20
+    setsockopt(file, SOL_SOCKET, SO_SNDBUF, &size, socklen_t(MemoryLayout<Int32>.size))
+    return file
   }
 
   /// Starts a supervisor and waits until it listens.

@@ -214,7 +214,7 @@ static void remove_busy(void) {
   }
 }
 
-static void discard(struct group *group) {
+void group_discard(struct group *group) {
   int error = errno;
   group->next = busy;
   busy = group;
@@ -234,7 +234,7 @@ static struct group *make_next(void) {
   struct group *group = new_group(++made);
   for (int i = 0; i < hierarchy_count; i++) {
     if (mkdirat(hierarchies[i].place, group->name, 0755) == 0) continue;
-    discard(group);
+    group_discard(group);
     return NULL;
   }
   return group;
@@ -260,14 +260,14 @@ struct group *group_take(const struct limits *limits) {
   // A spare group may refuse the limits if its file cache can't be evicted.
   struct group *group = take_spare();
   if (group != NULL && !set_limits(group, limits)) {
-    discard(group);
+    group_discard(group);
     group = NULL;
   }
   if (group == NULL) {
     group = make();
     if (group == NULL) return NULL;
     if (!set_limits(group, limits)) {
-      discard(group);
+      group_discard(group);
       return NULL;
     }
   }
@@ -311,15 +311,13 @@ static bool is_clean(const struct group *group) {
 
 void group_give_back(struct group *group) {
   if (group->is_adopted || spare_count >= SPARE_MAX || !is_clean(group)) {
-    discard(group);
+    group_discard(group);
     return;
   }
   group->next = spare;
   spare = group;
   spare_count++;
 }
-
-void group_discard(struct group *group) { discard(group); }
 
 // MARK: Handover to the next supervisor
 

@@ -132,11 +132,7 @@ package struct ServiceManager: Sendable {
     guard let file = connectSocket(to: socket, type: SOCK_STREAM) else { throw failure }
     var timeout = timeval(tv_sec: Self.timeoutSeconds, tv_usec: 0)
     setsockopt(file, SOL_SOCKET, SO_RCVTIMEO, &timeout, socklen_t(MemoryLayout<timeval>.size))
-    // The layout of `struct ucred`.
-    var peer: (process: Int32, user: UInt32, group: UInt32) = (0, 0, 0)
-    var size = socklen_t(MemoryLayout.size(ofValue: peer))
-    getsockopt(file, SOL_SOCKET, SO_PEERCRED, &peer, &size)
-    guard peer.process > 0 else {
+    guard peerProcessID(of: file) > 0 else {
       // Our process IDs would name other processes there.
       close(file)
       throw ManagerError(description: "systemd runs outside this container")
@@ -160,26 +156,6 @@ package struct ServiceManager: Sendable {
   private var failure: ManagerError {
     ManagerError(description: "\(socket): \(String(cString: strerror(errno)))")
   }
-}
-
-/// Connects to a Unix socket. A path that starts with `@` is abstract. `nil`: `errno` has the reason.
-func connectSocket(to path: String, type: __socket_type) -> Int32? {
-  var address = sockaddr_un()
-  address.sun_family = sa_family_t(AF_UNIX)
-  let name = (path.first == "@" ? [0] + path.utf8.dropFirst() : Array(path.utf8))
-    .prefix(MemoryLayout.size(ofValue: address.sun_path))
-  withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: name) }
-  let file = socket(AF_UNIX, Int32(type.rawValue | SOCK_CLOEXEC.rawValue), 0)
-  guard file >= 0 else { return nil }
-  let size = socklen_t(MemoryLayout<sa_family_t>.size + name.count)
-  let result = withUnsafePointer(to: &address) { pointer in
-    pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { connect(file, $0, size) }
-  }
-  guard result != 0 else { return file }
-  let reason = errno
-  close(file)
-  errno = reason
-  return nil
 }
 
 extension String {

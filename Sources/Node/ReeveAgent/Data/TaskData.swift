@@ -13,9 +13,6 @@ import ReeveRuntime
 /// restarted agent finds it.
 final class TaskData: Sendable {
   let store: DataStore
-  /// A queue on which outputs are read. The thread that handles the ends of attempts must not wait for
-  /// that.
-  var queue: DispatchQueue { FileThreads.newQueue() }
   /// The attempts that were told to stop, and the time at which the reading of their outputs ends.
   private let stops = LockedDictionary<AttemptID, (reason: FailureReason, at: ContinuousClock.Instant)>()
   /// Outputs that tasks have set for their dependents.
@@ -155,7 +152,7 @@ final class TaskData: Sendable {
     var patterns: [String] = []
     for path in paths { patterns.append(try DataName(parsing: path, of: set, field: "publish").path) }
     let reply = Promise<Result<Void, Refusal>>()
-    queue.async { [self, patterns] in
+    FileThreads.newQueue().async { [self, patterns] in
       do throws(DataError) {
         try announce(
           try store.publish(

@@ -119,11 +119,11 @@ struct DriverVerdict: Sendable {
     end.usage = usage.correct(end.usage).atLeast(lastSample)
     var detail = end.detail ?? TaskEnd.Detail()
     detail.image = use
-    if let cleaningProblem {
-      detail.message +=
-        "\(detail.message.isEmpty ? "" : " ")The driver \(use.driver.quoted) couldn't clean up: "
-        + "\(cleaningProblem). The agent tries again after each health check."
-    }
     end.detail = detail
+    guard let cleaningProblem else { return }
+    end.append(
+      sentence: "The driver \(use.driver.quoted) couldn't clean up: \(cleaningProblem). "
+        + "The agent tries again after each health check."
+    )
   }
 }
