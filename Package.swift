@@ -137,7 +137,7 @@ let package = Package(
     .target(
       name: "ReeveRuntime",
       dependencies: [
-        "ReeveModel", "ReeveCore", log, metrics, orderedCollections,
+        "ReeveModel", log, metrics, orderedCollections,
         .product(name: "NIOHTTP2", package: "swift-nio-http2"),
       ] + grpc + protobuf + nio + tls,
       swiftSettings: strict

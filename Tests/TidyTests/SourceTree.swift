@@ -8,12 +8,12 @@ enum SourceTree {
     var lines: [Substring]
 
     var isTest: Bool { path.hasPrefix("Tests/") }
-    /// `ReeveCore` for `Sources/Scheduling/ReeveCore/Core.swift`.
+    /// `ReeveModel` for `Sources/Scheduling/ReeveModel/Core.swift`.
     var target: String {
       path.hasPrefix("Sources/WebPage/")
         ? "CWeb" : String(path.split(separator: "/").dropFirst(2).first ?? "")
     }
-    /// `Core.swift` for `Sources/Scheduling/ReeveCore/Core.swift`.
+    /// `Core.swift` for `Sources/Scheduling/ReeveModel/Core.swift`.
     var name: String { path.split(separator: "/").last.map(String.init) ?? "" }
 
     /// The lines that contain one of these texts, with their indices.

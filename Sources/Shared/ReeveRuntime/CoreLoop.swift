@@ -1,6 +1,5 @@
 import Foundation
 import Metrics
-public import ReeveCore
 public import ReeveModel
 public import Synchronization
 

@@ -1,5 +1,3 @@
-public import ReeveModel
-
 /// Makes decisions without I/O, clock, randomness or concurrency.
 ///
 /// The same core runs in production, in unit tests and in the simulator, so that a failure can be replayed
