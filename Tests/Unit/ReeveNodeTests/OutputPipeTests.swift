@@ -57,7 +57,8 @@ import Testing
       try await waitUntil("the task has ended") { !isRunning(pid) }
       kill(guardPID, SIGCONT)
       let after = Events()
-      let (_, state) = try node.connect(after)
+      let (second, state) = try node.connect(after)
+      defer { second.close() }
       let end = if let early = state.ended.first { early } else { try await after.end(of: 1) }
       #expect(end.exit == .code(0) && end.reason == 0 && node.text("slots/1/stdout") == "last\n")
     }
