@@ -5,5 +5,5 @@ import ReeveNode
 /// - Returns: The number of tasks that were running.
 /// - Throws: An error if the tasks don't end.
 package func endNode(in directory: String) throws -> Int {
-  try Supervisor.end(in: directory, grace: .seconds(5)) ?? 0
+  try Supervisor.end(in: directory) ?? 0
 }

@@ -134,7 +134,13 @@ final class ProcessExecutor: Executor {
     }
     data.stop(attempt, reason, grace: grace)
     live.desk.warn(attempt, reason, grace: grace)
-    supervisor.kill([order(attempt, reason, grace: grace)])
+    supervisor.kill([
+      SupervisorKill(
+        attempt: attempt.rawValue,
+        reason: reason.rawValue,
+        grace: .microseconds(grace.microseconds)
+      )
+    ])
   }
 
   func resize(_ attempt: AttemptID, to resources: Resources) {
@@ -176,18 +182,6 @@ final class ProcessExecutor: Executor {
         return live.checkpoints.save(attempt, directory: directory, with: archive)
       }
     } catch { return "\(error)" }
-  }
-
-  private func order(
-    _ attempt: AttemptID,
-    _ reason: FailureReason,
-    grace: TimeSpan
-  ) -> ReeveNode.SupervisorKill {
-    ReeveNode.SupervisorKill(
-      attempt: attempt.rawValue,
-      reason: reason.rawValue,
-      grace: .microseconds(grace.microseconds)
-    )
   }
 
   func signal(_ attempt: AttemptID, _ number: Int32) {
@@ -272,10 +266,10 @@ final class ProcessExecutor: Executor {
       tag: tag.bytes,
       limits: options.limits.limits(of: template, output: UInt64(clamping: options.keptOutput)),
       timeLimit: template.timeLimit.map { limit in
-        let order = order(spawn.attempt, .timedOut, grace: template.grace)
-        return (.microseconds(limit.microseconds) + Self.time(forAgentOf: template), order)
+        (.microseconds(limit.microseconds) + Self.time(forAgentOf: template), FailureReason.timedOut.rawValue)
       }
     )
+    request.grace = .microseconds(template.grace.microseconds)
     request.limits.processors = tag.processors
     request.rights = ProcessRights(account: account, hasOwnTmp: options.rights.hasOwnTmp)
     // The task must see the paths that it was given.

@@ -153,7 +153,7 @@ final class SupervisorWatch: Sendable {
     guard !running.isEmpty || state.withLock({ $0.isShuttingDown }),
       await wait(for: Self.signalWait, until: { $0.isShuttingDown })
     else { return }
-    guard await wait(for: Self.endsWait, until: { $0.isGone }) else { return }
+    guard await wait(for: Supervisor.shutdownGraceMax + Self.endsWait, until: { $0.isGone }) else { return }
     _ = await wait(for: Self.acknowledgementWait, until: { $0.unreported.isEmpty })
   }
 
@@ -163,12 +163,12 @@ final class SupervisorWatch: Sendable {
   /// Ends the supervisor with all its tasks, and waits for that.
   @concurrent func endSupervisor() async {
     leave()
-    supervisor.shutdown(grace: .zero)
+    supervisor.shutdown(graceMax: .zero)
     _ = await wait(for: Self.endsWait, until: { $0.isGone })
   }
 
   private static let signalWait = Duration.milliseconds(200)
-  /// Longer than the grace period that a shutdown gives to tasks.
+  /// The time for killing tasks and storing their results.
   private static let endsWait = Duration.seconds(6)
   private static let acknowledgementWait = Duration.seconds(2)
 

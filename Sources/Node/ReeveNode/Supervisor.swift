@@ -9,6 +9,8 @@ import Synchronization
 package final class Supervisor: Sendable {
   /// The time that a supervisor has to start and to answer.
   package static let timeout = Duration.seconds(5)
+  /// The longest grace period at a shutdown, so that no user can block a reboot. systemd gives services as long.
+  package static let shutdownGraceMax = Duration.seconds(90)
   /// Number of retries if the socket exists but has no listener, 5 ms apart.
   private static let guardTries = 10
 
@@ -53,7 +55,7 @@ package final class Supervisor: Sendable {
             return (supervisor, state)
           }
           hasReplaced = true
-          supervisor.shutdown(grace: .zero)
+          supervisor.shutdown(graceMax: .zero)
         }
       } else if tries < guardTries, access("\(directory)/spawn.sock", F_OK) == 0 {
         // The supervisor was killed. If its guard is alive, it starts another one.
@@ -82,12 +84,10 @@ package final class Supervisor: Sendable {
 
   /// Stops the supervisor of a node and all its tasks.
   ///
-  /// - Parameters:
-  ///   - directory: the node's directory.
-  ///   - grace: the time that tasks have to exit after SIGTERM.
+  /// - Parameter directory: the node's directory.
   /// - Returns: the number of tasks that were running. `nil`: there is no supervisor.
   /// - Throws: if the supervisor doesn't exit in time.
-  package static func end(in directory: String, grace: Duration) throws -> Int? {
+  package static func end(in directory: String) throws -> Int? {
     guard let file = try SupervisorSocket.open(in: directory) else { return nil }
     let isGone = Mutex(false)
     let greeting = try SupervisorConnection.greet(file, until: .now + timeout) { events in
@@ -96,8 +96,8 @@ package final class Supervisor: Sendable {
     guard let (connection, state) = greeting else { return nil }
     connection.startReading()
     let supervisor = Supervisor(connection)
-    supervisor.shutdown(grace: grace)
-    let deadline = ContinuousClock.now + grace + timeout
+    supervisor.shutdown(graceMax: shutdownGraceMax)
+    let deadline = ContinuousClock.now + shutdownGraceMax + timeout
     return try withExtendedLifetime(supervisor) {
       while !isGone.withLock({ $0 }) {
         guard ContinuousClock.now < deadline else { throw SupervisorError.noAnswer(directory: directory) }
@@ -218,10 +218,10 @@ package final class Supervisor: Sendable {
     connection.send(writer.bytes)
   }
 
-  /// Stops all tasks and then the supervisor. Tasks get SIGTERM first, and SIGKILL after the grace period.
-  package func shutdown(grace: Duration) {
+  /// Stops all tasks and then the supervisor. Each task gets its own grace period, up to `graceMax`.
+  package func shutdown(graceMax: Duration) {
     var writer = SupervisorFrameWriter()
-    writer.frame(.shutdown) { $0.put(grace.wholeMilliseconds) }
+    writer.frame(.shutdown) { $0.put(graceMax.wholeMilliseconds) }
     connection.send(writer.bytes)
   }
 
@@ -252,11 +252,10 @@ extension ProcessRights {
 
 extension SpawnRequest {
   fileprivate var allLimits: [(key: LimitKey, value: UInt64)] {
-    let order = timeLimit?.order
     let mask: UInt64 = umask.map { UInt64($0) + 1 } ?? 0
     return limits.keyed + [
       (.time, timeLimit.map { UInt64(max(0, $0.after / .milliseconds(1))) } ?? 0),
-      (.timeReason, UInt64(order?.reason ?? 0)), (.timeGrace, UInt64(order?.grace.wholeMilliseconds ?? 0)),
+      (.timeReason, UInt64(timeLimit?.reason ?? 0)), (.grace, UInt64(grace.wholeMilliseconds)),
       (.input, UInt64(input.rawValue)), (.umask, mask),
     ] + rights.keyed
   }

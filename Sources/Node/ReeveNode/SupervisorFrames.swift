@@ -12,7 +12,7 @@ enum FrameKind: UInt8 {
 /// The keys of limits, as in `protocol.h`.
 enum LimitKey: UInt8 {
   case memory = 1
-  case cpu, cpuMost, processes, time, timeReason, timeGrace, output, user, group, ownTmp, input, keepRights
+  case cpu, cpuMost, processes, time, timeReason, grace, output, user, group, ownTmp, input, keepRights
   case ownSharedMemory
   case pin = 40
   case umask
@@ -20,7 +20,7 @@ enum LimitKey: UInt8 {
 
 let supervisorProtocolVersion: UInt32 = 2
 /// The `SUPERVISOR_REVISION` of `protocol.h`.
-let supervisorRevision: UInt32 = 2
+let supervisorRevision: UInt32 = 3
 let longestFrame = 4 << 20
 
 /// Encodes frames for the supervisor.

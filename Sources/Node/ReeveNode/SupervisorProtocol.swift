@@ -15,7 +15,9 @@ package struct SpawnRequest: Sendable {
   package var tag: [UInt8]
   package var limits: ProcessLimits
   /// The supervisor stops the program after this time, even without an agent.
-  package var timeLimit: (after: Duration, order: SupervisorKill)?
+  package var timeLimit: (after: Duration, reason: UInt8)?
+  /// The time between SIGTERM and SIGKILL after the time limit, and at a shutdown.
+  package var grace = Duration.microseconds(TaskTemplate.defaultGrace.microseconds)
   package var rights = ProcessRights()
   package var input = InputKind.none
   /// `nil`: the supervisor's umask.
@@ -40,7 +42,7 @@ package struct SpawnRequest: Sendable {
     environment: [String],
     tag: [UInt8] = [],
     limits: ProcessLimits = ProcessLimits(),
-    timeLimit: (after: Duration, order: SupervisorKill)? = nil
+    timeLimit: (after: Duration, reason: UInt8)? = nil
   ) {
     self.attempt = attempt
     self.slot = slot

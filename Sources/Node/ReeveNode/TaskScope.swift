@@ -11,7 +11,9 @@ package enum TaskScope {
     "autofs.service", "nfs-server.service", "docker.service", "containerd.service", "podman.service",
   ]
   /// The time after which systemd kills all processes. The supervisor's own grace period ends long before.
-  private static let stopMicroseconds: UInt64 = 30_000_000
+  private static let stopMicroseconds = UInt64(
+    (Supervisor.shutdownGraceMax + .seconds(25)) / .microseconds(1)
+  )
   /// The subgroup of the supervisor itself, because only groups without processes can pass controllers on.
   /// hierarchies.c knows this name.
   private static let leaf = "supervisor"

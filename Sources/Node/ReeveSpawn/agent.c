@@ -91,7 +91,7 @@ static void take_limits(struct reader *r, struct command *command) {
       case LIMIT_PIN: pins_add(&command->pins, value); break;
       case LIMIT_TIME: command->time_ms = value; break;
       case LIMIT_TIME_REASON: command->reason = (uint8_t)value; break;
-      case LIMIT_TIME_GRACE: command->grace_ms = value < UINT32_MAX ? (uint32_t)value : UINT32_MAX; break;
+      case LIMIT_GRACE: command->grace_ms = value < UINT32_MAX ? (uint32_t)value : UINT32_MAX; break;
     }
   }
 }

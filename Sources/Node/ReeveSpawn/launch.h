@@ -28,7 +28,7 @@ struct command {
   struct text slot, directory, tag;
   struct limits limits;
   uint64_t time_ms, output;              // 0: no limit
-  uint32_t grace_ms;                     // grace of the kill after `time_ms`
+  uint32_t grace_ms;                     // LIMIT_GRACE
   uint8_t reason;
   struct account account;
   bool own_tmp, own_shm;

@@ -35,7 +35,7 @@ void ledger_begin(const struct task *task) {
   put_u64(&record, task->started_us);
   put_u64(&record, task->started_ms);
   put_u64(&record, task->over_at_ms);
-  put_u32(&record, task->over_grace_ms);
+  put_u32(&record, task->own_grace_ms);
   put_u8(&record, task->over_reason);
   put_u64(&record, task->output_most);
   put_u64(&record, task->output.inode);
@@ -238,7 +238,7 @@ static void restore(struct task *task) {
   task->started_us = take_u64(&r);
   uint64_t started_ms = take_u64(&r);
   task->over_at_ms = take_u64(&r);
-  task->over_grace_ms = take_u32(&r);
+  task->own_grace_ms = take_u32(&r);
   task->over_reason = take_u8(&r);
   task->output_most = take_u64(&r);
   task->output.inode = take_u64(&r);

@@ -35,7 +35,10 @@
 #include "tasks.h"
 #include "victims.h"
 
-#define TERM_GRACE_MS 5000
+// Equals `Supervisor.shutdownGraceMax` of the agent.
+#define SHUTDOWN_GRACE_MAX_MS 90000
+// Short, because the batch system has already taken the node back.
+#define OWNERLESS_GRACE_MAX_MS 5000
 #define OWNER_CHECK_MS 200
 // Limits the rounds of `kill_orphans`, because a process that waits for a dead disk can't be killed.
 #define ORPHAN_ROUNDS 200
@@ -149,7 +152,7 @@ static void take_order_to_end(const struct signalfd_siginfo *signal) {
   is_unit_stopping |= signal->ssi_signo == SIGNAL_OF_UNIT;
   // A sender that is gone may have been a task. REASON_UNKNOWN makes its attempt count.
   // Otherwise that task could shut down one node after another.
-  tasks_shut_down(TERM_GRACE_MS, sender == SENDER_GONE ? REASON_UNKNOWN : REASON_SHUTDOWN);
+  tasks_shut_down(SHUTDOWN_GRACE_MAX_MS, sender == SENDER_GONE ? REASON_UNKNOWN : REASON_SHUTDOWN);
   agent_tell_shutdown();
 }
 
@@ -185,7 +188,7 @@ static uint64_t check_owner(void) {
   if (options.owner == 0 || agent_connected() || tasks_shutting_down() != 0) return UINT64_MAX;
   if (kill(options.owner, 0) == 0) return boot_ms() + OWNER_CHECK_MS;
   note("owner gone, stopping tasks pid=%d", (int)options.owner);
-  tasks_shut_down(TERM_GRACE_MS, REASON_SHUTDOWN);
+  tasks_shut_down(OWNERLESS_GRACE_MAX_MS, REASON_SHUTDOWN);
   return UINT64_MAX;
 }
 

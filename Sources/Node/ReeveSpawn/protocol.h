@@ -30,7 +30,8 @@
 //   END_INPUT u64 attempt. Closes the pipe that is the attempt's standard input.
 //   BORROW    u64 ticket, list of limits as in SPAWN. Requests LENT. A shutdown waits until the group is returned.
 //   RETURN    u64 ticket. Kills the processes of a lent group and removes it. So does the end of the connection.
-//   SHUTDOWN  u32 grace in ms. Kills every task as KILL does, with REASON_SHUTDOWN. Then the supervisor exits.
+//   SHUTDOWN  u32 longest grace in ms. Kills every task as KILL does, with its LIMIT_GRACE and REASON_SHUTDOWN.
+//             Then the supervisor exits.
 //
 // Supervisor to agent
 //   WELCOME   u32 version, u32 number of ENDED and FAILED frames that follow at once (the unacknowledged results),
@@ -60,7 +61,7 @@
 
 #define PROTOCOL_VERSION 2u
 // Rises with each release that changes the supervisor. An agent replaces an idle supervisor with a lower revision.
-#define SUPERVISOR_REVISION 2u
+#define SUPERVISOR_REVISION 3u
 
 enum frame_kind {
   FRAME_HELLO = 1,
@@ -92,7 +93,7 @@ enum limit {
   LIMIT_PROCESSES = 4,    // number of processes, including their threads
   LIMIT_TIME = 5,         // ms until the supervisor kills the task itself, because the agent may be gone then
   LIMIT_TIME_REASON = 6,  // reason for the kill after LIMIT_TIME
-  LIMIT_TIME_GRACE = 7,   // grace in ms for the kill after LIMIT_TIME
+  LIMIT_GRACE = 7,        // grace in ms for the kill after LIMIT_TIME, and for a shutdown
   LIMIT_OUTPUT = 8,       // bytes kept of each stream: half from its start, half from its end
   LIMIT_USER = 9,         // uid of the task; needs LIMIT_GROUP, otherwise the task runs as the supervisor's user
   LIMIT_GROUP = 10,       // gid plus 1; once for each of the user's groups, the main one first

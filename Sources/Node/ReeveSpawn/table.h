@@ -45,7 +45,7 @@ struct task {
   uint32_t grace_ms;
   uint64_t kill_at_ms;           // when to send SIGKILL; 0: no kill command, or SIGKILL was sent
   uint64_t over_at_ms;           // deadline of its time limit; 0: no limit, or the deadline was handled
-  uint32_t over_grace_ms;
+  uint32_t own_grace_ms;         // LIMIT_GRACE
   uint8_t over_reason;
   uint64_t started_us, started_ms, ended_us;
   int status;

@@ -159,9 +159,9 @@ void tasks_spawn(const struct command *command, const uint8_t *kill_reason, stru
   }
   if (command->time_ms > 0 && command->time_ms < UINT64_MAX - task->started_ms) {
     task->over_at_ms = task->started_ms + command->time_ms;
-    task->over_grace_ms = command->grace_ms;
     task->over_reason = command->reason;
   }
+  task->own_grace_ms = command->grace_ms;
   task->output_most = command->output;
   struct launch_result result = start(task, command);
   if (result.pid == 0) {
@@ -245,10 +245,11 @@ void tasks_carry_out_orders(struct buffer *out) {
   orders_waiting = 0;
 }
 
-void tasks_shut_down(uint32_t grace_ms, uint8_t reason) {
+void tasks_shut_down(uint32_t grace_max_ms, uint8_t reason) {
   if (shutdown_reason == REASON_SHUTDOWN) return;
   if (shutdown_reason == 0) note("shutting down tasks=%u", living.count);
   for (struct task *task = living.first; task != NULL; task = task->next) {
+    uint32_t grace_ms = task->own_grace_ms < grace_max_ms ? task->own_grace_ms : grace_max_ms;
     if (shutdown_reason == 0) tasks_order_kill(task->attempt, reason, grace_ms);
     else if (task->reason == shutdown_reason) task->reason = reason;
   }
@@ -263,7 +264,7 @@ static void end_those_over(uint64_t now, struct buffer *out) {
   for (struct task *task = living.first; task != NULL; task = task->next) {
     if (task->over_at_ms == 0 || task->over_at_ms > now) continue;
     task->over_at_ms = 0;
-    if (task->reason == 0) tasks_order_kill(task->attempt, task->over_reason, task->over_grace_ms);
+    if (task->reason == 0) tasks_order_kill(task->attempt, task->over_reason, task->own_grace_ms);
   }
   tasks_carry_out_orders(out);
 }

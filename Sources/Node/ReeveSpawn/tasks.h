@@ -29,7 +29,7 @@ void tasks_carry_out_orders(struct buffer *out);
 
 /// Issues a kill command for every task, and refuses new tasks from now on.
 /// `reason` is REASON_SHUTDOWN, or REASON_UNKNOWN if it isn't certain that the node is shutting down.
-void tasks_shut_down(uint32_t grace_ms, uint8_t reason);
+void tasks_shut_down(uint32_t grace_max_ms, uint8_t reason);
 
 /// The reason of the shutdown. 0: the supervisor is not shutting down.
 uint8_t tasks_shutting_down(void);

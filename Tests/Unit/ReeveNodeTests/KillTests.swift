@@ -97,7 +97,7 @@ import Testing
         node.shell(1, "sleep 1000"), node.shell(2, "trap '' TERM; while :; do sleep 0.01; done"),
       ])
       let pids = [try await events.pid(of: 1), try await events.pid(of: 2)]
-      supervisor.shutdown(grace: .milliseconds(100))
+      supervisor.shutdown(graceMax: .milliseconds(100))
       try await waitUntil("the connection ends") { events.all.contains(.disconnected) }
       #expect(events.ends.map(\.reason) == [255, 255])
       #expect(!pids.contains { isAlive($0) })

@@ -82,7 +82,7 @@ import Testing
       try await waitUntil("it is gone") { !isAlive(stray) }
       let groups = node.text("groups").split(separator: "\n").map(String.init)
       #expect(!groups.isEmpty && groups.allSatisfy { FileManager.default.fileExists(atPath: $0) })
-      supervisor.shutdown(grace: .zero)
+      supervisor.shutdown(graceMax: .zero)
       try await waitUntil("its groups are gone") {
         groups.allSatisfy { !FileManager.default.fileExists(atPath: $0) }
       }
@@ -156,7 +156,7 @@ import Testing
       let events = Events()
       let (supervisor, _) = try node.connect(events)
       var request = node.shell(1, "sleep 1000")
-      request.timeLimit = (.milliseconds(300), SupervisorKill(attempt: 1, reason: 3, grace: .seconds(5)))
+      request.timeLimit = (.milliseconds(300), 3)
       supervisor.spawn([request])
       let pid = try await events.pid(of: 1)
       supervisor.close()

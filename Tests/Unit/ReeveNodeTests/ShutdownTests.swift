@@ -83,14 +83,36 @@ import Testing
       try node.makeSlots()
       let events = Events()
       let (supervisor, _) = try node.connect(events)
-      supervisor.spawn([node.shell(1, "trap '' TERM; echo; \(Self.untilFile)")])
+      supervisor.spawn([stubbornTask(1, grace: .seconds(100), on: node)])
       try await waitUntil("it has begun") { node.text("slots/1/stdout") == "\n" }
-      // The grace period is long enough for a busy machine.
-      supervisor.shutdown(grace: .seconds(100))
+      supervisor.shutdown(graceMax: .seconds(100))
       supervisor.spawn([node.shell(2, "true")])
       #expect(try await events.failure(of: 2).errno == ESHUTDOWN)
       makeFile(in: node)
     }
+  }
+
+  @Test func `each task gets its own grace period`() async throws {
+    try await TestNode.run { node in
+      try node.makeSlots()
+      let events = Events()
+      let (supervisor, _) = try node.connect(events)
+      defer { supervisor.close() }
+      supervisor.spawn([
+        stubbornTask(1, grace: .milliseconds(50), on: node), stubbornTask(2, grace: .seconds(100), on: node),
+      ])
+      try await waitUntil("traps are set") { (1...2).allSatisfy { node.text("slots/\($0)/stdout") == "\n" } }
+      kill(try #require(node.supervisorPID), SIGTERM)
+      #expect(try await events.end(of: 1).exit == .signal(SIGKILL))
+      makeFile(in: node)
+      #expect(try await events.end(of: 2).exit == .code(0))
+    }
+  }
+
+  private func stubbornTask(_ attempt: UInt64, grace: Duration, on node: TestNode) -> SpawnRequest {
+    var request = node.shell(attempt, "trap '' TERM; echo; \(Self.untilFile)")
+    request.grace = grace
+    return request
   }
 
   /// Exits with 0 as soon as the file exists.

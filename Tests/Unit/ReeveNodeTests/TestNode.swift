@@ -22,7 +22,7 @@ struct TestNode {
     do { try await body(node) } catch { failure = error }
     if FileManager.default.fileExists(atPath: "\(directory)/spawn.sock") {
       let (supervisor, _) = try node.connect(Events())
-      supervisor.shutdown(grace: .zero)
+      supervisor.shutdown(graceMax: .zero)
       // The task of a skipped test is cancelled, and can't wait.
       try await Task {
         try await waitUntil("the supervisor is gone") {

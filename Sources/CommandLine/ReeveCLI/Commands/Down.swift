@@ -28,7 +28,7 @@ struct Down: Verb {
   var data: String?
 
   /// Exceeds the time that `reeve up` gives to its roles and then to its tasks.
-  private static let patience = Duration.seconds(60)
+  private static let patience = Duration.seconds(150)
   /// The time in which a new `reeve up` records its ID, and in which the masters of a killed one end.
   private static let settling = Duration.seconds(2)
 
