@@ -125,6 +125,28 @@ extension ClusterTests.ParallelTests {
       }
     }
 
+    @Test func `a task that writes to an input fails, and the damaged file isn't delivered`() async throws {
+      try await TemporaryCluster.run(nodes: 1, cpus: 1) { cluster in
+        let write = "for name in a b c; do echo one >$name; done"
+        let made = try await cluster.reeve([
+          "run", "--id", "made", "--output", "[abc]", "--", "sh", "-c", write,
+        ])
+        #expect(made.status == 0, "\(made)")
+        for script in ["touch a", "sed -i s/one/two/ a", "rm -f a", "grep one a"] {
+          let harmless = try await cluster.reeve(["run", "--input", "made:a", "--", "sh", "-c", script])
+          #expect(harmless.status == 0, "\(script): \(harmless)")
+        }
+        for (name, script) in [("a", "echo two >>a"), ("b", "echo two >b"), ("c", "echo >c; rm c")] {
+          let changed = try await cluster.reeve(
+            ["run", "--input", "made:\(name)", "--", "sh", "-c", "chmod +w \(name); \(script)"]
+          )
+          #expect(changed.status == 125 && changed.stderr.contains("was changed while"), "\(changed)")
+          let fetched = try await cluster.reeve(["get", "made", name, "--to", "\(cluster.directory)/fetched"])
+          #expect(fetched.status != 0 && fetched.stderr.contains("has changed it"), "\(fetched)")
+        }
+      }
+    }
+
     @Test func `tasks go to the rack that has their input, and programs stay executable`() async throws {
       try await TemporaryCluster.run(nodes: 4, racks: 2, cpus: 4) { cluster in
         let write = "head -c 100000 /dev/zero > part; printf '#!/bin/sh\necho runs\n' > tool; chmod +x tool"

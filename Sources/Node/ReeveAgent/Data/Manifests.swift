@@ -13,7 +13,7 @@ struct Manifest: Equatable, Sendable {
 
 /// The manifests of attempts, as text files.
 ///
-/// The first line is the set. Each further line is an input (`<INODE NAME`) or an output (`>PATH`). Names
+/// The first line is the set. Each further line is an input (`<STAMP NAME`) or an output (`>PATH`). Names
 /// contain no line breaks.
 struct Manifests: Sendable {
   private let files: AttemptFiles
@@ -22,7 +22,7 @@ struct Manifests: Sendable {
 
   func write(_ manifest: Manifest, of attempt: AttemptID) throws {
     let lines =
-      [manifest.set] + manifest.inputs.map { "<\($0.inode) \($0.name)" } + manifest.outputs.map { ">\($0)" }
+      [manifest.set] + manifest.inputs.map { "<\($0)" } + manifest.outputs.map { ">\($0)" }
     try files.write(Data((lines.joined(separator: "\n") + "\n").utf8), of: attempt)
   }
 
@@ -33,11 +33,8 @@ struct Manifests: Sendable {
     guard let set = lines.first else { return nil }
     var manifest = Manifest(set: String(set), inputs: [], outputs: [])
     for line in lines.dropFirst() {
-      let words = line.dropFirst().split(separator: " ", maxSplits: 1)
-      if line.hasPrefix("<"), words.count == 2, let inode = UInt64(words[0]),
-        let name = try? DataName(parsing: String(words[1]))
-      {
-        manifest.inputs.append(SandboxLink(name, inode: inode))
+      if line.hasPrefix("<"), let link = SandboxLink(String(line.dropFirst())) {
+        manifest.inputs.append(link)
       } else if line.hasPrefix(">") {
         manifest.outputs.append(String(line.dropFirst()))
       }

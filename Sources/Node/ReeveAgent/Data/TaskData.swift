@@ -84,12 +84,21 @@ final class TaskData: Sendable {
   }
 
   /// Removes the inputs from a sandbox, and publishes its outputs.
-  /// - Returns: The reason why an output couldn't be published. `nil`: there is no problem.
+  /// - Returns: The reason why a command's success doesn't count. `nil`: there is no problem.
   func collect(_ attempt: AttemptID, in sandbox: String, publishing: Bool) -> String? {
     guard let manifest = manifests.read(attempt) else {
       return publishing ? "The task's outputs are unknown, because its manifest is missing." : nil
     }
-    store.unlink(manifest.inputs, from: sandbox)
+    let changed = store.markChanged(among: manifest.inputs, in: sandbox)
+    // Changed inputs stay, so that a restarted agent comes to the same result.
+    store.unlink(manifest.inputs.filter { !changed.contains($0) }, from: sandbox)
+    if let first = changed.first {
+      post(.dataLost(store.dropChanged(changed.map(\.name))))
+      guard publishing else { return nil }
+      return
+        "The input \(first.name.path.quoted) was changed while the task ran. Tasks share their inputs, so "
+        + "copy a file before you write to it."
+    }
     guard publishing, !manifest.outputs.isEmpty else { return nil }
     do throws(DataError) {
       let stored = try store.publish(

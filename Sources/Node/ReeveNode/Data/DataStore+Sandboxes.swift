@@ -3,14 +3,24 @@ package import ReeveModel
 
 /// A link in a sandbox to a file of the store.
 ///
-/// The inode shows whether the task has replaced the link. The store may have dropped the file by then.
+/// The stamp shows whether the task has replaced the link or changed the file. The store may have dropped the
+/// file by then.
 package struct SandboxLink: Hashable, Sendable {
   package var name: DataName
-  package var inode: UInt64
+  var stamp: FileStamp
 
-  package init(_ name: DataName, inode: UInt64) {
-    self.name = name
-    self.inode = inode
+  package var inode: UInt64 { stamp.inode }
+}
+
+extension SandboxLink: LosslessStringConvertible {
+  package var description: String { "\(stamp.inode) \(stamp.size) \(stamp.modifiedNanos) \(name)" }
+
+  package init?(_ description: String) {
+    let words = description.split(separator: " ", maxSplits: 3)
+    guard words.count == 4, let inode = UInt64(words[0]), let size = Int64(words[1]),
+      let nanos = Int64(words[2]), let name = try? DataName(parsing: String(words[3]))
+    else { return nil }
+    self.init(name: name, stamp: FileStamp(inode: inode, size: size, modifiedNanos: nanos))
   }
 }
 
@@ -55,7 +65,47 @@ extension DataStore {
         "can't create \(name.path.quoted) in the sandbox: \(String(cString: strerror(errno)))"
       )
     }
-    return SandboxLink(name, inode: UInt64(found.st_ino))
+    return SandboxLink(name: name, stamp: FileStamp(found))
+  }
+
+  /// Finds the linked files that were written to, and marks them as damaged.
+  ///
+  /// Root and the agent's own user can write to them. That also changes the file for its producer and for
+  /// all other tasks on the node.
+  package func markChanged(among links: [SandboxLink], in sandbox: String) -> [SandboxLink] {
+    links.filter { link in
+      guard let file = openLinkedFile(link, in: sandbox) else { return false }
+      defer { close(file) }
+      if FileStamp(file: file) == link.stamp || undoTouch(of: file, link) { return false }
+      DamageMark.set(on: file)
+      return true
+    }
+  }
+
+  /// - Returns: `nil` if the store has the file unchanged, or if neither the store nor the sandbox has it.
+  private func openLinkedFile(_ link: SandboxLink, in sandbox: String) -> Int32? {
+    let path = Self.object(link.name, in: directory)
+    let stored = FileStamp(path: path)
+    guard stored != link.stamp else { return nil }
+    let file =
+      stored?.inode == link.inode
+      ? open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC)
+      : (try? SandboxFiles(root: sandbox).open(link.name.path)) ?? -1
+    guard file >= 0 else { return nil }
+    if FileStamp(file: file)?.inode == link.inode { return file }
+    close(file)
+    return nil
+  }
+
+  /// Restores the time of a file that still has its content, as after `touch`. Returns whether it has.
+  private func undoTouch(of file: Int32, _ link: SandboxLink) -> Bool {
+    guard let row = row(link.name), row.stamp == link.stamp, FileStamp(file: file)?.size == link.stamp.size,
+      Self.isWhole(row.path, row.held.item)
+    else { return false }
+    let (seconds, nanos) = Int(link.stamp.modifiedNanos).quotientAndRemainder(dividingBy: 1_000_000_000)
+    let time = timespec(tv_sec: seconds, tv_nsec: nanos)
+    futimens(file, [time, time])
+    return true
   }
 
   /// Removes the links, so that only the task's own files remain. Links that the task has replaced stay.

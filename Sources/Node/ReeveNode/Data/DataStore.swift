@@ -64,7 +64,7 @@ package final class DataStore: Sendable {
     }
   }
 
-  private static func isWhole(_ path: String, _ item: DataItem) -> Bool {
+  static func isWhole(_ path: String, _ item: DataItem) -> Bool {
     let file = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC)
     guard file >= 0 else { return false }
     defer { close(file) }

@@ -30,6 +30,10 @@ package final class SandboxReader: Sendable {
   package func read(_ path: String) throws(DataError) -> FileReader {
     try Self.check(path)
     let file = try files.openOwn(path)
+    guard !DamageMark.isSet(on: file) else {
+      close(file)
+      throw DataError(.damaged, "a task has changed it while using it as an input")
+    }
     return FileReader(file, size: FileStamp(file: file)?.size ?? 0)
   }
 
