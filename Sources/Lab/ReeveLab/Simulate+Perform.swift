@@ -31,7 +31,7 @@ extension Simulate: Verb {
       trace: isTraced,
       hasPools: hasPools
     )
-    options.hasPowerCuts = hasPowerCuts
+    if hasPowerCuts { options.hasPowerCuts = true }
     return options
   }
 

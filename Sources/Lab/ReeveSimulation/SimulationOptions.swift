@@ -44,6 +44,7 @@ package struct SimulationOptions: Sendable {
     self.hasPools = hasPools
     self.masterDiesBefore = masterDiesBefore
     self.bug = bug
+    hasPowerCuts = bug == .hidesPowerCut
   }
 
   /// The settings of the master.

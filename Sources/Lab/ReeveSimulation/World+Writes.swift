@@ -45,6 +45,6 @@ extension World {
   mutating func cutPower(of i: Int) {
     see(.filesLost(agent: i, agents[i].machine.writes.unsynced))
     agents[i].machine.writes.unsynced = []
-    agents[i].machine.writes.boots += 1
+    if !plants(.hidesPowerCut) { agents[i].machine.writes.boots += 1 }
   }
 }

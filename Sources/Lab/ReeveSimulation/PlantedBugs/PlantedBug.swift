@@ -73,6 +73,8 @@ package enum PlantedBug: String, Sendable, CaseIterable {
   case dropsGrants
   /// Offers show all nodes as on trial, so that the master reserves none.
   case preventsReservations
+  /// An agent doesn't notice that its machine has lost power.
+  case hidesPowerCut
 
   /// The invariant that must find the bug. `nil`: any.
   var invariant: String? {
@@ -81,6 +83,7 @@ package enum PlantedBug: String, Sendable, CaseIterable {
     case .hidesVictims: PreemptionCheck.victimInvariant
     case .dropsGrants: PreemptionCheck.startInvariant
     case .preventsReservations: PassingCheck.invariant
+    case .hidesPowerCut: LostFiles.invariant
     default: nil
     }
   }
