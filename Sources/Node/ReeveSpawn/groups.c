@@ -22,16 +22,14 @@
 #define SPARE_MAX 128
 // The most file cache that a reused group may keep, because the next task's limit would have to evict it first.
 #define LEFT_MAX (16u << 20)
-// Event files with a descriptor from this number up are not kept open, because most descriptors are for tasks.
-#define EVENTS_FILE_MAX 512
 
 struct group {
   struct group *next;  // next in `spare`, `busy` (not removable yet) or `adopted`
-  char name[24], door[48];
+  char name[24];
   struct limits limits;
   bool is_closed;      // no new process may start in it
   bool is_adopted;     // an earlier supervisor created it, and may have closed it
-  int events;             // memory events file, kept open for repeated reads; -1: not open
+  struct group_files files;
   struct oom_alarm alarm;
   uint64_t least_memory;  // the lowest limit since its task began, in bytes
   uint64_t cpu_before, kills_before, full_before;
@@ -42,13 +40,8 @@ static struct group *spare, *busy, *adopted;
 static int spare_count;
 
 const char *group_name(const struct group *group) { return group->name; }
-const char *group_door(const struct group *group) { return group->door; }
+struct group_files *group_files_of(struct group *group) { return &group->files; }
 bool group_limits_memory(const struct group *group) { return group->limits.memory > 0; }
-
-static void close_events(struct group *group) {
-  if (group->events >= 0) close(group->events);
-  group->events = -1;
-}
 
 // MARK: Limits
 
@@ -117,14 +110,14 @@ static bool set_limits(struct group *group, const struct limits *new) {
 
 // MARK: Usage
 
-static uint64_t cpu_in_all(const struct group *group) {
+static uint64_t cpu_in_all(struct group *group) {
   const struct hierarchy *cpu = hierarchy_of(CONTROL_CPU_TIME);
   if (cpu == NULL) return 0;
-  if (cpu->is_unified) return hierarchy_number(cpu, group->name, "cpu.stat", "\nusage_usec ");
-  return hierarchy_number(cpu, group->name, "cpuacct.usage", "") / 1000;
+  if (cpu->is_unified) return group_files_number(&group->files, FILE_CPU_TIME, "\nusage_usec ");
+  return group_files_number(&group->files, FILE_CPU_TIME, "") / 1000;
 }
 
-uint64_t group_cpu(const struct group *group) { return cpu_in_all(group) - group->cpu_before; }
+uint64_t group_cpu(struct group *group) { return cpu_in_all(group) - group->cpu_before; }
 
 uint64_t group_memory(const struct group *group) {
   const struct hierarchy *memory = hierarchy_of(CONTROL_MEMORY);
@@ -133,12 +126,12 @@ uint64_t group_memory(const struct group *group) {
   return hierarchy_sum(memory, group->name, "memory.stat", "\ntotal_rss ", "\ntotal_shmem ");
 }
 
-uint64_t group_memory_peak(const struct group *group) {
+uint64_t group_memory_peak(struct group *group) {
   const struct hierarchy *memory = hierarchy_of(CONTROL_MEMORY);
   // In version 2, the peak can't be reset, so it may belong to an earlier task.
   if (memory == NULL || memory->is_unified) return 0;
-  uint64_t most = hierarchy_number(memory, group->name, "memory.max_usage_in_bytes", "");
-  uint64_t left = hierarchy_number(memory, group->name, "memory.usage_in_bytes", "");
+  uint64_t most = group_files_number(&group->files, FILE_MEMORY_PEAK, "");
+  uint64_t left = group_files_number(&group->files, FILE_MEMORY_USAGE, "");
   return most > left ? most - left : 0;
 }
 
@@ -148,19 +141,9 @@ struct memory_events {
 };
 
 static struct memory_events memory_events(struct group *group) {
-  const struct hierarchy *memory = hierarchy_of(CONTROL_MEMORY);
-  struct memory_events events = {0};
-  if (memory == NULL) return events;
-  // Keep the file open, because it is read after every task and opening takes five times as long as reading.
-  const char *file = memory->is_unified ? "memory.events" : "memory.oom_control";
-  if (group->events < 0) group->events = hierarchy_open(memory, group->name, file);
-  char text[512] = "\n";
-  if (pread(group->events, text + 1, sizeof text - 2, 0) > 0) {
-    events.kills = number_behind(text, "\noom_kill ");
-    events.full = number_behind(text, "\nmax ");
-  }
-  if (group->events >= EVENTS_FILE_MAX) close_events(group);
-  return events;
+  char text[512];
+  group_files_read(&group->files, FILE_MEMORY_EVENTS, text, sizeof text);
+  return (struct memory_events){.kills = number_behind(text, "\noom_kill "), .full = number_behind(text, "\nmax ")};
 }
 
 static enum killing killing_in_version_1(const struct hierarchy *memory, struct group *group, bool has_killed) {
@@ -191,7 +174,7 @@ static void begin_to_count(struct group *group) {
   group->cpu_before = cpu_in_all(group);
   group->least_memory = group->limits.memory;
   if (group->limits.memory > 0) oom_alarm_set(&group->alarm, group->name);
-  if (memory != NULL && !memory->is_unified) hierarchy_write(memory, group->name, "memory.max_usage_in_bytes", "0");
+  group_files_reset_peak(&group->files);
   if (memory != NULL && memory->is_unified && group->limits.memory > 0) group->full_before = memory_events(group).full;
 }
 
@@ -208,7 +191,7 @@ static void remove_busy(void) {
       continue;
     }
     *link = group->next;
-    close_events(group);
+    group_files_close(&group->files);
     oom_alarm_close(&group->alarm);
     free(group);
   }
@@ -224,9 +207,9 @@ void group_discard(struct group *group) {
 
 static struct group *new_group(uint64_t number) {
   struct group *group = must_allocate(sizeof *group);
-  group->events = group->alarm.file = -1;
+  group->alarm.file = -1;
   snprintf(group->name, sizeof group->name, "%llu", (unsigned long long)number);
-  snprintf(group->door, sizeof group->door, "%s/%s", group->name, hierarchy_door(&hierarchies[0]));
+  group_files_prepare(&group->files, group->name);
   return group;
 }
 
@@ -297,16 +280,13 @@ bool group_kill(struct group *group) {
 }
 
 /// Whether the group can be reused: it has no subgroups and little file cache.
-static bool is_clean(const struct group *group) {
+static bool is_clean(struct group *group) {
   for (int i = 0; i < hierarchy_count; i++) {
     struct stat found;
     // A directory has two links, plus one for each subgroup.
     if (fstatat(hierarchies[i].place, group->name, &found, 0) != 0 || found.st_nlink > 2) return false;
   }
-  const struct hierarchy *memory = hierarchy_of(CONTROL_MEMORY);
-  if (memory == NULL) return true;
-  const char *file = memory->is_unified ? "memory.current" : "memory.usage_in_bytes";
-  return hierarchy_number(memory, group->name, file, "") <= LEFT_MAX;
+  return group_files_number(&group->files, FILE_MEMORY_USAGE, "") <= LEFT_MAX;
 }
 
 void group_give_back(struct group *group) {

@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "buffer.h"
+#include "group_files.h"
 
 /// The resources that the processes of a task may use together. 0: no limit.
 struct limits {
@@ -29,8 +30,7 @@ bool group_change(struct group *group, const struct limits *limits);
 /// The group's directory name, which is the same in every hierarchy.
 const char *group_name(const struct group *group);
 
-/// The file to which a process writes "0" to join the group. The path is relative to each hierarchy's `place`.
-const char *group_door(const struct group *group);
+struct group_files *group_files_of(struct group *group);
 
 bool group_limits_memory(const struct group *group);
 
@@ -41,13 +41,13 @@ enum killing group_killing(struct group *group);
 bool group_kill(struct group *group);
 
 /// CPU time in µs since `group_take`.
-uint64_t group_cpu(const struct group *group);
+uint64_t group_cpu(struct group *group);
 
 /// The bytes of memory that the group's processes use, without the file cache.
 uint64_t group_memory(const struct group *group);
 
 /// Peak memory in bytes since `group_take`, minus the file cache that remains now. 0: the host doesn't report it.
-uint64_t group_memory_peak(const struct group *group);
+uint64_t group_memory_peak(struct group *group);
 
 /// Keeps the group for reuse, or removes it. The group must be empty.
 void group_give_back(struct group *group);

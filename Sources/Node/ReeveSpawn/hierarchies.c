@@ -79,10 +79,10 @@ bool hierarchy_write_number(const struct hierarchy *hierarchy, const char *group
   return hierarchy_write(hierarchy, group, file, text);
 }
 
-int hierarchy_open(const struct hierarchy *hierarchy, const char *group, const char *file) {
+int hierarchy_open(const struct hierarchy *hierarchy, const char *group, const char *file, int access) {
   char path[GROUP_FILE_MAX];
   snprintf(path, sizeof path, "%s/%s", group, file);
-  return openat(hierarchy->place, path, O_RDONLY | O_CLOEXEC);
+  return openat(hierarchy->place, path, access | O_CLOEXEC);
 }
 
 uint64_t number_behind(const char *text, const char *word) {

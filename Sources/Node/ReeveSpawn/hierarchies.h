@@ -47,8 +47,8 @@ const char *hierarchy_door(const struct hierarchy *hierarchy);
 bool hierarchy_write(const struct hierarchy *hierarchy, const char *group, const char *file, const char *text);
 bool hierarchy_write_number(const struct hierarchy *hierarchy, const char *group, const char *file, uint64_t number);
 
-/// Opens a file of a group for reading. Returns -1 with errno on failure.
-int hierarchy_open(const struct hierarchy *hierarchy, const char *group, const char *file);
+/// Opens a file of a group with an access mode of open(2). Returns -1 with errno on failure.
+int hierarchy_open(const struct hierarchy *hierarchy, const char *group, const char *file, int access);
 
 /// The number after `word` in `text`. 0: the word is missing.
 uint64_t number_behind(const char *text, const char *word);

@@ -161,12 +161,10 @@ static void child_fail(struct launch *l, long result, uint8_t step) {
   for (;;) bare_call(SYS_exit_group, 127, 0, 0, 0, 0);
 }
 
-/// Joins the control group in every hierarchy. The descriptors are closed by execve.
+/// Joins the control group in every hierarchy.
 static void child_join(struct launch *l) {
   for (int i = 0; i < hierarchy_count; i++) {
-    long door = bare_call(SYS_openat, hierarchies[i].place, (long)l->around.door, O_WRONLY | O_CLOEXEC, 0, 0);
-    child_fail(l, door, STEP_FORK);
-    child_fail(l, bare_call(SYS_write, door, (long)"0", 1, 0, 0), STEP_FORK);
+    child_fail(l, bare_call(SYS_write, l->around.doors[i], (long)"0", 1, 0, 0), STEP_FORK);
   }
 }
 
@@ -265,7 +263,7 @@ static long child_search(struct launch *l) {
 static int child_run(void *pointer) {
   struct launch *l = pointer;
   unsigned long no_signals = 0, term = 1ul << (SIGTERM - 1);
-  if (l->around.door != NULL) child_join(l);
+  if (l->around.has_group) child_join(l);
   child_fail(l, bare_call(SYS_setsid, 0, 0, 0, 0, 0), STEP_FORK);
   child_fail(l, bare_call(SYS_dup3, l->around.input < 0 ? null_file : l->around.input, 0, 0, 0, 0), STEP_EXEC);
   child_fail(l, bare_call(SYS_dup3, l->around.output, 1, 0, 0, 0), STEP_EXEC);

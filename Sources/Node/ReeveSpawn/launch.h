@@ -52,11 +52,12 @@ struct launch_result {
 /// `fork_plainly` is for memory checkers, because they can't follow a child that shares memory.
 void launch_prepare(bool fork_plainly);
 
-/// The setup of a child: its descriptors, the file for joining its control group, and its rights.
+/// The setup of a child: its descriptors, the files for joining its control group, and its rights.
 struct surroundings {
   int work, input, output, error;  // no input: -1
   int namespace;     // its mount namespace; -1: that of the supervisor
-  const char *door;  // see `group_door`; NULL: no control group
+  bool has_group;
+  int doors[HIERARCHIES_MAX];  // see `hierarchy_door`
   struct account account;
   bool own_tmp;
   struct pins pins;

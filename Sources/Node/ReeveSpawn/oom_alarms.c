@@ -1,6 +1,7 @@
 #define _GNU_SOURCE
 #include "oom_alarms.h"
 
+#include <fcntl.h>
 #include <stdio.h>
 #include <sys/eventfd.h>
 #include <sys/resource.h>
@@ -16,7 +17,7 @@ static uint64_t above_count;
 
 /// Returns an eventfd that counts a group's OOM notifications. -1: the kernel or the descriptor limit doesn't allow it.
 static int listen_to(const struct hierarchy *memory, const char *group) {
-  int file = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK), control = hierarchy_open(memory, group, "memory.oom_control");
+  int file = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK), control = hierarchy_open(memory, group, "memory.oom_control", O_RDONLY);
   struct rlimit files;
   char text[32];
   snprintf(text, sizeof text, "%d %d", file, control);

@@ -63,10 +63,10 @@ static struct launch_result start_limited(struct task *task, const struct comman
   const struct limits *limits = &command->limits;
   bool is_limited = limits->memory + limits->cpu + limits->cpu_most + limits->processes > 0 && hierarchy_count > 0;
   if (is_limited) task->group = group_take(limits);
+  around.has_group = task->group != NULL && group_files_open_doors(group_files_of(task->group), around.doors);
   struct launch_result result = {.error = errno, .step = STEP_FORK};
-  if (task->group != NULL) around.door = group_door(task->group);
   // Without its memory limit, a task could harm others. Without the other limits, it only competes with them.
-  bool may_run = !is_limited || task->group != NULL || limits->memory == 0;
+  bool may_run = task->group != NULL ? around.has_group : !is_limited || limits->memory == 0;
   if (may_run) {
     // This comes before the record, so that a recorded attempt without a pid in the guard's memory has no process.
     around.birth = guard_expect(task->attempt);
@@ -74,6 +74,7 @@ static struct launch_result start_limited(struct task *task, const struct comman
     exits_flush();
     result = launch(command, &around, &task->launch);
   }
+  if (task->group != NULL) group_files_trim(group_files_of(task->group));
   if (result.pid == 0) tasks_leave_group(task);
   return result;
 }
