@@ -142,7 +142,11 @@ def stages(mode):
         [[pytest("quality", "-rA")]],
         [
             [swift("arm", "Scripts/runners/on-arm", pattern=ARM_PATTERN)],
-            [shell("packages", "Scripts/package && Tests/PackageTests/run .build/packages"), machine],
+            [
+                shell("packages", "Scripts/package && Tests/PackageTests/run .build/packages"),
+                shell("packages-swift", "Tests/PackageTests/swift-package .build/release/reeve"),
+                machine,
+            ],
         ],
     ]
 
