@@ -72,7 +72,7 @@ let package = Package(
     .executable(name: "reeve-lab", targets: ["ReeveLab"]),
     .library(name: "ReeveAPI", targets: ["ReeveAPI"]),
     .library(name: "ReeveClient", targets: ["ReeveClient", "ReeveAPI"]),
-    .library(name: "ReeveFramework", targets: ["ReeveFramework"]),
+    .library(name: "ReeveFramework", targets: ["ReeveFramework", "ReeveClient", "ReeveAPI"]),
     .executable(name: "reeve-words", targets: ["ReeveWords"]),
   ],
   // Package.resolved is not committed. Minor versions are pinned, so that a new one can't break the build.
@@ -229,17 +229,18 @@ let package = Package(
     // Clients and the command line.
     .target(
       name: "ReeveClient",
-      dependencies: ["ReeveModel", "ReeveRuntime", "ReeveWire", "ReeveAPI", swiftProtobuf] + grpc,
+      dependencies: ["ReeveModel", "ReeveRuntime", "ReeveWire", "ReeveAPI", "ReeveJobFile", swiftProtobuf]
+        + grpc,
       swiftSettings: strict
     ),
     .target(
       name: "ReeveFramework",
-      dependencies: ["ReeveModel", "ReeveRuntime", "ReeveWire", "ReeveClient"] + grpc,
+      dependencies: ["ReeveModel", "ReeveRuntime", "ReeveAPI", "ReeveClient", swiftProtobuf] + grpc,
       swiftSettings: strict
     ),
     .executableTarget(
       name: "ReeveWords",
-      dependencies: ["ReeveFramework", "CStartup"],
+      dependencies: ["ReeveAPI", "ReeveClient", "ReeveFramework", "CStartup"],
       exclude: ["run"],
       swiftSettings: strict,
       linkerSettings: selfContained
@@ -272,7 +273,7 @@ let package = Package(
     .target(
       name: "ReeveBench",
       dependencies: [
-        "ReeveModel", "ReeveCore", "ReeveRuntime", "ReeveFaults", "ReeveClient",
+        "ReeveModel", "ReeveCore", "ReeveRuntime", "ReeveFaults", "ReeveClient", "ReeveAPI",
         "ReeveFramework", "ReeveMaster", "ReeveProcess", "ReeveReplication", "ReeveSimulation", "ReeveCloud",
       ] + collections + nio,
       swiftSettings: strict
@@ -346,7 +347,7 @@ let package = Package(
       name: "ReeveMasterTests",
       dependencies: [
         "ReeveModel", "ReeveCore", "ReeveReplication", "ReeveRuntime", "ReeveMaster", "ReeveTestSupport",
-        "ReeveAPI", "ReeveJobFile",
+        "ReeveAPI", "ReeveJobFile", "ReeveGateway",
       ] + protobuf,
       swiftSettings: tests
     ),

@@ -120,7 +120,7 @@ extension ClusterTests.ParallelTests {
           6
           2
           4
-          line 11: unknown key "adress"
+          line 11, column 5: unknown key "adress"
           hint: did you mean "address"?
 
           """

@@ -1,16 +1,15 @@
 import Glibc
+import ReeveJobFile
 package import ReeveModel
 
 /// The clusters that a user has named in `~/.config/reeve/config.yaml`.
-///
-/// The file uses only the block style of YAML, because the libraries for Python and C read it without a YAML parser.
 package struct ClusterConfiguration: Sendable {
   package struct NamedCluster: Sendable {
     package let name: String
     /// The addresses of the masters, comma-separated. `nil`: those of the login or the data directory.
     package fileprivate(set) var address: String?
-    fileprivate var tokenFile: String?
-    fileprivate var data: String?
+    package fileprivate(set) var tokenFile: String?
+    package fileprivate(set) var data: String?
 
     /// The variables that lead to this cluster. Only `REEVE_ADDRESS` of `environment` takes precedence.
     func variable(_ name: String, in environment: (String) -> String?) -> String? {
@@ -27,88 +26,61 @@ package struct ClusterConfiguration: Sendable {
   /// In the order of the file. Empty if there is no file.
   package private(set) var clusters: [NamedCluster] = []
 
-  private static let keys = ["address", "data", "tokenFile"]
-
   /// Reads the user's file.
   /// - Throws: `invalid` with the line of a mistake, or if the file exists and can't be read.
   package init(environment: (String) -> String? = ClusterAddress.variable) throws(Refusal) {
     path = ClusterAddress.loginFile(environment: environment).dropLast("login".count) + "config.yaml"
-    // The indentation of the names. `nil`: the line `clusters:` hasn't come yet. 0: no name has come yet.
-    var nameDepth: Int?
-    for (index, whole) in try Self.lines(of: path).enumerated() {
-      let line = whole.prefix(upTo: whole.firstRange(of: " #")?.lowerBound ?? whole.endIndex)
-      guard line.first != "#", !line.allSatisfy(\.isWhitespace) else { continue }
-      do throws(Refusal) { try read(line, nameDepth: &nameDepth, home: environment("HOME") ?? "") } catch {
-        throw Refusal(.invalid, "\(path), line \(index + 1): \(error.message)", hint: error.hint)
+    let (source, home) = (try Self.bytes(of: path), environment("HOME") ?? "")
+    do throws(Refusal) {
+      let file = try YAMLParser.parseSettings(source)
+      for (key, value) in try file.settings(in: 0) {
+        guard file.string(key) == "clusters" else { throw file.unknownSetting(key, among: ["clusters"]) }
+        for entry in try file.settings(in: value) {
+          clusters.append(try Self.cluster(entry, in: file, home: home))
+        }
       }
-    }
-    if let cluster = clusters.first(where: { ($0.tokenFile == nil) == ($0.data == nil) }) {
-      throw Refusal(
-        .invalid,
-        "\(path): cluster \(cluster.name.quoted) needs either tokenFile or data",
-        hint: "set tokenFile to a login or a token, or data to the cluster's data directory"
-      )
-    }
+    } catch { throw Refusal(.invalid, "\(path), \(error.message)", hint: error.hint) }
   }
 
   package subscript(name: String) -> NamedCluster? { clusters.first { $0.name == name } }
 
-  private mutating func read(_ line: Substring, nameDepth: inout Int?, home: String) throws(Refusal) {
-    let depth = line.prefix { $0 == " " }.count
-    let parts = line.dropFirst(depth).split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
-    let (key, value) = (String(parts[0]), Self.unquoted(parts.count == 2 ? parts[1] : ""))
-    if depth == 0, key == "clusters", parts.count == 2, value.isEmpty, nameDepth == nil {
-      nameDepth = 0
-    } else if let known = nameDepth, depth > 0, known == 0 || depth == known, parts.count == 2, value.isEmpty
-    {
-      guard ClusterAddress.isClusterName(key), self[key] == nil else {
-        throw Refusal(
-          .invalid,
-          "invalid or repeated cluster name \(key.quoted)",
-          hint: "use letters, digits and ._-, such as prod; the name \(ClusterAddress.localName) is reserved"
-        )
+  private static func cluster(_ entry: (key: Int, value: Int), in file: Document, home: String)
+    throws(Refusal)
+    -> NamedCluster
+  {
+    var cluster = NamedCluster(name: file.string(entry.key))
+    guard ClusterAddress.isClusterName(cluster.name) else {
+      let hint = "use letters, digits and ._-, such as prod; the name \(ClusterAddress.localName) is reserved"
+      throw file.refusal(.invalid, at: entry.key, "invalid cluster name \(cluster.name.quoted)", hint: hint)
+    }
+    for (key, value) in try file.settings(in: entry.value) {
+      switch file.string(key) {
+      case "address":
+        guard file.kind(value) == .string, !file.string(value).isEmpty else {
+          throw file.invalid(
+            "address",
+            at: value,
+            hint: "write HOST:PORT, or several of them comma-separated"
+          )
+        }
+        cluster.address = file.string(value)
+      case "tokenFile": cluster.tokenFile = try file.path(at: value, home: home)
+      case "data": cluster.data = try file.path(at: value, home: home)
+      default: throw file.unknownSetting(key, among: ["address", "data", "tokenFile"])
       }
-      nameDepth = depth
-      clusters.append(NamedCluster(name: key))
-    } else if let known = nameDepth, known > 0, depth > known, !value.isEmpty {
-      try set(key, to: value.hasPrefix("~/") ? home + value.dropFirst() : value)
-    } else {
-      throw Refusal(
+    }
+    guard (cluster.tokenFile == nil) != (cluster.data == nil) else {
+      throw file.refusal(
         .invalid,
-        "unexpected line \(String(line.dropFirst(depth)).quoted)",
-        hint: key == "default"
-          ? "choose the default with `reeve clusters use NAME`"
-          : "write `clusters:`, then `NAME:` and lines with `KEY: VALUE`, each level indented with more spaces"
+        at: entry.key,
+        "cluster \(cluster.name.quoted) needs either tokenFile or data",
+        hint: "set tokenFile to a login or a token, or data to the cluster's data directory"
       )
     }
+    return cluster
   }
 
-  /// Sets a key of the last cluster.
-  private mutating func set(_ key: String, to value: String) throws(Refusal) {
-    let last = clusters.count - 1
-    let previous: String?
-    switch key {
-    case "address": (previous, clusters[last].address) = (clusters[last].address, value)
-    case "tokenFile": (previous, clusters[last].tokenFile) = (clusters[last].tokenFile, value)
-    case "data": (previous, clusters[last].data) = (clusters[last].data, value)
-    default:
-      let hint = suggestion(for: key, among: Self.keys) ?? "use one of: \(Self.keys.joined(separator: ", "))"
-      throw Refusal(.invalid, "unknown key \(key.quoted)", hint: hint)
-    }
-    guard previous == nil else { throw Refusal(.invalid, "\(key) is repeated", hint: "set it once") }
-    guard key == "address" || value.hasPrefix("/") else {
-      throw Refusal(.invalid, "invalid path \(value.quoted)", hint: "start it with / or ~/")
-    }
-  }
-
-  private static func unquoted(_ text: Substring) -> String {
-    var text = text.drop(while: \.isWhitespace)
-    while text.last?.isWhitespace == true { text.removeLast() }
-    let isQuoted = text.count >= 2 && text.first == text.last && (text.first == "\"" || text.first == "'")
-    return String(isQuoted ? text.dropFirst().dropLast() : text)
-  }
-
-  private static func lines(of path: String) throws(Refusal) -> [Substring] {
+  private static func bytes(of path: String) throws(Refusal) -> [UInt8] {
     func unreadable() -> Refusal {
       Refusal(
         .invalid,
@@ -124,9 +96,41 @@ package struct ClusterConfiguration: Sendable {
     var (bytes, chunk) = ([UInt8](), [UInt8](repeating: 0, count: 4_096))
     while case let count = fread(&chunk, 1, chunk.count, file), count > 0 { bytes += chunk[..<count] }
     guard ferror(file) == 0 else { throw unreadable() }
-    return String(decoding: bytes, as: UTF8.self).split(
-      omittingEmptySubsequences: false,
-      whereSeparator: \.isNewline
-    )
+    return bytes
+  }
+}
+
+extension Document {
+  /// The members of an object, followed by the others that it merges with `<<`. An empty value has none.
+  fileprivate func settings(in node: Int) throws(Refusal) -> [(key: Int, value: Int)] {
+    guard kind(node) != .null else { return [] }
+    guard kind(node) == .object else { throw invalid("settings", at: node, hint: "write `KEY: VALUE`") }
+    var members = children(of: node).filter { string($0.key) != "<<" }
+    guard let merged = member("<<", of: node) else { return members }
+    var names = Set(members.map { string($0.key) })
+    for source in kind(merged) == .array ? children(of: merged).map(\.value) : [merged] {
+      members += try settings(in: source).filter { names.insert(string($0.key)).inserted }
+    }
+    return members
+  }
+
+  fileprivate func path(at node: Int, home: String) throws(Refusal) -> String {
+    let text = written(node)
+    if text.hasPrefix("~/") { return home + text.dropFirst() }
+    guard text.hasPrefix("/") else { throw invalid("path", at: node, hint: "start it with / or ~/") }
+    return text
+  }
+
+  fileprivate func invalid(_ subject: String, at node: Int, hint: String) -> Refusal {
+    refusal(.invalid, at: node, "invalid \(subject) \(written(node).quoted)", hint: hint)
+  }
+
+  fileprivate func unknownSetting(_ key: Int, among known: [String]) -> Refusal {
+    let name = string(key)
+    let hint =
+      name == "default"
+      ? "choose the default with `reeve clusters use NAME`"
+      : suggestion(for: name, among: known) ?? "use one of: \(known.joined(separator: ", "))"
+    return refusal(.invalid, at: key, "unknown key \(name.quoted)", hint: hint)
   }
 }

@@ -34,7 +34,7 @@ extension YAMLParser {
     throw unreadTag(tag, at: offset)
   }
 
-  private static func name(of tag: UnsafePointer<UInt8>?) -> String? {
+  static func name(of tag: UnsafePointer<UInt8>?) -> String? {
     tag.map { String(decodingCString: $0, as: UTF8.self) }
   }
 

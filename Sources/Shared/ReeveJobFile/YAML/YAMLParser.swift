@@ -18,6 +18,10 @@ package struct YAMLParser {
   /// The containers that haven't ended yet.
   private var open: [Container] = []
 
+  /// `nil`: aliases and merge keys are errors.
+  private var anchors: YAMLAnchors?
+  private var isSettings: Bool { anchors != nil }
+
   private struct Container {
     var node: Int
     var count: UInt32 = 0
@@ -26,7 +30,15 @@ package struct YAMLParser {
   }
 
   /// - Throws: `.syntax` with line and column; `.duplicate` for a key that comes twice; `.tooLarge` beyond 32 MiB.
-  package static func parse(_ source: [UInt8]) throws(Refusal) -> Document {
+  package static func parse(_ source: [UInt8]) throws(Refusal) -> Document { try parse(source, anchors: nil) }
+
+  /// Reads a small file of settings, which may also be empty or have aliases. `<<` is a key like any other.
+  /// - Throws: The errors of `parse`.
+  package static func parseSettings(_ source: [UInt8]) throws(Refusal) -> Document {
+    try parse(source, anchors: YAMLAnchors())
+  }
+
+  private static func parse(_ source: [UInt8], anchors: YAMLAnchors?) throws(Refusal) -> Document {
     guard source.count <= largestFile else {
       throw Refusal(
         .tooLarge,
@@ -37,6 +49,7 @@ package struct YAMLParser {
     let start = source.starts(with: Document.byteOrderMark) ? Document.byteOrderMark.count : 0
     return try source.withUnsafeBufferPointer { bytes throws(Refusal) in
       var parser = YAMLParser(source: source, offsets: OffsetCursor(source, from: start))
+      parser.anchors = anchors
       try parser.refuseTagDirectives(bytes)
       let stream = YAMLStream(UnsafeBufferPointer(rebasing: bytes[start...]))
       return try parser.document(stream, from: start)
@@ -56,6 +69,7 @@ package struct YAMLParser {
       let goesOn = try stream.next { event throws(Refusal) in try take(event) }
       guard let goesOn else { throw failure(stream.mistake, from: start) }
       if goesOn { continue }
+      if nodes.isEmpty, isSettings { nodes = [.init(kind: .null, offset: 0)] }
       guard !nodes.isEmpty else {
         throw failure(
           at: 0,
@@ -73,15 +87,19 @@ package struct YAMLParser {
     switch event.type {
     case YAML_STREAM_END_EVENT: return false
     case YAML_DOCUMENT_START_EVENT: try begin(event, at: offset)
-    case YAML_SCALAR_EVENT: try scalar(event, at: offset)
+    case YAML_SCALAR_EVENT:
+      anchors?.define(Self.name(of: event.data.scalar.anchor), at: nodes.count)
+      try scalar(event, at: offset)
     case YAML_SEQUENCE_START_EVENT:
       try checkTag(event.data.sequence_start.tag, is: "seq", at: offset)
+      anchors?.define(Self.name(of: event.data.sequence_start.anchor), at: nodes.count)
       try open(.array, at: offset)
     case YAML_MAPPING_START_EVENT:
       try checkTag(event.data.mapping_start.tag, is: "map", at: offset)
+      anchors?.define(Self.name(of: event.data.mapping_start.anchor), at: nodes.count)
       try open(.object, at: offset)
     case YAML_SEQUENCE_END_EVENT, YAML_MAPPING_END_EVENT: try close()
-    case YAML_ALIAS_EVENT: throw alias(event, at: offset)
+    case YAML_ALIAS_EVENT: try expandAlias(event, at: offset)
     default: break
     }
     return true
@@ -107,7 +125,9 @@ package struct YAMLParser {
     throw failure(
       at: offset,
       "the file has a second YAML document",
-      hint: "put all tasks into one document, or use one file for each job"
+      hint: isSettings
+        ? "put all settings into one document"
+        : "put all tasks into one document, or use one file for each job"
     )
   }
 
@@ -118,7 +138,7 @@ package struct YAMLParser {
     let isPlain = event.data.scalar.style == YAML_PLAIN_SCALAR_STYLE
     if isKey {
       try checkTag(event.data.scalar.tag, is: "str", at: offset)
-      if isPlain && text.elementsEqual("<<".utf8) { throw mergeKey(at: offset) }
+      if isPlain && !isSettings && text.elementsEqual("<<".utf8) { throw mergeKey(at: offset) }
     } else {
       node.kind = try kind(of: text, event.data.scalar.tag, isPlain: isPlain, at: offset)
     }
@@ -139,10 +159,36 @@ package struct YAMLParser {
     endValue()
   }
 
-  private mutating func open(_ kind: Document.ValueKind, at offset: Int) throws(Refusal) {
+  private mutating func expandAlias(_ event: borrowing yaml_event_t, at offset: Int) throws(Refusal) {
+    guard let anchors else { throw alias(event, at: offset) }
+    let name = Self.name(of: event.data.alias.anchor) ?? ""
+    guard let copy = anchors.copy(of: name, in: nodes) else {
+      throw failure(
+        at: offset,
+        "anchor \(name.quoted) not found",
+        hint: "put it on a value that ends before the alias"
+      )
+    }
+    guard nodes.count + copy.count <= YAMLAnchors.nodesMax else {
+      throw failure(
+        at: offset,
+        "the aliases expand to more than \(YAMLAnchors.nodesMax) values",
+        hint: "use fewer"
+      )
+    }
+    if copy[0].isContainer { try refuseAsKey(at: offset) }
+    nodes += copy
+    endValue()
+  }
+
+  private func refuseAsKey(at offset: Int) throws(Refusal) {
     if open.last?.wantsKey ?? false {
       throw failure(at: offset, "a key must be a string, not a list or an object")
     }
+  }
+
+  private mutating func open(_ kind: Document.ValueKind, at offset: Int) throws(Refusal) {
+    try refuseAsKey(at: offset)
     guard open.count < Document.deepest else {
       throw failure(at: offset, "values are nested more than \(Document.deepest) levels deep")
     }
