@@ -1,4 +1,6 @@
 import Foundation
+import ReeveAPI
+import ReeveClient
 import ReeveFramework
 
 /// Counts the words of a text with map-reduce, and runs as many tasks as the cluster offers room for.
@@ -11,7 +13,7 @@ struct WordCount: Sendable {
   /// The time that each task waits before its work, so that you can watch the run.
   let pauseSeconds: Double
   /// The resources of each task. They are small, so that tasks fit on nearly full nodes.
-  let shape = Resources(cpus: 1, memory: 32 << 20)
+  let shape = Resources(cpus: 1, memoryBytes: 32 << 20)
 
   private static let pieceBytes = 64 << 10
   private static let reduces = ["a-d", "e-h", "i-l", "m-p", "q-t", "u-z"]
@@ -181,13 +183,13 @@ actor TaskRun {
   private var isFinished: Bool { waiting.isEmpty && running.isEmpty }
 
   private func demand() async throws {
-    try await framework.demand([Demand(shape: shape, count: waiting.count)])
+    try await framework.demand([Demand(resources: shape, count: waiting.count)])
   }
 
   private func takeOffers() async throws {
     for await offers in framework.offers {
       for offer in offers {
-        let batch = try takeWaiting(offer.count)
+        let batch = try takeWaiting(Int(offer.count))
         guard !batch.isEmpty else {
           try? await framework.decline([offer])
           continue
@@ -195,9 +197,9 @@ actor TaskRun {
         do {
           try await framework.accept(
             [offer],
-            batch.map { FrameworkTask(id: $0.id, command: $0.work.command, resources: shape) }
+            batch.map { TaskSpec(id: $0.id, command: $0.work.command, resources: shape) }
           )
-        } catch let error as FrameworkError where error.code == "conflict" {
+        } catch let error as ClusterError where error.code == "conflict" {
           // The offer is no longer valid.
           giveBack(batch.map(\.id))
         }
@@ -225,16 +227,16 @@ actor TaskRun {
 
   private func hearUpdates() async throws {
     for await updates in framework.updates {
-      for update in updates where update.state.isTerminal || update.state == .unknown {
+      for update in updates where update.hasEnded || update.state == .unspecified {
         try await ended(update)
       }
     }
   }
 
   private func ended(_ update: TaskUpdate) async throws {
-    guard let work = running.removeValue(forKey: update.task), !work.isDone else { return }
+    guard let work = running.removeValue(forKey: update.taskID), !work.isDone else { return }
     if tries[work.id] ?? 0 >= 3 {
-      failure = WorkFailed(description: "\(work.id) failed three times: \(update.reason) \(update.status)")
+      failure = WorkFailed(description: "\(work.id) failed three times: \(update.reason) on \(update.node)")
     }
     waiting.append(work)
     try await demand()

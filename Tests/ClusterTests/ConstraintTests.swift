@@ -1,3 +1,4 @@
+import ReeveAPI
 import ReeveFramework
 import Testing
 
@@ -39,7 +40,7 @@ extension ClusterTests.ParallelTests {
     private func nodesOfFramework(in cluster: TemporaryCluster) async throws -> Set<String> {
       try await Framework.with(cluster.framework("zoned")) { framework in
         let demand = Demand(
-          shape: Resources(cpus: 1),
+          resources: Resources(cpus: 1),
           count: 10,
           constraints: [Constraint("zone", in: ["a"]), Constraint("disk", notIn: ["hdd"])]
         )
@@ -47,8 +48,8 @@ extension ClusterTests.ParallelTests {
         var accepted = 0
         for await offers in framework.offers where accepted < 10 {
           for offer in offers {
-            let tasks = (0..<offer.count).map { i in
-              FrameworkTask(id: "t\(accepted + i)", command: ["x"], resources: offer.shape)
+            let tasks = (0..<Int(offer.count)).map { i in
+              TaskSpec(id: "t\(accepted + i)", command: ["x"], resources: offer.resources)
             }
             try await framework.accept([offer], tasks)
             accepted += tasks.count
@@ -57,7 +58,7 @@ extension ClusterTests.ParallelTests {
         }
         var nodes: [String: String] = [:]
         for await updates in framework.updates {
-          for update in updates where update.state == .succeeded { nodes[update.task] = update.node }
+          for update in updates where update.state == .completed { nodes[update.taskID] = update.node }
           if nodes.count == 10 { break }
         }
         return Set(nodes.values)

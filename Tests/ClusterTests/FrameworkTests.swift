@@ -1,5 +1,7 @@
 import Foundation
 import Glibc
+import ReeveAPI
+import ReeveClient
 import ReeveFramework
 import Testing
 
@@ -62,33 +64,81 @@ extension ClusterTests.ParallelTests {
       try await TemporaryCluster.run(nodes: 1, cpus: 2) { cluster in
         try await Framework.with(cluster.framework("teller")) { framework in
           let slot = Resources(cpus: 1)
-          try await framework.demand([Demand(shape: slot, count: 1)])
+          try await framework.demand([Demand(resources: slot, count: 1)])
           var offers = framework.offers.makeAsyncIterator()
           let offer = try #require(await offers.next())
           let wait =
             #"until grep -qx end "$REEVE_MESSAGES" 2>/dev/null; do sleep 0.02; done; cat "$REEVE_MESSAGES""#
           try await framework.accept(
             offer,
-            [FrameworkTask(id: "t", command: ["sh", "-c", wait], resources: slot)]
+            [TaskSpec(id: "t", command: ["sh", "-c", wait], resources: slot)]
           )
           var updates = framework.updates.makeAsyncIterator()
-          var state = TaskUpdate.State.queued
-          while state != .running { state = try #require(await updates.next()?.last).state }
+          var update = TaskUpdate()
+          while update.state != .running { update = try #require(await updates.next()?.last) }
           for line in ["one", "", "two words", "end"] { try await framework.message("t", Array(line.utf8)) }
-          while !state.isTerminal { state = try #require(await updates.next()?.last).state }
-          #expect(state == .succeeded)
+          while !update.hasEnded { update = try #require(await updates.next()?.last) }
+          #expect(update.state == .completed)
           #expect(try await cluster.reeve("logs", "teller/t").stdout == "one\n\ntwo words\nend\n")
           for (task, text, code) in [
             ("t", "late", "conflict"), ("nobody", "x", "not-found"), ("t", "a\nb", "invalid"),
             ("t", String(repeating: "x", count: 65_537), "too-large"),
           ] {
-            let error = await #expect(throws: FrameworkError.self) {
+            let error = await #expect(throws: ClusterError.self) {
               try await framework.message(task, Array(text.utf8))
             }
             #expect(error?.code == code)
           }
         }
       }
+    }
+
+    @Test func `a framework runs a container if its demand has the driver's constraint`() async throws {
+      try await TemporaryCluster.prepare(nodes: 1, cpus: 2) { cluster in
+        try await cluster.start(["--driver", "toy=\(try ToyDriver.install(in: cluster))"])
+        try await Framework.with(cluster.framework("boxed")) { framework in
+          var (offers, updates) = (
+            framework.offers.makeAsyncIterator(), framework.updates.makeAsyncIterator()
+          )
+          let slot = Resources(cpus: 1)
+          for (driver, attribute, value) in [("toy", "driver", "toy"), ("", "images", "registry")] {
+            var task = TaskSpec(id: attribute, command: ["echo", "inside"], resources: slot)
+            (task.image, task.driver) = ("app", driver)
+            try await framework.demand([Demand(resources: slot, count: 1)])
+            let anywhere = try #require(await offers.next())
+            let error = await #expect(throws: ClusterError.self) {
+              try await framework.accept(anywhere, [task])
+            }
+            #expect(error?.field == "accept.tasks[0].\(driver.isEmpty ? "image" : "driver")")
+            #expect(error?.hint == "put the constraint \"\(attribute)=\(value)\" into the demand")
+
+            let constraint = Constraint(attribute, in: [value])
+            try await framework.demand([Demand(resources: slot, count: 1, constraints: [constraint])])
+            try await framework.accept(try #require(await offers.next()), [task])
+            var update = TaskUpdate()
+            while !update.hasEnded || update.taskID != task.taskID {
+              update = try #require(await updates.next()?.last)
+            }
+            #expect(update.state == .completed)
+            #expect(try await cluster.reeve("logs", "boxed/\(attribute)").stdout == "inside\n")
+            #expect(
+              try await cluster.reeve("show", "boxed/\(attribute)").stdout.contains("toy, image sha256:app")
+            )
+          }
+        }
+      }
+    }
+
+    @Test func `the Swift library counts the slices of arrays and of tasks with default sizes`() {
+      var (offer, task) = (Offer(), TaskSpec())
+      (offer.resources, offer.count) = (Resources(cpus: 2, memoryBytes: 128 << 20), 10)
+      #expect(usedSlices(of: [offer], by: [task, task, task]) == [2])
+      task.array.count = 5
+      #expect(usedSlices(of: [offer], by: [task]) == [3])
+      (task.array.count, task.array.indices, task.cpus) = (0, "1-7:2", 2)
+      #expect(usedSlices(of: [offer], by: [task]) == [4])
+      (task.cpus, task.memoryBytes, task.diskBytes) = (.nan, .max, .min)
+      #expect(usedSlices(of: [offer], by: [task]) == [0])
     }
 
     @Test func `operators can list and change roles`() async throws {

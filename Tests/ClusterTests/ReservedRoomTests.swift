@@ -1,4 +1,5 @@
 import Foundation
+import ReeveAPI
 import ReeveFramework
 import Testing
 
@@ -8,14 +9,15 @@ extension ClusterTests.ParallelTests {
     @Test func `tasks in pinned slices run on the nodes of their offers`() async throws {
       try await TemporaryCluster.run(nodes: 3, racks: 1, cpus: 2) { cluster in
         try await Framework.with(cluster.framework("pinned")) { framework in
-          try await framework.demand([Demand(shape: Resources(cpus: 2), count: 3, pinned: true)])
+          try await framework.demand([Demand(resources: Resources(cpus: 2), count: 3, pinned: true)])
           var offers = framework.offers.makeAsyncIterator()
           var nodes: Set<String> = []
           while nodes.count < 3 {
             for offer in try #require(await offers.next()) {
-              let node = try #require(offer.node)
+              let node = offer.node
+              try #require(!node.isEmpty)
               nodes.insert(node)
-              let task = FrameworkTask(
+              let task = TaskSpec(
                 id: "on-\(node)",
                 command: ["sh", "-c", #"test "$REEVE_NODE" = "$1""#, "sh", node],
                 resources: Resources(cpus: 1)
@@ -23,14 +25,14 @@ extension ClusterTests.ParallelTests {
               try await framework.accept([offer], [task])
             }
           }
-          var ended: [String: TaskUpdate.State] = [:]
+          var ended: [String: Reeve_Api_V1_TaskState] = [:]
           var updates = framework.updates.makeAsyncIterator()
           while ended.count < 3 {
-            for update in try #require(await updates.next()) where update.state.isTerminal {
-              ended[update.task] = update.state
+            for update in try #require(await updates.next()) where update.hasEnded {
+              ended[update.taskID] = update.state
             }
           }
-          #expect(Set(ended.values) == [.succeeded])
+          #expect(Set(ended.values) == [.completed])
         }
       }
     }
@@ -48,16 +50,16 @@ extension ClusterTests.ParallelTests {
         var options = cluster.framework("f")
         options.role = "gold"
         try await Framework.with(options) { framework in
-          try await framework.demand([Demand(shape: Resources(cpus: 1), count: 2)])
+          try await framework.demand([Demand(resources: Resources(cpus: 1), count: 2)])
           var offers = framework.offers.makeAsyncIterator()
           var count = 0
           while count < 2 {
             for offer in try #require(await offers.next()) {
-              let tasks = (0..<offer.count).map { i in
-                FrameworkTask(id: "t\(count + i)", command: ["sleep", "600"], resources: Resources(cpus: 1))
+              let tasks = (0..<Int(offer.count)).map { i in
+                TaskSpec(id: "t\(count + i)", command: ["sleep", "600"], resources: Resources(cpus: 1))
               }
               try await framework.accept([offer], tasks)
-              count += offer.count
+              count += Int(offer.count)
             }
           }
           let job = try await cluster.job("long")

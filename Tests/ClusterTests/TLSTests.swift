@@ -2,6 +2,7 @@ import ReeveTestSupport
 import Foundation
 import GRPCCore
 import Glibc
+import ReeveAPI
 import ReeveModel
 import ReeveRuntime
 import ReeveWire
@@ -58,7 +59,7 @@ extension ClusterTests.ParallelTests {
         )
         let ofUsers =
           Reeve_V1_Scheduler.Method.descriptors + Reeve_V1_Masters.Method.descriptors
-          + Reeve_V1_FrameworkSession.Method.descriptors
+          + Reeve_Api_V1_FrameworkService.Method.descriptors
         let (ofRacks, ofNodes) = (
           Reeve_V1_RackSession.Method.descriptors, Reeve_V1_Directory.Method.descriptors
         )

@@ -39,9 +39,25 @@ import Testing
     }
   }
 
-  /// Names in the public interface of ReeveFramework. Two are also types of the model, and `AsyncSequence`
-  /// prescribes the third.
-  private static let repeatedNames: Set = ["Resources", "TaskUpdate", "AsyncIterator"]
+  @Test func `the client libraries depend on few targets, and not on the cores`() throws {
+    let manifest = try String(contentsOf: SourceTree.root.appending(path: "Package.swift"), encoding: .utf8)
+    var direct: [Substring: [Substring]] = [:]
+    for target in manifest.matches(of: /(?s)\.target\(\s*name: "(\w+)",(.*?)Settings:/) {
+      direct[target.1] = target.2.matches(of: /"(Reeve\w+)"/).map(\.1)
+    }
+    func all(of target: Substring) -> Set<Substring> {
+      direct[target, default: []].reduce([]) { $0.union(all(of: $1)).union([$1]) }
+    }
+    #expect(direct["ReeveAPI"] == [])
+    // The command line calls the internal protocol through ReeveClient.
+    #expect(
+      all(of: "ReeveClient") == ["ReeveAPI", "ReeveJobFile", "ReeveModel", "ReeveRuntime", "ReeveWire"]
+    )
+    #expect(direct["ReeveFramework"]?.sorted() == ["ReeveAPI", "ReeveClient", "ReeveModel", "ReeveRuntime"])
+  }
+
+  /// `AsyncSequence` prescribes this name.
+  private static let repeatedNames: Set = ["AsyncIterator"]
 
   @Test func `each type name is declared once, also in other types`() throws {
     var locations: [Substring: [String]] = [:]

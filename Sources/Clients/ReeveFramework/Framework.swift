@@ -1,22 +1,30 @@
+import Foundation
 import GRPCCore
 import GRPCNIOTransportHTTP2
+public import ReeveAPI
 import ReeveClient
 import ReeveModel
 import ReeveRuntime
-import ReeveWire
+import SwiftProtobuf
 import Synchronization
 
 /// A framework on a Reeve cluster, which declares demand, receives offers and starts tasks.
 ///
 ///     try await Framework.with(FrameworkOptions(id: "words")) { framework in
-///       try await framework.demand([Demand(shape: Resources(cpus: 1), count: 10)])
+///       try await framework.demand([Demand(resources: Resources(cpus: 1), count: 10)])
 ///       for await offers in framework.offers { … try await framework.accept(offers, tasks) }
 ///     }
 ///
 /// If its stream breaks, the framework reconnects, using each address of the cluster in turn. Then the
 /// framework repeats its demand and all unanswered requests. The cluster is found like on the command line:
 /// by `REEVE_ADDRESS` and `REEVE_TOKEN_FILE`, or by the files in this user's data directory.
+///
+/// Requests wait until a master answers, and throw a `ClusterError` if it rejects them. After the framework has ended,
+/// each request throws the reason: `invalid` for wrong options, `denied` without the access level `user`, or
+/// `conflict` if it was removed or its ID is in use.
 public final class Framework: Sendable {
+  typealias Request = Reeve_Api_V1_OpenSessionRequest
+
   /// Offers that are still valid and unanswered. Supports one reader at a time.
   public let offers: OfferSequence
   /// Changes of tasks. Requesting the next batch acknowledges the last one. Supports one reader at a time.
@@ -24,19 +32,19 @@ public final class Framework: Sendable {
 
   private let options: FrameworkOptions
   private let cluster: ClusterAddress
-  private let news: Mailboxes
+  private let mailboxes: Mailboxes
   private let state = Mutex(FrameworkState())
 
   private struct FrameworkState {
     /// Messages for the open stream. `nil`: no stream is open.
-    var outbox: Outbox<Reeve_V1_FrameworkUp>?
+    var outbox: Outbox<Request>?
     var lastSerial: UInt64 = 0
     /// Unanswered requests by their serial number.
     var pending: [UInt64: UnansweredRequest] = [:]
     /// The last demand that the master has accepted, less the slices used since.
     var demand: [Demand] = []
     /// The reason why the framework has ended for good.
-    var end: FrameworkError?
+    var end: ClusterError?
 
     mutating func follow(_ taken: UnansweredRequest) {
       switch taken.consequence {
@@ -45,26 +53,24 @@ public final class Framework: Sendable {
       case .taken(let slices):
         for (key, count) in slices {
           guard let i = demand.firstIndex(where: { $0.key == key }) else { continue }
-          demand[i].count -= min(demand[i].count, count)
+          demand[i].count -= min(demand[i].count, Int32(clamping: count))
         }
         // The master had already processed this request before the stream broke. Since then it has received
         // the older, higher demand again. A pending demand replaces that anyway.
-        if taken.isAgain, !pending.values.contains(where: \.isDemand) { sayDemand() }
+        if taken.isAgain, !pending.values.contains(where: \.isDemand) { sendDemand() }
       }
     }
 
     /// Sends the current demand without a serial number, because it needs no reply.
-    func sayDemand() {
-      var up = Reeve_V1_FrameworkUp()
-      up.demand = Reeve_V1_Demand(demand)
-      outbox?.post(up)
+    func sendDemand() {
+      outbox?.post(Request.with { $0.setDemand.demands = demand.filter { $0.count != 0 } })
     }
   }
 
   private struct UnansweredRequest {
-    let message: Reeve_V1_FrameworkUp
+    let message: Request
     let consequence: Consequence
-    let reply: Promise<Result<Void, FrameworkError>>
+    let reply: Promise<Result<Void, ClusterError>>
     /// Whether the request was already sent on an earlier stream.
     var isAgain = false
     var isDemand: Bool { if case .demand = consequence { true } else { false } }
@@ -82,15 +88,16 @@ public final class Framework: Sendable {
   private init(_ options: FrameworkOptions, _ cluster: ClusterAddress) {
     self.options = options
     self.cluster = cluster
-    news = Mailboxes()
-    offers = OfferSequence(news: news)
-    updates = UpdateSequence(news: news)
+    mailboxes = Mailboxes()
+    offers = OfferSequence(mailboxes: mailboxes)
+    updates = UpdateSequence(mailboxes: mailboxes)
   }
 
   /// Runs `body` with a subscribed framework.
   ///
   /// Afterwards, its tasks continue for the time `failover`, unless it was torn down.
-  /// - Throws: `FrameworkError`, and the errors of `body`.
+  /// - Throws: The errors of `body`, and a `ClusterError`: `unavailable` if no cluster is found, `denied` if you have
+  ///   no valid login.
   public static func with<R: Sendable>(
     _ options: FrameworkOptions,
     _ body: @Sendable (Framework) async throws -> R
@@ -99,7 +106,7 @@ public final class Framework: Sendable {
     let variable = options.environment.map { all in { all[$0] } } ?? ClusterAddress.variable
     do {
       framework = Framework(options, try ClusterAddress.find(environment: variable))
-    } catch { throw FrameworkError(error) }
+    } catch { throw ClusterError(error) }
     let stream = Task { @concurrent in await framework.keepOpen() }
     defer { stream.cancel() }
     return try await body(framework)
@@ -108,39 +115,50 @@ public final class Framework: Sendable {
   // MARK: Requests
 
   /// Replaces the demand. Accepted slices are subtracted from it automatically.
+  /// - Parameter demands: At most 256. Empty: you need nothing more.
+  /// - Throws: `invalid` with the wrong field, `duplicate` for a repeated key, `too-large` for too many demands,
+  ///   `not-found` for an unknown rack, and `exceeds-largest-node` or `no-matching-node` if no node can hold a slice.
   public func demand(_ demands: [Demand]) async throws {
-    try await say(so: .demand(demands)) { $0.demand = Reeve_V1_Demand(demands) }
+    try await send(.demand(demands)) { $0.setDemand.demands = demands.filter { $0.count != 0 } }
   }
 
   /// Starts tasks in offers of one rack. Unused resources return to the cluster.
   ///
-  /// When this call returns, the tasks are durable and will run.
+  /// When this call returns, the tasks are durable and will run. They take over neither the directory nor the
+  /// variables of this process.
   /// - Parameters:
-  ///   - offers: the offers to use. All of them become invalid.
-  ///   - tasks: one or several for each slice.
-  ///   - name: identifies this call, so that it is safe to repeat. `nil`: a random name.
-  /// - Throws: `FrameworkError` with the code `conflict` if an offer is no longer valid, or `too-large` if
-  ///   the tasks don't fit.
-  public func accept(_ offers: [Offer], _ tasks: [FrameworkTask], as name: String? = nil) async throws {
-    let spec = JobSpec(tasks, of: options.id, addition: name ?? JobID.random().text)
-    let used = slices(of: offers, takenBy: tasks)
-    try await say(so: .taken(zip(offers, used).map { ($0.key, $1) })) {
-      $0.accept.offers = offers.map(\.id)
-      $0.accept.tasks = Reeve_V1_JobSpec(spec)
+  ///   - offers: The offers to use. All of them become invalid.
+  ///   - tasks: One or several for each slice. For a container, the demand needs a constraint: `driver` with the
+  ///     task's driver, or without one, `images` with the kind of its image, such as `registry`.
+  ///   - requestID: 1 to 64 letters, digits, `-`, `_` and `.`. If you repeat a call with it after a crash, its
+  ///     tasks don't start twice. `nil`: a random ID.
+  /// - Throws: `conflict` if an offer is no longer valid, `too-large` if the tasks don't fit, or `invalid` with the
+  ///   wrong field. Tasks can't have dependencies, a begin time, constraints or custom resources.
+  public func accept(_ offers: [Offer], _ tasks: [TaskSpec], as requestID: String? = nil) async throws {
+    let accept = Reeve_Api_V1_AcceptOffers.with {
+      ($0.offerIds, $0.tasks) = (offers.map(\.offerID), tasks)
+      // The master would choose another ID for each repetition.
+      $0.requestID = requestID.flatMap { $0.isEmpty ? nil : $0 } ?? JobID.random().text
     }
+    let used = usedSlices(of: offers, by: tasks)
+    try await send(.taken(zip(offers, used).map { ($0.demandKey, $1) })) { $0.accept = accept }
   }
 
-  /// Declines offers. They return after a delay that grows each time. New demand ends the delay.
+  /// Declines offers. They return after a delay that grows from 0.1 to 5 seconds. New demand ends the delay.
+  /// - Throws: `conflict` if an offer is no longer valid, or `invalid` without an offer.
   public func decline(_ offers: [Offer]) async throws {
-    try await say { $0.decline.offers = offers.map(\.id) }
+    try await send { $0.decline.offerIds = offers.map(\.offerID) }
   }
 
-  /// Stops tasks by their IDs.
-  public func kill(_ tasks: [String]) async throws { try await say { $0.kill.tasks = tasks } }
+  /// Cancels tasks by their IDs. You get an update for each one, also if it has ended or doesn't exist.
+  /// - Throws: `invalid` for a malformed ID or an empty list, or `too-large` for more than 10,000 tasks.
+  public func kill(_ tasks: [String]) async throws { try await send { $0.kill.taskIds = tasks } }
 
-  /// Requests the current state of these tasks, or of all tasks that haven't ended.
+  /// Requests an update for tasks. Use it after your framework has restarted.
+  /// - Parameter tasks: Their IDs. Empty: all tasks that haven't ended or have an unacknowledged result.
+  /// - Throws: `invalid` for a malformed ID, or `too-large` for more than 10,000 tasks.
   public func reconcile(_ tasks: [String] = []) async throws {
-    try await say { $0.reconcile.tasks = tasks }
+    try await send { $0.reconcile.taskIds = tasks }
   }
 
   /// Sends a line to a running task, which reads the file named by `REEVE_MESSAGES`.
@@ -148,27 +166,25 @@ public final class Framework: Sendable {
   /// The line is on its way when this call returns. Lines are lost if the task has ended or its node is
   /// disconnected. If the stream breaks, a line may arrive twice.
   /// - Parameters:
-  ///   - task: the task's ID.
-  ///   - data: at most 64 KiB without a newline.
-  /// - Throws: `FrameworkError` with the code `not-found` or `conflict` if the task isn't running, or
-  ///   `unavailable` if its rack is disconnected.
-  public func message(_ task: String, _ data: [UInt8]) async throws {
-    try await say {
-      $0.taskMessage.task = task
-      $0.taskMessage.data = .init(data)
-    }
+  ///   - task: The task's ID.
+  ///   - line: At most 65,536 bytes, without a newline.
+  /// - Throws: `not-found` or `conflict` if the task isn't running, `unavailable` if its rack is disconnected, and
+  ///   `invalid` or `too-large` for a wrong line.
+  public func message(_ task: String, _ line: [UInt8]) async throws {
+    try await send { $0.sendMessage = .with { ($0.taskID, $0.line) = (task, Data(line)) } }
   }
 
-  /// Ends the framework for good. Its tasks are stopped, and its ID can't be used again.
-  public func tearDown() async throws { try await say { $0.tearDown = Reeve_V1_TearDown() } }
+  /// Ends the framework for good. Its tasks are cancelled, and its ID can't be used again.
+  /// - Throws: `conflict` if the framework was removed before.
+  public func tearDown() async throws { try await send { $0.tearDown = Reeve_Api_V1_TearDown() } }
 
-  private func say(
-    so consequence: Consequence = .none,
-    _ fill: (inout Reeve_V1_FrameworkUp) -> Void
+  private func send(
+    _ consequence: Consequence = .none,
+    _ fill: (inout Request) -> Void
   ) async throws {
-    var message = Reeve_V1_FrameworkUp()
+    var message = Request()
     fill(&message)
-    let reply = Promise<Result<Void, FrameworkError>>()
+    let reply = Promise<Result<Void, ClusterError>>()
     state.withLock { [message] state in
       if let end = state.end { return reply.give(.failure(end)) }
       state.lastSerial += 1
@@ -199,7 +215,7 @@ public final class Framework: Sendable {
         // At first, a foreign certificate means a wrong address. Later, another program has a master's port.
         let isWrong = error is UntrustedServer && !hasConnected
         if isWrong || !MasterEndpoints.isGone(error), let refusal = Refusal(error) {
-          return finish(FrameworkError(refusal))
+          return finish(ClusterError(refusal))
         }
       }
       if state.withLock({ $0.outbox.take() != nil }) { hasConnected = true }
@@ -207,10 +223,10 @@ public final class Framework: Sendable {
       masters.moveOn(from: address)
       try? await Task.sleep(for: backoff.delay())
     }
-    finish(FrameworkError(Refusal(.unavailable, "the framework has ended")))
+    finish(ClusterError(Refusal(.unavailable, "the framework has ended")))
   }
 
-  private func finish(_ end: FrameworkError) {
+  private func finish(_ end: ClusterError) {
     let pending = state.withLock { state in
       state.end = end
       state.outbox = nil
@@ -218,36 +234,28 @@ public final class Framework: Sendable {
       return state.pending
     }
     for pending in pending.values { pending.reply.give(.failure(end)) }
-    news.close()
+    mailboxes.close()
   }
 
   @concurrent private func open(_ address: Address) async throws {
     try await withChannel(to: address, .master, credentials: cluster.credentials) { [self] channel in
-      let outbox = Outbox<Reeve_V1_FrameworkUp>()
-      let master = LatestValue<Set<String>>()
+      let outbox = Outbox<Request>()
       defer { outbox.close() }
       try await openStream(answeredWithin: Self.heartbeatTimeout) { [self] answered in
-        try await Reeve_V1_FrameworkSession.Client(wrapping: channel).open(
+        try await Reeve_Api_V1_FrameworkService.Client(wrapping: channel).openSession(
           options: callOptions,
           requestProducer: { [self] writer in
             try await writer.write(subscription)
-            try await pump(outbox) { messages in
-              let mayGather = master.value?.contains("batches") ?? false
-              try await writer.write(
-                contentsOf: mayGather ? try Reeve_V1_FrameworkUp.gather(messages) : messages
-              )
-            }
+            try await pump(outbox) { try await writer.write(contentsOf: Request.batches(of: $0)) }
           },
           onResponse: { [self] response in
             answered.value = true
             try await converse(
               outbox: outbox,
-              heartbeat: Self.beat,
+              heartbeat: Request.with { $0.heartbeat = Reeve_Api_V1_Heartbeat() },
               heartbeatTimeout: Self.heartbeatTimeout,
               inbound: response.messages,
-              handle: { [self] in
-                for message in try $0.separate() { try handle(message, of: master, outbox) }
-              }
+              handle: { [self] in handle($0, outbox) }
             )
           }
         )
@@ -258,51 +266,31 @@ public final class Framework: Sendable {
   /// The master sends a message at least every 1.5 seconds.
   private static let heartbeatTimeout = TimeSpan.seconds(5)
 
-  private static var beat: Reeve_V1_FrameworkUp {
-    var up = Reeve_V1_FrameworkUp()
-    up.heartbeat = Reeve_V1_Heartbeat()
-    return up
+  private var subscription: Request {
+    var subscribe = Reeve_Api_V1_Subscribe()
+    (subscribe.frameworkID, subscribe.displayName, subscribe.role) = (options.id, options.name, options.role)
+    subscribe.failoverTimeout = Google_Protobuf_Duration(rounding: options.failover)
+    subscribe.batches = true
+    return .with { $0.subscribe = subscribe }
   }
 
-  private var subscription: Reeve_V1_FrameworkUp {
-    var up = Reeve_V1_FrameworkUp()
-    up.subscribe = Reeve_V1_Subscribe(
-      FrameworkInfo(
-        id: JobID(options.id),
-        name: options.name,
-        role: options.role,
-        user: options.user,
-        failover: TimeSpan(microseconds: options.failover.microseconds)
-      )
-    )
-    up.subscribe.`protocol` = protocolVersion
-    up.subscribe.capabilities = ["batches"]
-    return up
-  }
-
-  private func handle(
-    _ message: Reeve_V1_FrameworkDown,
-    of master: LatestValue<Set<String>>,
-    _ outbox: Outbox<Reeve_V1_FrameworkUp>
-  ) throws {
-    switch message.message {
-    case .subscribed(let wire):
-      master.value = Set(wire.capabilities)
-      begin(outbox)
-    case .offers(let wire): news.offered(try wire.offers.map { Offer(try FrameworkOffer(wire: $0)) })
-    case .rescind(let wire): news.rescinded(wire.offers)
-    case .updates(let wire): news.updated(try [ReeveModel.TaskUpdate](wire: wire), on: outbox)
-    case .reply(let wire): try handle(wire)
-    case .heartbeat: break
-    case .batch, nil:
-      throw RPCError(code: .invalidArgument, message: "the master sent an empty message")
+  private func handle(_ response: Reeve_Api_V1_OpenSessionResponse, _ outbox: Outbox<Request>) {
+    switch response.event {
+    case .subscribed: begin(outbox)
+    case .offers(let event): mailboxes.offered(event.offers)
+    case .rescinded(let event): mailboxes.rescinded(event.offerIds)
+    case .updates(let event): mailboxes.updated(event.updates, on: outbox)
+    case .reply(let reply): handle(reply)
+    case .batch(let batch): for response in batch.responses { handle(response, outbox) }
+    // A newer master can send events that this version doesn't know.
+    case .heartbeat, nil: break
     }
   }
 
-  private func handle(_ wire: Reeve_V1_FrameworkReply) throws {
-    let refusal = wire.hasProblem ? FrameworkError(try Refusal(wire: wire.problem)) : nil
+  private func handle(_ reply: Reeve_Api_V1_SessionReply) {
+    let refusal = reply.hasError ? ClusterError(reply: reply.error) : nil
     let pending = state.withLock { state in
-      let pending = state.pending.removeValue(forKey: wire.serial)
+      let pending = state.pending.removeValue(forKey: reply.serial)
       if let pending, refusal == nil { state.follow(pending) }
       return pending
     }
@@ -312,14 +300,14 @@ public final class Framework: Sendable {
   /// Starts a new stream with the last accepted demand and all unanswered requests.
   ///
   /// Offers of the old stream are no longer valid, so declines aren't repeated.
-  private func begin(_ outbox: Outbox<Reeve_V1_FrameworkUp>) {
-    news.begin()
+  private func begin(_ outbox: Outbox<Request>) {
+    mailboxes.begin()
     let void = state.withLock { state in
       state.outbox = outbox
-      if !state.demand.isEmpty { state.sayDemand() }
+      if !state.demand.isEmpty { state.sendDemand() }
       var void: [UnansweredRequest] = []
       for (serial, pending) in state.pending.sorted(by: { $0.key < $1.key }) {
-        if case .decline = pending.message.message {
+        if case .decline = pending.message.request {
           void.append(state.pending.removeValue(forKey: serial) ?? pending)
         } else {
           state.pending[serial]?.isAgain = true

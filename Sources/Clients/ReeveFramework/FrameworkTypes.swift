@@ -1,168 +1,94 @@
-/// An amount of CPU, memory and disk.
-public struct Resources: Hashable, Sendable {
-  /// Number of cores. 0.5 is half a core.
-  public var cpus: Double
-  /// Bytes.
-  public var memory: Int64
-  /// Bytes.
-  public var disk: Int64
+public import ReeveAPI
 
-  public init(cpus: Double, memory: Int64 = 64 << 20, disk: Int64 = 0) {
-    self.cpus = cpus
-    self.memory = memory
-    self.disk = disk
-  }
-}
+// The library takes and returns the messages of `proto/reeve/api/v1`, whose comments give bounds and defaults.
+
+/// A number of CPUs, and bytes of memory and disk.
+public typealias Resources = Reeve_Api_V1_Resources
+/// Slices of one size that a framework wants, in addition to those that it has accepted.
+public typealias Demand = Reeve_Api_V1_Demand
+/// A condition on an attribute of a node.
+public typealias Constraint = Reeve_Api_V1_Constraint
+/// Slices of one size on one rack. Each slice can hold one or several tasks.
+public typealias Offer = Reeve_Api_V1_Offer
+/// The description of a task. `ClusterClient` takes the same type.
+public typealias TaskSpec = Reeve_Api_V1_TaskSpec
+/// The latest state of a task. Its state is `unspecified` if the framework has no such task.
+public typealias TaskUpdate = Reeve_Api_V1_TaskUpdate
 
 /// The identity and settings of a framework. A framework that restarts with the same ID keeps its tasks.
 public struct FrameworkOptions: Sendable {
-  /// The ID of the framework and of the job that contains its tasks. 1 to 64 letters, digits, `-`, `_` and
-  /// `.`.
+  /// The ID of the framework and of its job: 1 to 64 letters, digits, `-`, `_` and `.`.
   public var id: String
-  /// A name for users. Empty: the ID.
+  /// A name for people, up to 256 bytes. Empty: the ID.
   public var name = ""
-  /// Roles share the cluster by their weights.
+  /// The role, which decides the framework's share of the cluster.
   public var role = "default"
-  /// Leave it empty. The owner is the user of the token, and the master rejects any other name.
-  public var user = ""
-  /// How long its tasks continue after its stream has ended. Zero: they are stopped at once.
+  /// How long its tasks continue without a session, up to 3,650 days. Zero: they are cancelled at once.
   public var failover = Duration.seconds(60)
-  /// Contains `REEVE_ADDRESS` and `REEVE_TOKEN_FILE`. `nil`: the environment of this process.
+  /// The variables for finding the cluster, such as `REEVE_CLUSTER`. `nil`: those of this process.
   public var environment: [String: String]?
 
+  /// Creates options with the role `default`, and a failover time of 60 seconds.
   public init(id: String) { self.id = id }
 }
 
-/// A condition for an attribute of a node.
-///
-/// Every node has the attributes `node` and `rack` with their names, and those that its agent was started
-/// with.
-public struct Constraint: Hashable, Sendable {
-  public var attribute: String
-  public var values: [String]
-  /// Whether the attribute must have none of the values. Nodes without the attribute then match, too.
-  public var isNegated: Bool
-
-  public init(_ attribute: String, in values: [String]) {
-    (self.attribute, self.values, isNegated) = (attribute, values, false)
-  }
-
-  public init(_ attribute: String, notIn values: [String]) {
-    (self.attribute, self.values, isNegated) = (attribute, values, true)
+extension Resources {
+  /// Creates a size with CPUs in steps of 0.001. Memory and disk have the same defaults as in a task.
+  public init(cpus: Double, memoryBytes: Int64 = 64 << 20, diskBytes: Int64 = 0) {
+    self.init()
+    (self.cpus, self.memoryBytes, self.diskBytes) = (cpus, memoryBytes, diskBytes)
   }
 }
 
-/// Slices of one shape that a framework wants, in addition to those it has accepted.
-public struct Demand: Hashable, Sendable {
-  /// Chosen by the framework. Offers for this demand contain it.
-  public var key: UInt32
-  public var shape: Resources
-  public var count: Int
-  /// Names of preferred racks. For the time `wait`, only they are used.
-  public var racks: [String]
-  public var wait: Duration
-  /// Whether each slice must be on a known node. Its rack reserves the resources there.
-  public var pinned: Bool
-  /// Conditions that a node must all meet. Tasks that use the demand run only on such nodes.
-  public var constraints: [Constraint]
+extension Constraint {
+  /// Requires that the attribute has one of the values. Every node has the attributes `node` and `rack`.
+  public init(_ attribute: String, in values: [String]) {
+    self.init()
+    (self.attribute, self.values) = (attribute, values)
+  }
 
+  /// Requires that the attribute has none of the values. Nodes without the attribute qualify, too.
+  public init(_ attribute: String, notIn values: [String]) {
+    self.init(attribute, in: values)
+    negated = true
+  }
+}
+
+extension Demand {
+  /// Creates a demand without preferred racks.
+  /// - Parameters:
+  ///   - key: Your number for this demand, which its offers repeat. Each demand needs another one.
+  ///   - resources: The size of one slice.
+  ///   - count: The number of slices.
+  ///   - constraints: Conditions that the node must meet. The tasks in these slices inherit them.
+  ///   - pinned: Whether each offer names its node. Otherwise the rack scheduler chooses it later.
   public init(
     key: UInt32 = 0,
-    shape: Resources,
+    resources: Resources,
     count: Int,
-    racks: [String] = [],
-    wait: Duration = .zero,
     constraints: [Constraint] = [],
     pinned: Bool = false
   ) {
-    self.key = key
-    self.shape = shape
-    self.count = count
-    self.racks = racks
-    self.wait = wait
-    self.pinned = pinned
-    self.constraints = constraints
+    self.init()
+    (self.key, self.resources, self.count) = (key, resources, Int32(clamping: count))
+    (self.constraints, self.pinned) = (constraints, pinned)
   }
 }
 
-/// Slices of one shape on one rack. Each slice can hold one or several tasks.
-public struct Offer: Hashable, Sendable {
-  public let id: UInt64
-  /// The key of the demand.
-  public let key: UInt32
-  public let shape: Resources
-  public let count: Int
-  public let rack: String
-  /// The node of the slices, if they are pinned. `nil`: the rack chooses a node for each task.
-  public let node: String?
-  /// Time from the creation of the offer to its expiry.
-  public let expires: Duration
-}
-
-/// A task that runs in a slice.
-public struct FrameworkTask: Hashable, Sendable {
-  /// Must never be reused within the framework.
-  public var id: String
-  public var command: [String]
-  public var environment: [String: String]
-  public var resources: Resources
-  /// The longest run time. `nil`: unlimited.
-  public var timeLimit: Duration?
-  /// How often the task is automatically started again if it fails.
-  public var retries: Int
-
-  public init(
-    id: String,
-    command: [String],
-    environment: [String: String] = [:],
-    resources: Resources,
-    timeLimit: Duration? = nil,
-    retries: Int = 0
-  ) {
-    self.id = id
-    self.command = command
-    self.environment = environment
-    self.resources = resources
-    self.timeLimit = timeLimit
-    self.retries = retries
+extension TaskSpec {
+  /// Creates a task of a given size, such as that of an offered slice.
+  /// - Parameters:
+  ///   - id: An ID that is new in the framework.
+  ///   - command: The program and its arguments. No shell is involved.
+  ///   - resources: The reservation. The task fails if it uses more memory or disk, unless that amount is 0.
+  public init(id: String, command: [String], resources: Resources) {
+    self.init()
+    (taskID, self.command) = (id, command)
+    (cpus, memoryBytes, diskBytes) = (resources.cpus, resources.memoryBytes, resources.diskBytes)
   }
 }
 
-/// The current state of a task, sent repeatedly until the framework acknowledges it.
-public struct TaskUpdate: Hashable, Sendable {
-  public enum State: Sendable {
-    /// The framework has no such task.
-    case unknown
-    /// The task was accepted, or it waits to be placed again.
-    case queued
-    case assigned
-    case running
-    case succeeded
-    case failed
-    case cancelled
-
-    public var isTerminal: Bool { self == .succeeded || self == .failed || self == .cancelled }
-  }
-
-  public let task: String
-  public let state: State
-  /// A code such as `out-of-memory`. Empty: no problem.
-  public let reason: String
-  /// The exit code, or the negative number of a signal.
-  public let status: Int32
-  /// The node of the task. Empty: it hasn't started.
-  public let node: String
-}
-
-/// A rejected request, or a failed connection to the master.
-public struct FrameworkError: Error, Hashable, Sendable, CustomStringConvertible {
-  /// A code for programs, such as `conflict`, `too-large` or `unavailable`. The command line uses the same
-  /// codes.
-  public let code: String
-  /// The invalid field. Empty: the error isn't about a single field.
-  public let field: String
-  /// A description for users.
-  public let message: String
-
-  public var description: String { field.isEmpty ? message : "\(field): \(message)" }
+extension TaskUpdate {
+  /// Whether the task has completed, has failed or was cancelled.
+  public var hasEnded: Bool { state == .completed || state == .failed || state == .cancelled }
 }

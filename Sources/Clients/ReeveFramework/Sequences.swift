@@ -1,52 +1,56 @@
-import ReeveModel
+public import ReeveAPI
 import ReeveRuntime
-import ReeveWire
+import SwiftProtobuf
 import Synchronization
 
 /// Offers in batches. Offers that expire before they are read are left out.
 ///
 /// You can stop reading and start again later.
 public struct OfferSequence: AsyncSequence, Sendable {
-  let news: Mailboxes
+  let mailboxes: Mailboxes
 
+  /// Waits for one batch after the other.
   public struct AsyncIterator: AsyncIteratorProtocol {
-    let news: Mailboxes
+    let mailboxes: Mailboxes
 
-    /// Returns the next offers. `nil`: the framework has ended.
+    /// Returns the next offers. `nil`: the framework has ended, or your task was cancelled.
     public mutating func next() async -> [Offer]? {
-      while let arrived = await news.offers.next(isLast: false) {
-        let open = news.stillOpen(arrived.flatMap { $0 })
+      while let arrived = await mailboxes.offers.next(isLast: false) {
+        let open = mailboxes.stillOpen(arrived.flatMap { $0 })
         if !open.isEmpty { return open }
       }
       return nil
     }
   }
 
-  public func makeAsyncIterator() -> AsyncIterator { AsyncIterator(news: news) }
+  /// Starts to read at the first unread batch. Only one iterator may wait at a time.
+  public func makeAsyncIterator() -> AsyncIterator { AsyncIterator(mailboxes: mailboxes) }
 }
 
 /// Changes of tasks in batches. Requesting the next batch acknowledges the last one.
 ///
 /// If the framework fails before that, it receives the batch again. So each batch is processed at least once.
 public struct UpdateSequence: AsyncSequence, Sendable {
-  let news: Mailboxes
+  let mailboxes: Mailboxes
 
+  /// Waits for one batch after the other.
   public struct AsyncIterator: AsyncIteratorProtocol {
-    let news: Mailboxes
+    let mailboxes: Mailboxes
     /// The last batches, to be acknowledged on the streams that they came from.
     var taken: [Mailboxes.Batch] = []
 
-    /// Returns the next updates. `nil`: the framework has ended.
+    /// Returns the next updates. `nil`: the framework has ended, or your task was cancelled.
     public mutating func next() async -> [TaskUpdate]? {
       for batch in taken { batch.acknowledge() }
       taken = []
-      guard let batches = await news.updates.next(isLast: false) else { return nil }
+      guard let batches = await mailboxes.updates.next(isLast: false) else { return nil }
       taken = batches
-      return batches.flatMap { $0.updates.map { TaskUpdate($0) } }
+      return batches.flatMap(\.updates)
     }
   }
 
-  public func makeAsyncIterator() -> AsyncIterator { AsyncIterator(news: news) }
+  /// Starts to read at the first unread batch. Only one iterator may wait at a time.
+  public func makeAsyncIterator() -> AsyncIterator { AsyncIterator(mailboxes: mailboxes) }
 }
 
 /// Offers and updates from the master that haven't been read yet.
@@ -57,16 +61,14 @@ final class Mailboxes: Sendable {
   private let open = Mutex<Set<UInt64>>([])
 
   struct Batch: Sendable {
-    let updates: [ReeveModel.TaskUpdate]
+    let updates: [TaskUpdate]
     /// The stream that the updates came on. Their IDs are only valid there.
-    let outbox: Outbox<Reeve_V1_FrameworkUp>
+    let outbox: Outbox<Framework.Request>
 
     func acknowledge() {
-      let ids = updates.map(\.id).filter { $0 != 0 }
+      let ids = updates.map(\.updateID).filter { $0 != 0 }
       guard !ids.isEmpty else { return }
-      var up = Reeve_V1_FrameworkUp()
-      up.acknowledge.ids = ids
-      outbox.post(up)
+      outbox.post(Framework.Request.with { $0.acknowledge.updateIds = ids })
     }
   }
 
@@ -74,7 +76,7 @@ final class Mailboxes: Sendable {
   func begin() { open.withLock { $0 = [] } }
 
   func offered(_ arrived: [Offer]) {
-    open.withLock { $0.formUnion(arrived.map(\.id)) }
+    open.withLock { $0.formUnion(arrived.map(\.offerID)) }
     offers.post(arrived)
   }
 
@@ -82,10 +84,10 @@ final class Mailboxes: Sendable {
 
   /// Removes the offers that are still valid and returns them. From now on, the framework must answer them.
   func stillOpen(_ arrived: [Offer]) -> [Offer] {
-    open.withLock { open in arrived.filter { open.remove($0.id) != nil } }
+    open.withLock { open in arrived.filter { open.remove($0.offerID) != nil } }
   }
 
-  func updated(_ arrived: [ReeveModel.TaskUpdate], on outbox: Outbox<Reeve_V1_FrameworkUp>) {
+  func updated(_ arrived: [TaskUpdate], on outbox: Outbox<Framework.Request>) {
     updates.post(Batch(updates: arrived, outbox: outbox))
   }
 

@@ -1,3 +1,4 @@
+import ReeveAPI
 import ReeveClient
 import ReeveFramework
 import ReeveModel
@@ -71,19 +72,19 @@ struct OffersScenario: Scenario {
     return try await Framework.with(options) { try await with(ids, on: cluster, begun + [$0], body) }
   }
 
-  private static let slot = ReeveFramework.Resources(cpus: 1, memory: 1 << 20)
+  private static let slot = ReeveFramework.Resources(cpus: 1, memoryBytes: 1 << 20)
 
   /// Measures how soon a framework is offered the only slot, after another one has dropped its demand.
   private static func letGo(on cluster: BenchCluster) async throws -> Samples {
     try await with(["one", "two"], on: cluster) { both in
       var offers = both.map { $0.offers.makeAsyncIterator() }
-      try await both[0].demand([Demand(shape: slot, count: 1)])
+      try await both[0].demand([Demand(resources: slot, count: 1)])
       guard await offers[0].next() != nil else { throw noOffer }
       var waits: [Double] = []
       for turn in 0..<turns {
         let (from, to) = (turn % 2, (turn + 1) % 2)
         // This framework wants the slot, and waits for it.
-        try await both[to].demand([Demand(key: UInt32(turn), shape: slot, count: 1)])
+        try await both[to].demand([Demand(key: UInt32(turn), resources: slot, count: 1)])
         let letGo = ContinuousClock.now
         async let rest: Void = both[from].demand([])
         guard await offers[to].next() != nil else { throw noOffer }
@@ -100,18 +101,18 @@ struct OffersScenario: Scenario {
       let drains = both.map { framework in Task { for await _ in framework.updates {} } }
       defer { for drain in drains { drain.cancel() } }
       var offers = both.map { $0.offers.makeAsyncIterator() }
-      try await both[0].demand([Demand(shape: slot, count: 1)])
+      try await both[0].demand([Demand(resources: slot, count: 1)])
       guard var held = await offers[0].next() else { throw noOffer }
       var waits: [Double] = []
       for turn in 0..<turns {
         let (from, to) = (turn % 2, (turn + 1) % 2)
-        let task = FrameworkTask(id: "turn-\(turn)", command: ["true"], resources: slot)
+        let task = TaskSpec(id: "turn-\(turn)", command: ["true"], resources: slot)
         try await both[from].accept(held, [task])
-        try await both[to].demand([Demand(key: UInt32(turn), shape: slot, count: 1)])
+        try await both[to].demand([Demand(key: UInt32(turn), resources: slot, count: 1)])
         guard let next = await offers[to].next() else { throw noOffer }
         let inHands = BootClock().now().wall
         held = next
-        let what = TaskSelector(job: from == 0 ? "three" : "four", task: task.id)
+        let what = TaskSelector(job: from == 0 ? "three" : "four", task: task.taskID)
         let end = try await cluster.client.task(what, details: false).ended
         waits.append(Double(inHands.microseconds - end.microseconds) / 1e6)
       }
@@ -189,10 +190,10 @@ struct OffersScenario: Scenario {
     _ answered: AsyncStream<ArraySlice<Offer>>
   ) async throws {
     var wanted = (0..<keys).map { key in
-      Demand(key: key, shape: .init(cpus: 0.01, memory: Int64(key % 16 + 1) << 20), count: 1)
+      Demand(key: key, resources: .init(cpus: 0.01, memoryBytes: Int64(key % 16 + 1) << 20), count: 1)
     }
     for await offers in answered {
-      for offer in offers where renewing { wanted[Int(offer.key % keys)].key = offer.key &+ keys }
+      for offer in offers where renewing { wanted[Int(offer.demandKey % keys)].key = offer.demandKey &+ keys }
       try await framework.demand(wanted)
     }
   }
@@ -209,12 +210,12 @@ struct OffersScenario: Scenario {
     }
   }
 
-  private static func task(for offer: Offer) -> FrameworkTask {
-    FrameworkTask(id: "t\(offer.id)", command: ["true"], resources: offer.shape)
+  private static func task(for offer: Offer) -> TaskSpec {
+    TaskSpec(id: "t\(offer.offerID)", command: ["true"], resources: offer.resources)
   }
 
   @Sendable private static func accept(_ framework: Framework, _ offer: Offer) async throws {
-    try await framework.accept([offer], [task(for: offer)], as: "a\(offer.id)")
+    try await framework.accept([offer], [task(for: offer)], as: "a\(offer.offerID)")
   }
 
   /// Answers all offers of a rack together, with a task for each offer.
@@ -222,7 +223,7 @@ struct OffersScenario: Scenario {
     async throws
   {
     for (rack, offers) in Dictionary(grouping: offers, by: \.rack) {
-      try await framework.accept(offers, offers.map { task(for: $0) }, as: "a\(offers[0].id)-\(rack)")
+      try await framework.accept(offers, offers.map { task(for: $0) }, as: "a\(offers[0].offerID)-\(rack)")
     }
   }
 

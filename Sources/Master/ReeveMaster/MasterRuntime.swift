@@ -79,7 +79,7 @@ final class MasterRuntime: Sendable {
   /// A request of a framework that hasn't been answered yet.
   private struct PendingRequest: Sendable {
     let session: SessionNumber
-    /// The framework's own number for the request. 0: it only wants to hear of errors.
+    /// The number of the request in its session.
     let serial: UInt64
     /// The bytes reserved in the journal for this request.
     let room: Int
@@ -235,7 +235,6 @@ final class MasterRuntime: Sendable {
   private func reply(_ request: RequestNumber, _ result: Result<Int, Refusal>) {
     guard let pending = said.remove(request) else { return }
     room.release(pending.room)
-    if case .success = result, pending.serial == 0 { return }
     frameworks[pending.session]?.post(.reply(pending.serial, result))
   }
 

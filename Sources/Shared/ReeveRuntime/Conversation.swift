@@ -147,18 +147,20 @@ extension RPCWriter {
   ///
   /// - Parameters:
   ///   - messages: The messages to write.
-  ///   - wire: Converts a message.
+  ///   - wire: Converts a message. `nil`: it is left out.
   ///   - gather: Combines the converted messages before they are written.
   /// - Throws: The error of `wire`, after the messages before the failed one were written.
   package func write<Message>(
     _ messages: [Message],
-    as wire: (Message) throws -> Element,
+    as wire: (Message) throws -> Element?,
     gather: ([Element]) throws -> [Element] = { $0 }
   ) async throws {
     var made: [Element] = []
     made.reserveCapacity(messages.count)
     var failure: (any Error)?
-    do { for message in messages { made.append(try wire(message)) } } catch { failure = error }
+    do { for message in messages { if let element = try wire(message) { made.append(element) } } } catch {
+      failure = error
+    }
     if !made.isEmpty { try await write(contentsOf: try gather(made)) }
     if let failure { throw failure }
   }

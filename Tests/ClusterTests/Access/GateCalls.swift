@@ -58,12 +58,6 @@ struct GateCall: Sendable {
     GateCall("WriteInput", .other, "upload") {
       try await Scheduler(wrapping: $0).writeInput(.with { $0.upload.size = 1 }).problem.code
     },
-    GateCall("Open", .other) {
-      try await Reeve_V1_FrameworkSession.Client(wrapping: $0).open(
-        requestProducer: { try await $0.write(.with { $0.heartbeat = Reeve_V1_Heartbeat() }) },
-        onResponse: { try await $0.messages.reduce("") { text, _ in text } }
-      )
-    },
   ]
 
   private static var orders: [GateCall] {

@@ -52,7 +52,6 @@ extension ClusterTests.ParallelTests {
       let calls = GateCall.all(attempt: busy.attempt)
       let methods =
         Reeve_V1_Scheduler.Method.descriptors + Reeve_V1_Masters.Method.descriptors
-        + Reeve_V1_FrameworkSession.Method.descriptors
       #expect(Set(calls.map(\.method)) == Set(methods.map(\.method)), "add each method to GateCall")
       try await user.connect { channel in
         for call in calls {

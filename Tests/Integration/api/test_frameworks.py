@@ -139,6 +139,7 @@ class FrameworkTests(unittest.TestCase):
             (accept(cpus=2), "too-large", "accept.tasks[0]"),
             (accept(begin_time="1970-01-01T00:00:00Z"), "invalid", "accept.tasks"),
             (accept(begin_time=time.strftime("%FT%TZ", time.gmtime(time.time() + 86_400))), "invalid", "accept.tasks"),
+            ({"batch": {"requests": [{"tear_down": {}}]}}, "invalid", "batch"),
             ({"decline": {}}, "invalid", "decline.offer_ids"),
             ({"kill": {}}, "invalid", "kill.task_ids"),
             ({"reconcile": {"task_ids": ["a"] * 10_001}}, "too-large", "reconcile.task_ids"),
@@ -152,6 +153,23 @@ class FrameworkTests(unittest.TestCase):
         self.assertEqual(list(session.next("reply")), ["error"])
         self.assertEqual(listed("clumsy")["task_counts"], {})
         self.assertEqual(api.HoldJob(job_id="clumsy")["job_id"], "clumsy")
+
+    def test_each_request_of_a_batch_gets_its_own_reply(self):
+        wrong = [{"kill": {}}, {"subscribe": {"framework_id": "a"}}, {"batch": {"requests": [{"tear_down": {}}]}}]
+        right = [{"serial": serial, "reconcile": {}} for serial in range(1, 101)]
+        for batches in [False, True]:
+            session = Session(api, framework_id=f"batches-{batches}", batches=batches)
+            self.addCleanup(session.close)
+            session.send(batch={"requests": [*wrong, {"heartbeat": {}}, *right]})
+            replies = []
+            while len(replies) < len(wrong + right):
+                event = next(session.responses)
+                self.assertTrue(batches or "batch" not in event)
+                replies += [each["reply"] for each in event.get("batch", {}).get("responses", [event]) if "reply" in each]
+            self.assertEqual([reply["error"]["field"] for reply in replies[:3]], ["kill.task_ids", "subscribe", "batch"])
+            self.assertEqual(replies[3:], [{"serial": str(request["serial"])} for request in right])
+            session.close()
+            wait_for("the end of the framework", lambda: listed(f"batches-{batches}") is None)
 
     def test_a_wrong_subscription_ends_the_session(self):
         for fields, field in [

@@ -2,7 +2,7 @@ import Foundation
 public import GRPCCore
 import GRPCNIOTransportHTTP2
 public import ReeveAPI
-import ReeveModel
+package import ReeveModel
 import ReeveRuntime
 
 /// Submits and follows jobs through the public API.
@@ -111,7 +111,11 @@ public struct ClusterError: Error, Hashable, Sendable, CustomStringConvertible {
     (field.isEmpty ? "" : "\(field): ") + message + (hint.isEmpty ? "" : "; \(hint)")
   }
 
-  init(_ refusal: Refusal) {
+  package init(reply error: Reeve_Api_V1_ApiError) {
+    (code, field, message, hint) = (error.code, error.field, error.message, error.hint)
+  }
+
+  package init(_ refusal: Refusal) {
     (code, field, message, hint) = (refusal.code.rawValue, refusal.field, refusal.message, refusal.hint)
   }
 

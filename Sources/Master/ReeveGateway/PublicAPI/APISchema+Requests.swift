@@ -10,7 +10,9 @@ extension APISchema {
     let type = message(Request.protoMessageName)
     // A nested message takes at least two bytes.
     if bytes.count > 2 * Self.nestedMax { try Self.checkNested(nestedCount(in: bytes[...], of: type)) }
-    guard let request = try? Request(serializedBytes: bytes) else {
+    var options = BinaryDecodingOptions()
+    options.messageDepthLimit = Self.depthMax
+    guard let request = try? Request(serializedBytes: bytes, options: options) else {
       throw Refusal(
         .syntax,
         "the request isn't a valid \(type.shortName)",
@@ -36,12 +38,16 @@ extension APISchema {
     )
   }
 
-  /// No message of the API contains itself, so the recursion is bounded.
-  private func nestedCount(in bytes: ArraySlice<UInt8>, of type: MessageSchema) -> Int {
-    WireFields(rest: bytes).reduce(0) { count, found in
+  /// The levels of nested messages. A batch can contain itself, so a request could otherwise exhaust the stack.
+  private static let depthMax = 32
+
+  /// Doesn't count below `depthMax`, where the decoder fails.
+  private func nestedCount(in bytes: ArraySlice<UInt8>, of type: MessageSchema, depth: Int = 0) -> Int {
+    guard depth <= Self.depthMax else { return 0 }
+    return WireFields(rest: bytes).reduce(0) { count, found in
       guard let field = type.fields.first(where: { $0.number == found.number }), field.hasFields, !field.isMap
       else { return count }
-      return count + 1 + nestedCount(in: found.payload, of: message(field.typeName))
+      return count + 1 + nestedCount(in: found.payload, of: message(field.typeName), depth: depth + 1)
     }
   }
 

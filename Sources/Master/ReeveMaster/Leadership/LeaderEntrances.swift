@@ -62,7 +62,7 @@ struct LeaderEntrances: Sendable {
       as: runtime.certificate,
       services: [
         RackSessionService(runtime: runtime), DirectoryService(runtime: runtime),
-        SchedulerService(gate: users), FrameworkSessionService(gate: users),
+        SchedulerService(gate: users),
         AccessService(gate: users, runtime: runtime, audit: gate.audit),
         MastersService(gate: users, sessions: sessions, web: web), publicServices, health,
         ReflectionService(gate: users),

@@ -63,20 +63,22 @@ extension RoleChange.Quota {
 extension Resources {
   /// Converts amounts that can't be negative. `bytes` bounds memory and disk.
   init(_ message: Reeve_Api_V1_Resources, in bytes: ClosedRange<Int64>, field: String) throws(Refusal) {
-    let cpuMillis = try Quantity.cpuMillis(cpus: message.cpus, field: "\(field).cpus")
-    guard cpuMillis >= 0 else {
-      throw Refusal(
-        .invalid,
-        field: "\(field).cpus",
-        "invalid number of CPUs \(message.cpus)",
-        hint: "use a positive number"
+    do throws(Refusal) {
+      let cpuMillis = try Quantity.cpuMillis(cpus: message.cpus, field: "cpus")
+      guard cpuMillis >= 0 else {
+        throw Refusal(
+          .invalid,
+          field: "cpus",
+          "invalid number of CPUs \(message.cpus)",
+          hint: "use a positive number"
+        )
+      }
+      self.init(
+        cpuMillis: cpuMillis,
+        memory: try Refusal.check(message.memoryBytes, in: bytes, field: "memory_bytes"),
+        disk: try Refusal.check(message.diskBytes, in: bytes, field: "disk_bytes")
       )
-    }
-    self.init(
-      cpuMillis: cpuMillis,
-      memory: try Refusal.check(message.memoryBytes, in: bytes, field: "\(field).memory_bytes"),
-      disk: try Refusal.check(message.diskBytes, in: bytes, field: "\(field).disk_bytes")
-    )
+    } catch { throw error.below(field) }
   }
 }
 

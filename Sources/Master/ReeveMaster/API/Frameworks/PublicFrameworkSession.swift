@@ -1,4 +1,5 @@
 import GRPCCore
+import Logging
 import ReeveAPI
 import ReeveCore
 import ReeveModel
@@ -6,7 +7,7 @@ import ReeveRuntime
 import SwiftProtobuf
 import Synchronization
 
-/// Serves one session of the public `FrameworkService`. It translates the messages of a `FrameworkStream`.
+/// Serves one session of `FrameworkService`. The framework belongs to the caller.
 final class PublicFrameworkSession: Sendable {
   typealias Request = Reeve_Api_V1_OpenSessionRequest
   typealias Response = Reeve_Api_V1_OpenSessionResponse
@@ -17,32 +18,95 @@ final class PublicFrameworkSession: Sendable {
     }
   ]
 
-  private let stream: FrameworkStream
+  /// The silence after which a framework counts as disconnected. Both sides send at least every 1.5 seconds.
+  private static let heartbeatTimeout = TimeSpan.seconds(10)
+
+  private let runtime: MasterRuntime
+  private let permit: Permit
+  private let session: SessionNumber
+  private let outbox = Outbox<MasterRuntime.FrameworkMessage>()
+  private let subscription = LatestValue<(framework: JobID, takesBatches: Bool)>()
   /// The unanswered requests under numbers of this session, because a framework's serials needn't be unique.
   private let open = Mutex<(last: UInt64, requests: [UInt64: (serial: UInt64, field: String)])>((0, [:]))
 
-  private init(_ call: UserCall) { stream = FrameworkStream(call) }
+  private init(_ call: UserCall) {
+    (runtime, permit) = (call.runtime, call.permit)
+    session = SessionNumber(call.runtime.sessions.next())
+  }
 
-  private func run(_ requests: RPCAsyncSequence<Request, any Error>, _ writer: RPCWriter<Response>)
+  /// Runs the session until one side ends it.
+  /// - Throws: The status of the call, unless the framework has closed the stream.
+  @concurrent private func run(
+    _ requests: RPCAsyncSequence<Request, any Error>,
+    _ writer: RPCWriter<Response>
+  )
     async throws
   {
-    try await stream.run(requests) { messages in
-      for message in messages {
-        if let response = try self.response(to: message) { try await writer.write(response) }
+    runtime.frameworks.insert(outbox, for: session)
+    defer {
+      _ = runtime.frameworks.remove(session)
+      runtime.post(.frameworkDisconnected(session))
+    }
+    do {
+      try await converse(
+        outbox: outbox,
+        heartbeat: .heartbeat,
+        heartbeatTimeout: Self.heartbeatTimeout,
+        inbound: requests,
+        write: { [self] messages in
+          try await writer.write(messages, as: response(to:)) {
+            subscription.value?.takesBatches == true ? try Response.batches(of: $0) : $0
+          }
+        },
+        handle: { [self] request in
+          guard let framework = subscription.value?.framework else { return try subscribe(request) }
+          runtime.post(request.unbatched.compactMap { event(for: $0, of: framework) })
+        }
+      )
+    } catch {
+      let framework = subscription.value?.framework.text ?? "?"
+      runtime.log.notice(
+        "framework disconnected",
+        metadata: ["framework": "\(framework)", "session": "\(session)", "reason": "\(error)"]
+      )
+      throw rpcError(for: error)
+    }
+  }
+
+  private func subscribe(_ request: Request) throws(Refusal) {
+    guard case .subscribe(let message)? = request.request else {
+      throw .missing("subscribe", hint: "send it as the first request")
+    }
+    var info: FrameworkInfo
+    do { info = try FrameworkInfo(message) } catch { throw error.inSession("subscribe") }
+    info.user = permit.caller.user
+    subscription.value = (info.id, message.batches)
+    runtime.subscribers.insert(MasterRuntime.PendingSubscription(id: info.id, permit: permit), for: session)
+    runtime.log.info(
+      "framework subscribed",
+      metadata: ["framework": "\(info.id)", "role": "\(info.role)", "session": "\(session)"]
+    )
+    runtime.post(.frameworkSubscribed(session, info))
+  }
+
+  /// Converts and admits one request. An invalid one gets an error as its reply, and the session continues.
+  /// - Returns: The event for the core. `nil`: the request is invalid, or a heartbeat.
+  private func event(for message: Request, of framework: JobID) -> MasterEvent? {
+    if case .heartbeat? = message.request { return nil }
+    let number = open.withLock { open in
+      open.last += 1
+      open.requests[open.last] = (message.serial, message.fieldName)
+      return open.last
+    }
+    do throws(Refusal) {
+      var request = try FrameworkRequest(message, of: framework)
+      if case .accept(let offers, let spec, let hasRoom) = request {
+        request = .accept(offers, try permit.admit(spec), hasRoom: hasRoom)
       }
-    } subscribe: { request in
-      guard case .subscribe(let message)? = request.request else {
-        throw Refusal.missing("subscribe", hint: "send it as the first request")
-      }
-      do throws(Refusal) { return try FrameworkInfo(message) } catch { throw error.inSession("subscribe") }
-    } handle: { request, info in
-      if case .heartbeat? = request.request { return [] }
-      let number = self.open.withLock { open in
-        open.last += 1
-        open.requests[open.last] = (request.serial, request.fieldName)
-        return open.last
-      }
-      return self.stream.event(serial: number) { try FrameworkRequest(request, of: info) }.map { [$0] } ?? []
+      return try runtime.handle(request, serial: number, on: session).limited(to: permit.caller)
+    } catch {
+      outbox.post(.reply(number, .failure(error)))
+      return nil
     }
   }
 
@@ -69,7 +133,11 @@ final class PublicFrameworkSession: Sendable {
         response.reply.error = Reeve_Api_V1_ApiError(refusal.inSession(request.field))
       }
     case .heartbeat: response.heartbeat = Reeve_Api_V1_Heartbeat()
-    case .refused(let refusal): throw FrameworkStream.status(of: refusal.inSession("subscribe"))
+    case .refused(let refusal):
+      throw RPCError(
+        refusal.inSession("subscribe"),
+        as: refusal.code == .unavailable ? .unavailable : .aborted
+      )
     }
     return response
   }
@@ -89,6 +157,7 @@ extension Reeve_Api_V1_OpenSessionRequest {
     case .sendMessage: "send_message"
     case .tearDown: "tear_down"
     case .heartbeat: "heartbeat"
+    case .batch: "batch"
     case nil: ""
     }
   }

@@ -1,13 +1,12 @@
 import Foundation
-import ReeveAPI
-import ReeveModel
-import ReeveWire
+package import ReeveAPI
+package import ReeveModel
 import SwiftProtobuf
 
 // Converts the messages of framework_service.proto. Errors name fields within the part of the request that is set.
 
 extension FrameworkInfo {
-  init(_ message: Reeve_Api_V1_Subscribe) throws(Refusal) {
+  package init(_ message: Reeve_Api_V1_Subscribe) throws(Refusal) {
     self.init(
       id: JobID(message.frameworkID),
       name: message.displayName,
@@ -18,50 +17,99 @@ extension FrameworkInfo {
   }
 }
 
+extension Reeve_Api_V1_OpenSessionRequest {
+  /// The requests in a valid batch, or else this request itself.
+  package var unbatched: [Self] {
+    if case .batch(let batch)? = request, serial == 0 { batch.requests } else { [self] }
+  }
+}
+
 extension FrameworkRequest {
-  /// Converts and validates a request after the subscription. It must not be a heartbeat.
-  init(_ request: Reeve_Api_V1_OpenSessionRequest, of info: FrameworkInfo) throws {
-    // The conversion of the internal protocol has the checks that both protocols need.
-    var wire = Reeve_V1_FrameworkUp()
+  /// Converts and validates an element of `unbatched` after the subscription. It must not be a heartbeat.
+  package init(_ request: Reeve_Api_V1_OpenSessionRequest, of framework: JobID) throws(Refusal) {
     switch request.request {
     case .accept(let accept):
-      self = .accept(accept.offerIds.map { OfferID($0) }, try JobSpec(accept, of: info), hasRoom: true)
-      return
-    case .setDemand(let message):
-      wire.demand.shapes = try message.demands.enumerated().map { i, demand in
-        Reeve_V1_ShapeDemand(try ShapeDemand(demand, field: "demands[\(i)]"))
-      }
-    case .decline(let message): wire.decline.offers = message.offerIds
-    case .acknowledge(let message): wire.acknowledge.ids = message.updateIds
-    case .kill(let message): wire.kill.tasks = message.taskIds
-    case .reconcile(let message): wire.reconcile.tasks = message.taskIds
+      self = .accept(accept.offerIds.map { OfferID($0) }, try JobSpec(accept, of: framework), hasRoom: true)
+    case .setDemand(let message): self = .demand(try Self.checked(message.demands))
+    case .decline(let message): self = .decline(message.offerIds.map { OfferID($0) })
+    case .acknowledge(let message): self = .acknowledge(message.updateIds)
+    case .kill(let message):
+      guard !message.taskIds.isEmpty else { throw .missing("task_ids", hint: "name the tasks to stop") }
+      self = .kill(try Self.checked(taskIDs: message.taskIds))
+    case .reconcile(let message): self = .reconcile(try Self.checked(taskIDs: message.taskIds))
     case .sendMessage(let message):
-      wire.taskMessage = .with { ($0.task, $0.data) = (message.taskID, message.line) }
-    case .tearDown: wire.tearDown = Reeve_V1_TearDown()
+      let line = [UInt8](message.line)
+      try TaskName.validate(message.taskID, of: "task", field: "task_id")
+      try TaskMessage.validate(line)
+      self = .message(message.taskID, line)
+    case .tearDown: self = .tearDown
     case .subscribe:
       throw Refusal(.invalid, "the framework has subscribed already", hint: "subscribe once per session")
-    case .heartbeat, nil: throw Refusal.missing("request", hint: "set one of its fields, such as set_demand")
+    case .batch where request.serial != 0:
+      throw Refusal(
+        .invalid,
+        "the batch has the serial \(request.serial)",
+        hint: "set serials only in its requests"
+      )
+    case .batch:
+      throw Refusal(.invalid, "the batch contains another batch", hint: "put all requests into one")
+    case .heartbeat, nil: throw .missing("request", hint: "set one of its fields, such as set_demand")
     }
-    try self.init(wire: wire, of: info)
+  }
+
+  /// The demands of one framework. Each round of the allocator visits all of them.
+  private static let demandsMax = 256
+
+  private static func checked(_ demands: [Reeve_Api_V1_Demand]) throws(Refusal) -> [ShapeDemand] {
+    guard demands.count <= demandsMax else {
+      throw Refusal(
+        .tooLarge,
+        field: "demands",
+        "too many demands (\(demands.count))",
+        hint: "send at most \(demandsMax)"
+      )
+    }
+    var keys = Set<UInt32>(minimumCapacity: demands.count)
+    return try demands.indices.map { i throws(Refusal) in
+      guard keys.insert(demands[i].key).inserted else {
+        let hint = "give each demand its own key"
+        throw Refusal(.duplicate, field: "demands[\(i)].key", "duplicate key \(demands[i].key)", hint: hint)
+      }
+      do throws(Refusal) { return try ShapeDemand(demands[i]) } catch { throw error.below("demands[\(i)]") }
+    }
+  }
+
+  private static func checked(taskIDs: [String]) throws(Refusal) -> [String] {
+    for (i, id) in taskIDs.enumerated() { try TaskName.validate(id, of: "task", field: "task_ids[\(i)]") }
+    return taskIDs
   }
 }
 
 extension ShapeDemand {
-  fileprivate init(_ demand: Reeve_Api_V1_Demand, field: String) throws(Refusal) {
+  fileprivate init(_ demand: Reeve_Api_V1_Demand) throws(Refusal) {
     self.init(
       key: demand.key,
-      resources: try Resources(demand.resources, in: Limits.nodeAmounts, field: "\(field).resources"),
+      resources: try Resources(demand.resources, in: Limits.nodeAmounts, field: "resources"),
       constraints: demand.constraints.map { AttributeConstraint($0) },
-      count: Int(try Refusal.check(demand.count, in: 0 ... .max, field: "\(field).count")),
+      count: Int(try Refusal.check(demand.count, in: 0 ... .max, field: "count")),
       racks: demand.preferredRacks,
-      wait: try TimeSpan(timeout: demand.preferenceTimeout, field: "\(field).preference_timeout"),
+      wait: try TimeSpan(timeout: demand.preferenceTimeout, field: "preference_timeout"),
       isPinned: demand.pinned
     )
+    guard resources.cpuMillis > 0 else {
+      throw Refusal(
+        .invalid,
+        field: "resources",
+        "the slice has no CPUs",
+        hint: "request at least 0.001 CPUs"
+      )
+    }
+    try constraints.validate(field: "constraints")
   }
 }
 
 extension JobSpec {
-  fileprivate init(_ accept: Reeve_Api_V1_AcceptOffers, of info: FrameworkInfo) throws(Refusal) {
+  fileprivate init(_ accept: Reeve_Api_V1_AcceptOffers, of framework: JobID) throws(Refusal) {
     guard !accept.tasks.isEmpty else { throw .missing("tasks", hint: "decline offers that you don't need") }
     // The core doesn't see times up to 1970, because the conversion drops them.
     guard !accept.tasks.contains(where: \.hasBeginTime) else {
@@ -71,7 +119,7 @@ extension JobSpec {
     let addition = accept.requestID.isEmpty ? UUID().uuidString : accept.requestID
     try JobID(addition).validate(field: "request_id")
     self = try JobSpecBuilder(.with { $0.tasks = accept.tasks }, addition: addition).finish()
-    id = info.id
+    id = framework
     try validate()
   }
 }

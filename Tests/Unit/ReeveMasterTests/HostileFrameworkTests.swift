@@ -1,12 +1,16 @@
 import FoundationEssentials
+import ReeveAPI
 import ReeveCore
+import ReeveGateway
+import ReeveMaster
 import ReeveModel
 import ReeveTestSupport
-import ReeveWire
 import SwiftProtobuf
 import Testing
 
-@Suite("Wire: invalid bytes from a framework")
+private typealias Request = Reeve_Api_V1_OpenSessionRequest
+
+@Suite("Invalid bytes from a framework")
 struct HostileFrameworkTests {
   @Test func `each message is answered or ends its stream, and other frameworks are still served`() throws {
     var tally: [Fate: Int] = [:]
@@ -23,38 +27,27 @@ struct HostileFrameworkTests {
   }
 
   @Test func `a demand that no task can have is refused`() {
-    var up = Reeve_V1_FrameworkUp()
-    up.demand.shapes = [
-      Reeve_V1_ShapeDemand(ShapeDemand(key: 1, resources: Resources(memory: 1 << 26), count: 1))
-    ]
-    let refusal = #expect(throws: Refusal.self) {
-      try FrameworkRequest(wire: up, of: FrameworkInfo(id: "fw"))
-    }
-    #expect(refusal?.field == "shapes[0].shape")
+    let request = Request.with { $0.setDemand.demands = [.with { $0.resources.memoryBytes = 1 << 26 }] }
+    let refusal = #expect(throws: Refusal.self) { try FrameworkRequest(request, of: "fw") }
+    #expect(refusal?.field == "demands[0].resources")
   }
 
   @Test func `an accept without a task is refused with advice`() {
-    var spec = JobSpec(id: "fw")
-    spec.addition = "a"
-    var up = Reeve_V1_FrameworkUp()
-    up.accept.offers = [1]
-    up.accept.tasks = Reeve_V1_JobSpec(spec)
-    let refusal = #expect(throws: Refusal.self) {
-      try FrameworkRequest(wire: up, of: FrameworkInfo(id: "fw"))
-    }
-    #expect(refusal?.field == "tasks" && refusal?.text.contains("decline the offers") == true)
+    let request = Request.with { $0.accept.offerIds = [1] }
+    let refusal = #expect(throws: Refusal.self) { try FrameworkRequest(request, of: "fw") }
+    #expect(refusal?.field == "tasks" && refusal?.text.contains("decline offers") == true)
   }
 
   @Test func `a damaged subscription is refused or read`() throws {
     var taken = 0
     for seed in 1...2_000 as ClosedRange<UInt64> {
-      var random = RandomValues(seed: seed)
+      var random = SeededRandom(seed)
       var story = MasterStory()
-      var subscribe = Reeve_V1_Subscribe(FrameworkInfo(id: "fw", role: "guests", user: "ada"))
-      subscribe.failoverMicros = random.amount()
+      var subscribe = Reeve_Api_V1_Subscribe.with { ($0.frameworkID, $0.role) = ("fw", "guests") }
+      subscribe.failoverTimeout.seconds = 1 << random.number(in: 0...30)
       let bytes: [UInt8] = try subscribe.serializedBytes()
-      guard let read = try? Reeve_V1_Subscribe(serializedBytes: random.mutation(of: bytes)),
-        let info = try? FrameworkInfo(wire: read), (try? info.validate()) != nil
+      guard let read = try? Reeve_Api_V1_Subscribe(serializedBytes: random.mutation(of: bytes)),
+        let info = try? FrameworkInfo(read)
       else { continue }
       story.turn(.frameworkSubscribed(SessionNumber(1), info))
       taken += story.sent.count { if case .welcomed = $0 { true } else { false } }
@@ -78,7 +71,7 @@ private enum Fate: CaseIterable {
 private struct AttackedMaster {
   private(set) var story = MasterStory()
   private(set) var tally: [Fate: Int] = [:]
-  private var random: RandomValues
+  private var random: SeededRandom
   private let good = SessionNumber(50)
   private var bad = SessionNumber(100)
   private let info = FrameworkInfo(id: "bad", role: "guests", failover: .seconds(60))
@@ -87,7 +80,7 @@ private struct AttackedMaster {
   private var accepts = 0
 
   init(seed: UInt64) {
-    random = RandomValues(seed: seed)
+    random = SeededRandom(seed)
     story.connect()
     story.offer(.cores(16, memory: 64))
     story.subscribe("good", on: good)
@@ -102,27 +95,23 @@ private struct AttackedMaster {
 
   /// Sends one message, usually a damaged one.
   mutating func attack() throws {
-    story.time += Int64(random.count(1...2_000))
+    story.time += Int64(random.number(in: 1...2_000))
     let bytes: [UInt8] = try message().serializedBytes()
-    guard
-      let read = try? Reeve_V1_FrameworkUp(
-        serializedBytes: random.count(0...3) > 0 ? random.mutation(of: bytes) : bytes
-      ),
-      let messages = try? read.separate()
-    else {
+    let sent = random.number(in: 0...3) > 0 ? random.mutation(of: bytes) : bytes
+    guard let read: Request = try? APISchema.shared.decode(sent) else {
       tally[.endsStream, default: 0] += 1
       story.turn(.frameworkDisconnected(bad))
       return subscribe()
     }
-    for message in messages { handle(message) }
+    for message in read.unbatched { handle(message) }
     work()
   }
 
-  private mutating func handle(_ message: Reeve_V1_FrameworkUp) {
-    if case .heartbeat? = message.message { return }
+  private mutating func handle(_ message: Request) {
+    if case .heartbeat? = message.request { return }
     let request: FrameworkRequest
-    do { request = try FrameworkRequest(wire: message, of: info) } catch {
-      #expect(error is Refusal || error is WireError, "\(error)")
+    do { request = try FrameworkRequest(message, of: info.id) } catch {
+      #expect(!error.message.isEmpty)
       return tally[.malformed, default: 0] += 1
     }
     // The master reads this size before it decides, so no sum in it may overflow.
@@ -161,49 +150,47 @@ private struct AttackedMaster {
     note()
   }
 
-  private mutating func message() throws -> Reeve_V1_FrameworkUp {
-    guard random.count(0...9) == 0 else { return single() }
-    let messages = random.list(2...4) { _ in 0 }.map { _ in single() }
-    return try Reeve_V1_FrameworkUp.gather(messages)[0]
+  private mutating func message() -> Request {
+    guard random.number(in: 0...9) == 0 else { return single() }
+    return .with { $0.batch.requests = (0..<random.number(in: 2...4)).map { _ in single() } }
   }
 
-  private mutating func single() -> Reeve_V1_FrameworkUp {
-    var up = Reeve_V1_FrameworkUp()
-    up.serial = random.bits(8)
-    switch random.count(0...19) {
-    case 0...6: up.demand.shapes = random.list(1...3) { $0.shapeDemand() }
-    case 7...12: up.accept = accept()
-    case 13: up.decline.offers = some()
-    case 14: up.kill.tasks = ["a\(accepts)-0", random.word()]
-    case 15: up.acknowledge.ids = updates
-    case 16: up.reconcile.tasks = random.bool() ? [] : ["a\(accepts)-0", random.name()]
-    case 17:
-      up.taskMessage.task = "a\(accepts)-0"
-      up.taskMessage.data = .init(random.bytes())
-    case 18: up.tearDown = Reeve_V1_TearDown()
-    default: up.subscribe = Reeve_V1_Subscribe(info)
+  private mutating func single() -> Request {
+    var request = Request()
+    request.serial = random.next() & 0xff
+    switch random.number(in: 0...19) {
+    case 0...6: request.setDemand.demands = (0..<random.number(in: 1...3)).map { _ in random.demand() }
+    case 7...12: request.accept = accept()
+    case 13: request.decline.offerIds = some()
+    case 14: request.kill.taskIds = ["a\(accepts)-0", random.bool() ? "" : "ä→"]
+    case 15: request.acknowledge.updateIds = updates
+    case 16: request.reconcile.taskIds = random.bool() ? [] : ["a\(accepts)-0", "other"]
+    case 17: request.sendMessage = .with { ($0.taskID, $0.line) = ("a\(accepts)-0", Data("a line".utf8)) }
+    case 18: request.tearDown = Reeve_Api_V1_TearDown()
+    default: request.subscribe.frameworkID = info.id.text
     }
-    return up
+    return request
   }
 
   /// The newest offer, sometimes with a random ID.
   private mutating func some() -> [UInt64] {
     let newest = offers.last.map { [$0.id.rawValue] } ?? []
-    return random.bool() ? newest : newest + [random.bits(16)]
+    return random.bool() ? newest : newest + [random.next() & 0xffff]
   }
 
-  private mutating func accept() -> Reeve_V1_Accept {
+  private mutating func accept() -> Reeve_Api_V1_AcceptOffers {
     accepts += 1
     let offer = offers.popLast()
-    var spec = JobSpec(id: info.id)
-    spec.addition = "a\(accepts)"
-    spec.templates = [.needing(offer?.resources ?? .cores(1))]
-    for i in 0..<random.count(1...max(1, min(3, offer?.count ?? 1))) {
-      spec.append(name: "a\(accepts)-\(i)", template: 0, arguments: ["\(i)"], after: [])
+    let size = Reeve_Api_V1_Resources(offer?.resources ?? .cores(1))
+    var accept = Reeve_Api_V1_AcceptOffers()
+    accept.requestID = "a\(accepts)"
+    accept.offerIds = offer.map { [$0.id.rawValue] } ?? some()
+    for i in 0..<random.number(in: 1...max(1, min(3, offer?.count ?? 1))) {
+      var task = Reeve_Api_V1_TaskSpec()
+      (task.taskID, task.command) = ("a\(accepts)-\(i)", ["work", "\(i)"])
+      (task.cpus, task.memoryBytes) = (size.cpus, size.memoryBytes)
+      accept.tasks.append(task)
     }
-    var accept = Reeve_V1_Accept()
-    accept.offers = offer.map { [$0.id.rawValue] } ?? some()
-    accept.tasks = Reeve_V1_JobSpec(spec)
     return accept
   }
 
@@ -220,16 +207,17 @@ private struct AttackedMaster {
   }
 }
 
-extension RandomValues {
-  fileprivate mutating func shapeDemand() -> Reeve_V1_ShapeDemand {
-    let demand = ShapeDemand(
-      key: u32(),
-      resources: .cores(count(0...4), memory: count(0...2)),
-      constraints: bool() ? [] : ["zone!=x"],
-      count: count(0...20),
-      racks: bool() ? [] : ["r"],
-      isPinned: count(0...4) == 0
-    )
-    return Reeve_V1_ShapeDemand(demand)
+extension SeededRandom {
+  fileprivate mutating func bool() -> Bool { next() & 1 == 1 }
+
+  fileprivate mutating func demand() -> Reeve_Api_V1_Demand {
+    var demand = Reeve_Api_V1_Demand()
+    demand.key = UInt32.max >> number(in: 0...32)
+    demand.resources = Reeve_Api_V1_Resources(.cores(number(in: 0...4), memory: number(in: 0...2)))
+    demand.constraints = bool() ? [] : [Reeve_Api_V1_Constraint("zone!=x" as AttributeConstraint)]
+    demand.count = Int32(number(in: 0...20))
+    demand.preferredRacks = bool() ? [] : ["r"]
+    demand.pinned = number(in: 0...4) == 0
+    return demand
   }
 }
