@@ -1,3 +1,4 @@
+package import ReeveAPI
 package import ReeveModel
 
 /// The exit codes of the command line.
@@ -53,16 +54,17 @@ package enum ExitStatus {
   private static func own(_ status: Int32) -> Int32 { status < 0 ? 128 - status : status & 0xff }
 
   /// Returns the exit code after waiting for jobs.
-  package static func of(_ jobs: [JobProgress]) -> Int32 {
-    if let job = jobs.first, jobs.count == 1, job.counts.total == 1 { return ofOneTask(job) }
-    let areDone = jobs.allSatisfy {
-      $0.ended != .none && !$0.isStopped && $0.counts[.succeeded] + $0.counts[.skipped] == $0.counts.total
-    }
-    return areDone ? done : someFailed
+  package static func of(_ jobs: [Reeve_Api_V1_Job]) -> Int32 {
+    if let job = jobs.first, jobs.count == 1, job.taskCounts.total == 1 { return ofOneTask(job) }
+let areDone = jobs.allSatisfy { $0.hasEndTime && !$0.stopped && hasOnlySuccesses($0.taskCounts) }
+return areDone ? done : someFailed
   }
 
-  private static func ofOneTask(_ job: JobProgress) -> Int32 {
-    let state = [TaskState.succeeded, .failed, .cancelled, .skipped].first { job.counts[$0] > 0 }
-    return of(task: state ?? .failed, reason: job.reason, status: job.status)
+  private static func ofOneTask(_ job: Reeve_Api_V1_Job) -> Int32 {
+    of(task: hasOnlySuccesses(job.taskCounts) ? .succeeded : .failed, reason: job.failure, status: job.status)
+}
+
+private static func hasOnlySuccesses(_ counts: Reeve_Api_V1_TaskCounts) -> Bool {
+counts.completed + counts.notNeeded == counts.total
   }
 }

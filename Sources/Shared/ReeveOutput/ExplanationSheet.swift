@@ -1,29 +1,34 @@
-package import ReeveModel
+package import ReeveAPI
+import ReeveModel
 
 /// The output of `reeve explain`: why a task is in its state.
 package struct ExplanationSheet: Sendable {
-  private let explanation: Explanation
+  private let explanation: Reeve_Api_V1_Explanation
 
-  package init(_ explanation: Explanation) { self.explanation = explanation }
+  package init(_ explanation: Reeve_Api_V1_Explanation) { self.explanation = explanation }
 
   private var selector: String { explanation.task.fullName }
+private var memoryMax: Int64? {
+let bytes = explanation.task.details.maxMemoryBytes
+return bytes > 0 ? bytes : nil
+}
 
   package var fields: [Field] {
     [
       Field("task", .text(selector)),
       Field("state", .text(explanation.task.state.shown)),
-      Field("code", .text(explanation.code.rawValue)),
-      Field("sentence", .text(explanation.sentence)),
-      Field("memory", .integer(explanation.task.resources.memory)),
-      Field("memoryMax", explanation.task.memoryMax.map { .integer($0) } ?? .null),
-      Field("ahead", .integer(explanation.ahead)),
-      Field("terms", .list(explanation.terms.map { .object(Self.fields(of: $0)) })),
-      Field("priorityFrom", .word(explanation.prioritySource?.task ?? "")),
-      Field("waitsForCount", .integer(explanation.waitsForCount)),
+      Field("code", .text(explanation.code.shown)),
+      Field("sentence", .text(explanation.message)),
+      Field("memory", .integer(explanation.task.resources.memoryBytes)),
+      Field("memoryMax", memoryMax.map { .integer($0) } ?? .null),
+      Field("ahead", .integer(explanation.queuePosition)),
+      Field("terms", .list(explanation.rankTerms.map { .object(Self.fields(of: $0)) })),
+      Field("priorityFrom", .word(explanation.prioritySource)),
+      Field("waitsForCount", .integer(explanation.unmetDependencyCount)),
       Field(
         "waitsFor",
         .list(
-          explanation.waitsFor.map {
+          explanation.unmetDependencies.map {
             .object([Field("task", .text($0.selector)), Field("state", .text($0.shown))])
           }
         )
@@ -32,7 +37,7 @@ package struct ExplanationSheet: Sendable {
     ]
   }
 
-  private static func fields(of term: Explanation.PriorityPart) -> [Field] {
+  private static func fields(of term: Reeve_Api_V1_RankTerm) -> [Field] {
     [
       Field("term", .text(term.name)), Field("value", .millionths(rounding: term.value)),
       Field("weight", .millionths(rounding: term.weight)),
@@ -40,30 +45,30 @@ package struct ExplanationSheet: Sendable {
     ]
   }
 
-  private static func fields(of rack: Explanation.RackFunnel) -> [Field] {
+  private static func fields(of rack: Reeve_Api_V1_RackFit) -> [Field] {
     [
       Field("rack", .text(rack.rack)),
-      Field("connected", .flag(rack.isConnected)),
-      Field("nodes", .integer(rack.nodes)),
-      Field("drained", .integer(rack.drained)),
-      Field("unhealthy", .integer(rack.unhealthy)),
-      Field("failing", .integer(rack.failing)),
-      Field("matching", .integer(rack.matching)),
-      Field("largeEnough", .integer(rack.largeEnough)),
-      Field("fitsNow", .integer(rack.fitsNow)),
+      Field("connected", .flag(rack.connected)),
+      Field("nodes", .integer(rack.availableNodes)),
+      Field("drained", .integer(rack.drainedNodes)),
+      Field("unhealthy", .integer(rack.unhealthyNodes)),
+      Field("failing", .integer(rack.failingNodes)),
+      Field("matching", .integer(rack.matchingNodes)),
+      Field("largeEnough", .integer(rack.largeEnoughNodes)),
+      Field("fitsNow", .integer(rack.freeSlots)),
       Field("freeCpus", .thousandths(rack.free.cpuMillis)),
-      Field("freeMemory", .integer(rack.free.memory)),
-      Field("freeDisk", .integer(rack.free.disk)),
+      Field("freeMemory", .integer(rack.free.memoryBytes)),
+      Field("freeDisk", .integer(rack.free.diskBytes)),
     ]
   }
 
   package var text: String {
     let state = explanation.task.state.shown
     let headline =
-      explanation.code == .ended ? "has ended: \(state)" : "is \(state): \(explanation.code.rawValue)"
-    var lines = ["\(selector) \(headline)", explanation.sentence]
-    if let most = explanation.task.memoryMax {
-      let memory = explanation.task.resources.memory
+      explanation.code == .ended ? "has ended: \(state)" : "is \(state): \(explanation.code.shown)"
+    var lines = ["\(selector) \(headline)", explanation.message]
+    if let most = memoryMax {
+      let memory = explanation.task.resources.memoryBytes
       lines.append(
         "It requests \(Amounts.size(memory)) of memory, and can get up to \(Amounts.size(most))."
       )
@@ -73,17 +78,18 @@ package struct ExplanationSheet: Sendable {
       lines.append("Read its output with `reeve logs \(selector.shellWord)`.")
     }
     // The sentence for the code `priority` has this number already.
-    if explanation.ahead > 0, explanation.code != .priority {
-      lines.append("The queue has \(Amounts.count(explanation.ahead, "task")) ahead of it.")
+    if explanation.queuePosition > 0, explanation.code != .priority {
+      lines.append("The queue has \(Amounts.count(Int(explanation.queuePosition), "task")) ahead of it.")
     }
-    for ancestor in explanation.waitsFor {
+    for ancestor in explanation.unmetDependencies {
       lines.append("  \(ancestor.selector)  \(ancestor.shown)")
     }
-    if explanation.waitsForCount > explanation.waitsFor.count {
-      lines.append("  … and \(explanation.waitsForCount - explanation.waitsFor.count) more")
+    let omitted = Int(explanation.unmetDependencyCount) - explanation.unmetDependencies.count
+if omitted > 0 {
+      lines.append("  … and \(omitted) more")
     }
     // A table isn't needed if the priority is the only term.
-    if explanation.terms.contains(where: { $0.name != "priority" }) { lines.append(terms) }
+    if explanation.rankTerms.contains(where: { $0.name != "priority" }) { lines.append(terms) }
     let text = lines.joined(separator: "\n") + "\n"
     guard !explanation.racks.isEmpty else { return text }
     var table = Table(Self.columns)
@@ -96,11 +102,11 @@ package struct ExplanationSheet: Sendable {
       Table.Column("TERM"), Table.Column("VALUE", isNumber: true), Table.Column("WEIGHT", isNumber: true),
       Table.Column("POINTS", isNumber: true),
     ])
-    var rows = explanation.terms.map {
+    var rows = explanation.rankTerms.map {
       [$0.name, Amounts.points($0.value), Amounts.points($0.weight), Amounts.points($0.points)]
     }
     if rows.count > 1 {
-      rows.append(["sum", "", "", Amounts.points(explanation.terms.reduce(0) { $0 + $1.points })])
+      rows.append(["sum", "", "", Amounts.points(explanation.rankTerms.reduce(0) { $0 + $1.points })])
     }
     return "\n" + table.page(rows)
   }
@@ -115,10 +121,19 @@ package struct ExplanationSheet: Sendable {
   private var rows: [[String]] {
     explanation.racks.sorted { $0.rack < $1.rack }.map { rack in
       [
-        rack.isConnected ? rack.rack : "\(rack.rack) (away)", "\(rack.nodes)", "\(rack.matching)",
-        "\(rack.largeEnough)", "\(rack.fitsNow)", Amounts.cpus(rack.free.cpuMillis),
-        Amounts.size(rack.free.memory),
+        rack.connected ? rack.rack : "\(rack.rack) (away)", "\(rack.availableNodes)", "\(rack.matchingNodes)",
+        "\(rack.largeEnoughNodes)", "\(rack.freeSlots)", Amounts.cpus(rack.free.cpuMillis),
+        Amounts.size(rack.free.memoryBytes),
       ]
     }
   }
+}
+
+extension Reeve_Api_V1_RankTerm {
+  fileprivate var points: Double { value * weight }
+}
+
+extension Reeve_Api_V1_UnmetDependency {
+  fileprivate var selector: String { taskID.isEmpty ? jobID : "\(jobID)/\(taskID)" }
+  fileprivate var shown: String { taskID.isEmpty ? "open" : state.shown }
 }

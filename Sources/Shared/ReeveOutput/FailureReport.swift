@@ -1,3 +1,5 @@
+import FoundationEssentials
+package import ReeveAPI
 package import ReeveModel
 
 /// Names the first failed tasks after waiting for jobs, and the command that shows more.
@@ -6,13 +8,13 @@ package struct FailureReport: Sendable {
   package static let tasksMax = 3
 
   /// With details.
-  private let tasks: [TaskView]
+  private let tasks: [Reeve_Api_V1_Task]
   private let longer: JobID?
 
   /// - Parameters:
   ///   - tasks: the first failed tasks, with details.
   ///   - longer: a job with more failed tasks than these. `nil`: these are all.
-  package init(_ tasks: [TaskView], longer: JobID? = nil) {
+  package init(_ tasks: [Reeve_Api_V1_Task], longer: JobID? = nil) {
     self.tasks = tasks
     self.longer = longer
   }
@@ -26,22 +28,21 @@ package struct FailureReport: Sendable {
   }
 
   /// How a task ended, and the reason in the words of Reeve or of the task itself.
-  private static func end(_ task: TaskView) -> String {
+  private static func end(_ task: Reeve_Api_V1_Task) -> String {
     let message = task.messageOfEnd
     if task.isSkipped { return message.isEmpty ? "not run: a dependency failed" : message }
-    let lastLine = TailText.lastLine(of: task.details?.end?.stderrTail ?? [])
+    let lastLine = TailText.lastLine(of: Array(task.details.stderrTail))
     // The message about a command that ended by itself is mostly about its checkpoint.
     let hasOwnWords = task.reason == .exitCode || task.reason == .signal
     let words = (hasOwnWords ? [lastLine, message] : [message, lastLine]).first { !$0.isEmpty }
-    let details = [words, task.failureHint].compactMap { $0 }.joined(separator: " ")
-    return details.isEmpty ? task.outcome : "\(task.outcome): \(details)"
+    let details = [words ?? "", task.details.failureHint].filter { !$0.isEmpty }.joined(separator: " ")
+return "failed (\(task.failureWords))" + (details.isEmpty ? "" : ": \(details)")
   }
 
-  private static func command(showing task: TaskView) -> String {
+  private static func command(showing task: Reeve_Api_V1_Task) -> String {
     let name = task.fullName.shellWord
-    let end = task.details?.end
-    if end?.stderrTail.isEmpty == false { return "reeve logs --stderr \(name)" }
-    return end?.stdoutTail.isEmpty == false ? "reeve logs \(name)" : "reeve show \(name)"
+    if !task.details.stderrTail.isEmpty { return "reeve logs --stderr \(name)" }
+    return task.details.stdoutTail.isEmpty ? "reeve show \(name)" : "reeve logs \(name)"
   }
 }
 

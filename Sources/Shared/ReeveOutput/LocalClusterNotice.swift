@@ -1,3 +1,4 @@
+package import ReeveAPI
 package import ReeveModel
 
 /// The messages of `reeve up` for people, as lines.
@@ -50,10 +51,8 @@ package enum LocalClusterNotice {
   ]
 
   /// Says which limits of tasks the nodes can't enforce, and the reason in their words. Empty: none.
-  package static func missingLimits(of nodes: [NodeView], reason: String?, isRoot: Bool) -> [String] {
-    let missing = nodes.lazy.compactMap { node in
-      node.status.attributes.first { $0.name == "unlimited" }?.value
-    }.first
+  package static func missingLimits(of nodes: [Reeve_Api_V1_Node], reason: String?, isRoot: Bool) -> [String] {
+    let missing = nodes.lazy.compactMap { $0.attributes["unlimited"] }.first
     guard let missing else { return [] }
     let names = missing.split(separator: "-").map { $0 == "cores" ? "CPUs" : String($0) }
     let first = names.dropLast().joined(separator: ", ")
@@ -66,9 +65,9 @@ package enum LocalClusterNotice {
   }
 
   /// Names the nodes that are up and take no tasks, with the reason.
-  package static func unhealthy(_ nodes: [NodeView]) -> [String] {
-    nodes.filter { !$0.status.health.isWell }.prefix(namesMax).map {
-      "reeve: \($0.status.name) gets no tasks: \($0.status.health.problem)"
+  package static func unhealthy(_ nodes: [Reeve_Api_V1_Node]) -> [String] {
+    nodes.filter { !$0.problem.isEmpty && $0.state != .failing }.prefix(namesMax).map {
+      "reeve: \($0.name) gets no tasks: \($0.problem)"
     }
   }
 

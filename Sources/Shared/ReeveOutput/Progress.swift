@@ -1,16 +1,17 @@
+package import ReeveAPI
 package import ReeveModel
 
 /// Formats the progress of jobs as one line.
 package struct Progress: Sendable {
-  private var jobs: [JobID: JobProgress] = [:]
+  private var jobs: [String: Reeve_Api_V1_Job] = [:]
   private let began: Instant
   /// Tasks that had already ended at the start. They don't count for the rate.
   private var endedBefore: Int?
 
   package init(at now: Instant) { began = now }
 
-  package mutating func note(_ job: JobProgress) {
-    jobs[job.id] = job
+  package mutating func note(_ job: Reeve_Api_V1_Job) {
+    jobs[job.jobID] = job
   }
 
   /// Call this when the first progress of each job has arrived.
@@ -18,9 +19,9 @@ package struct Progress: Sendable {
     if endedBefore == nil { endedBefore = ended }
   }
 
-  package var known: [JobID: JobProgress] { jobs }
-  private var ended: Int { jobs.values.reduce(0) { $0 + $1.counts.ended } }
-  private var total: Int { jobs.values.reduce(0) { $0 + $1.counts.total } }
+  package var known: [String: Reeve_Api_V1_Job] { jobs }
+  private var ended: Int { jobs.values.reduce(0) { $0 + $1.taskCounts.ended } }
+  private var total: Int { jobs.values.reduce(0) { $0 + Int($1.taskCounts.total) } }
 
   /// Formats a line for terminals, cut to `width`.
   ///
@@ -39,12 +40,12 @@ package struct Progress: Sendable {
   }
 
   /// The number of tasks in each state that occurs, such as `3 failed`.
-  static func states(of jobs: some Collection<JobProgress>) -> [String] {
-    func sum(_ count: (JobProgress) -> Int) -> Int { jobs.reduce(0) { $0 + count($1) } }
+  static func states(of jobs: some Collection<Reeve_Api_V1_Job>) -> [String] {
+    func sum(_ count: (Reeve_Api_V1_TaskCounts) -> Int) -> Int { jobs.reduce(0) { $0 + count($1.taskCounts) } }
     let words: [(Int, String)] = [
-      (sum(\.counts.running), "running"), (sum(\.counts.pending), "pending"),
-      (sum { $0.counts[.succeeded] }, "completed"), (sum(\.ownFailures), "failed"),
-      (sum(\.skipped), "skipped"), (sum { $0.counts[.cancelled] }, "cancelled"),
+      (sum { Int($0.running) }, "running"), (sum { Int($0.pending) }, "pending"),
+      (sum { Int($0.completed) }, "completed"), (sum(\.ownFailures), "failed"),
+      (sum(\.skipped), "skipped"), (sum(\.stopped), "cancelled"),
     ]
     return words.filter { $0.0 > 0 }.map { "\(Amounts.count($0.0)) \($0.1)" }
   }

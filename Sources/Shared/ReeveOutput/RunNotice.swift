@@ -1,4 +1,5 @@
-package import ReeveModel
+package import ReeveAPI
+import ReeveModel
 
 /// The messages of `reeve run` about its task.
 package enum RunNotice {
@@ -8,15 +9,15 @@ package enum RunNotice {
   }
 
   /// Says that the task is queued, and how to find out why. `nil`: it has started.
-  package static func queue(_ task: TaskView) -> String? {
+  package static func queue(_ task: Reeve_Api_V1_Task) -> String? {
     guard !task.hasRun, !task.state.isTerminal else { return nil }
-    return "job \(task.job) is queued\nhint: see why with `reeve explain \(task.job.text.shellWord)`"
+    return "job \(task.jobID) is queued\nhint: see why with `reeve explain \(task.jobID.shellWord)`"
   }
 
   /// The program that couldn't be started. `nil`: the task has another problem.
-  package static func failedProgram(of task: TaskView) -> String? {
+  package static func failedProgram(of task: Reeve_Api_V1_Task) -> String? {
     guard task.reason == .couldNotStart, [126, 127].contains(task.status) else { return nil }
-    return task.details?.command.first
+    return task.details.command.first
   }
 
   /// Says why the task didn't end by itself.
@@ -24,8 +25,8 @@ package enum RunNotice {
   ///   - task: the ended task, with details.
   ///   - file: the file with the program's name in the task's directory. `nil`: none, or unknown.
   /// - Returns: the message, and a line with a hint if there is one.
-  package static func end(of task: TaskView, file: ProgramFile? = nil) -> String {
-    var parts = ["job \(task.job)", task.reason.code]
+  package static func end(of task: Reeve_Api_V1_Task, file: ProgramFile? = nil) -> String {
+    var parts = ["job \(task.jobID)", task.failure.code]
     let message = task.messageOfEnd
     if !message.isEmpty { parts.append(message) }
     let text = parts.joined(separator: ": ")
@@ -48,10 +49,10 @@ package enum RunNotice {
   }
 }
 
-extension TaskView {
+extension Reeve_Api_V1_Task {
   /// Why the task ended, with the name of a program that couldn't be started. Empty: there is no message.
   var messageOfEnd: String {
-    let message = details?.end?.message ?? ""
+    let message = details.message
     let start = "The program "
     guard let program = RunNotice.failedProgram(of: self), message.hasPrefix(start) else { return message }
     return "The program \(program.quoted) \(message.dropFirst(start.count))"

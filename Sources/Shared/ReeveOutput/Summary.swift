@@ -1,3 +1,5 @@
+import FoundationEssentials
+package import ReeveAPI
 package import ReeveModel
 
 /// The output of `reeve show` for people: the state and its reason first, and only facts that apply.
@@ -10,99 +12,101 @@ package struct Summary: Sendable {
   package var text: String { Sheet.text(fields) }
 
   /// Summarises a job with any number of tasks.
-  package init(_ job: JobProgress) {
-    add("job", job.id.text)
+  package init(_ job: Reeve_Api_V1_Job) {
+    add("job", job.jobID)
     add("name", job.name)
-    add("state", job.shown + (job.isOpen ? " (open for more tasks)" : ""))
-    addCancellers(job.cancelledBy)
-    add("tasks", job.counts.total == 0 ? "none" : Progress.states(of: [job]).joined(separator: ", "))
-    addLocality(job.locality)
-    if job.hitByPowerCut > 0 {
-      let tasks = Amounts.count(job.hitByPowerCut, "task")
+    add("state", job.state.shown + (job.open ? " (open for more tasks)" : ""))
+    addCancellers(job.cancellingUsers)
+    add("tasks", job.taskCounts.total == 0 ? "none" : Progress.states(of: [job]).joined(separator: ", "))
+    addLocality(of: job)
+    if job.powerCutTaskCount > 0 {
+      let tasks = Amounts.count(Int(job.powerCutTaskCount), "task")
       add("warning", "files of \(tasks) may be lost in a power cut or a crash")
-      add("hint", "Repeat them with `reeve retry \(job.id.text.shellWord)`.")
+      add("hint", "Repeat them with `reeve retry \(job.jobID.shellWord)`.")
     }
     add("user", job.user)
     fields.append(Field("labels", .variables(job.labels)))
-    addTime("submitted", job.submitted)
-    addEnd(job.ended, since: job.submitted)
-    addTime("kept until", job.keptUntil)
+    addTime("submitted", job.createTime.wall)
+    addEnd(job.endTime.wall, since: job.createTime.wall)
+    addTime("kept until", job.filesExpireTime.wall)
   }
 
   /// Summarises a task, which must have its details.
-  package init(_ task: TaskView, of job: JobProgress, at now: WallTime) {
-    let row = TaskRow(task, labels: job.labels)
+  package init(_ task: Reeve_Api_V1_Task, of job: Reeve_Api_V1_Job, at now: WallTime) {
+    let (row, details) = (TaskRow(task, labels: job.labels), task.details)
     add("task", task.fullName)
     add("state", Self.state(of: task, phase: row.phase, at: now))
-    add("message", task.details?.end?.message ?? "")
-    add("warning", task.powerCutNote ?? "")
-    let retry = task.isHitByPowerCut && task.state == .succeeded
-    add("hint", retry ? "Repeat it with `reeve retry \(task.fullName.shellWord)`." : task.failureHint ?? "")
-    addCancellers([task.details?.cancelledBy ?? ""].filter { !$0.isEmpty })
-    if let progress = task.details?.live?.progress {
+    add("message", details.message)
+    add("warning", details.powerCutMessage)
+    let retry = task.powerCut && task.state == .completed
+    add("hint", retry ? "Repeat it with `reeve retry \(task.fullName.shellWord)`." : details.failureHint)
+    addCancellers([details.cancellingUser].filter { !$0.isEmpty })
+    if details.hasProgress {
+let message = details.progressMessage
       add(
         "progress",
-        "\(Int(progress.fraction * 100))%" + (progress.message.isEmpty ? "" : " \(progress.message)")
+        "\(Int(details.progress * 100))%" + (message.isEmpty ? "" : " \(message)")
       )
     }
-    let command = task.details?.command ?? []
+    let command = details.command
     fields.append(Field("command", .strings(ScriptCall.words(in: command) ?? command)))
-    addContainer(task.details?.container)
+    if details.hasContainer { addContainer(of: details) }
     add("node", task.node.isEmpty || task.rack.isEmpty ? task.node : "\(task.node) (\(task.rack))")
     addRequest(of: task)
-    if job.counts.total == 1 { addLocality(job.locality) }
+    if job.taskCounts.total == 1 { addLocality(of: job) }
     add("used", Self.use(of: task))
-    add("ran with", task.details?.attempts.last?.image.map(Self.words) ?? "")
+    add("ran with", details.attempts.last.map(Self.imageWords) ?? "")
     addAttempts(of: task)
-    addCheckpoint(task.details?.live?.checkpoint)
+    addCheckpoint(details.checkpoint)
     fields.append(Field("labels", .variables(row.allLabels)))
-    addTime("submitted", task.submitted)
-    addTime("started", task.started)
-    addEnd(task.ended, since: task.started)
-    fields.append(Field("values", .variables(task.details?.end?.outputs.values ?? [])))
-    add("stdout file", row.outputFile(isStderr: false))
-    add("stderr file", row.outputFile(isStderr: true))
-    let stderr = TailText.lastLines(Self.tailLines, of: task.details?.end?.stderrTail ?? [])
-    let stdout = TailText.lastLines(Self.tailLines, of: task.details?.end?.stdoutTail ?? [])
+    addTime("submitted", task.createTime.wall)
+    addTime("started", task.startTime.wall)
+    addEnd(task.endTime.wall, since: task.startTime.wall)
+    fields.append(Field("values", .variables(details.results)))
+    add("stdout file", task.outputFile(isStderr: false) ?? "")
+    add("stderr file", task.outputFile(isStderr: true) ?? "")
+    let stderr = TailText.lastLines(Self.tailLines, of: Array(details.stderrTail))
+    let stdout = TailText.lastLines(Self.tailLines, of: Array(details.stdoutTail))
     add(stderr.isEmpty ? "stdout" : "stderr", (stderr.isEmpty ? stdout : stderr).joined(separator: "\n"))
   }
 
-  private static func state(of task: TaskView, phase: String, at now: WallTime) -> String {
+  private static func state(of task: Reeve_Api_V1_Task, phase: String, at now: WallTime) -> String {
     let shown = task.state.shown
     if task.state.isTerminal {
-      return [.none, .cancelled].contains(task.reason)
-        ? shown : "\(shown) (\(task.reason.words(status: task.status)))"
+      return [.unspecified, .cancelled].contains(task.reason)
+        ? shown : "\(shown) (\(task.failureWords))"
     }
     if phase != shown { return "\(shown) (\(phase))" }
-    return task.started == .none
-      ? shown : "\(shown) for \(Cell.length(from: task.started, to: .none, now: now))"
+    return !task.hasStartTime
+      ? shown : "\(shown) for \(Cell.length(from: task.startTime.wall, to: .none, now: now))"
   }
 
-  private mutating func addContainer(_ container: ContainerSpec?) {
-    guard let container else { return }
-    add("image", container.image + (container.pull == .missing ? "" : " (pull: \(container.pull.word))"))
-    add("driver", container.driver ?? "")
-    add("mounts", container.mounts.map(\.text).joined(separator: "\n"))
-    add("network", container.network == .host ? "" : container.network.word)
+  private mutating func addContainer(of details: Reeve_Api_V1_TaskDetails) {
+    add("image", details.image + (details.pull == .missing ? "" : " (pull: \(details.pull.shown))"))
+    add("driver", details.driver)
+    add("mounts", details.mounts.map(\.text).joined(separator: "\n"))
+    add("network", details.network == .host ? "" : details.network.shown)
   }
 
-  private mutating func addRequest(of task: TaskView) {
-    let resources = task.resources
-    var parts = [Amounts.cpuCount(resources.cpuMillis), "\(Amounts.size(resources.memory)) memory"]
-    if let most = task.memoryMax { parts[1] += " (up to \(Amounts.size(most)))" }
-    if resources.disk > 0 { parts.append("\(Amounts.size(resources.disk)) disk") }
-    parts += task.placement.units.map(\.words)
-    if task.placement.isExclusive { parts.append("a whole node") }
+  private mutating func addRequest(of task: Reeve_Api_V1_Task) {
+    let (resources, details) = (task.resources, task.details)
+    var parts = [Amounts.cpuCount(resources.cpuMillis), "\(Amounts.size(resources.memoryBytes)) memory"]
+    if details.maxMemoryBytes > 0 { parts[1] += " (up to \(Amounts.size(details.maxMemoryBytes)))" }
+    if resources.diskBytes > 0 { parts.append("\(Amounts.size(resources.diskBytes)) disk") }
+    parts += task.details.units.map(\.words)
+    if task.details.exclusive { parts.append("a whole node") }
     add("resources", parts.joined(separator: ", "))
-    add("time limit", task.timeLimit.map(Amounts.span) ?? "")
-    let constraints = task.constraints.filter { $0 != task.details?.container?.constraint }
-    fields.append(Field("constraints", .strings(constraints.map(\.text))))
+    add("time limit", details.hasTimeLimit ? Amounts.span(details.timeLimit.span) : "")
+    // The container implies one constraint, which the user hasn't written.
+let container = ContainerSpec(image: details.image, driver: details.driver.isEmpty ? nil : details.driver)
+let implied = details.hasContainer ? container.constraint.text : ""
+fields.append(Field("constraints", .strings(details.constraints.map(\.text).filter { $0 != implied })))
     add("priority", task.priority == 0 ? "" : "\(task.priority)")
-    add("inherits", task.details?.prioritySource.map { "priority \($0.priority) from \($0.task)" } ?? "")
-    addTime("begin", task.beginTime ?? .none)
-    add("after", Self.list(task.details?.after ?? []))
-    add("inputs", Self.list(task.inputs.filter { !DataName.isUpload($0) }))
-    add("outputs", Self.list(task.outputs))
+    if !details.prioritySource.isEmpty { add("inherits", "priority \(details.inheritedPriority) from \(details.prioritySource)") }
+    addTime("begin", details.beginTime.wall)
+    add("after", Self.list(details.dependencies))
+    add("inputs", Self.list(details.inputs))
+    add("outputs", Self.list(task.details.outputs))
   }
 
   /// Names the first few items of a list.
@@ -112,44 +116,47 @@ package struct Summary: Sendable {
     return shown.joined(separator: ", ") + more
   }
 
-  private static func use(of task: TaskView) -> String {
-    if let live = task.details?.live, let cpus = live.cpuMillis.last, let memory = live.memory.last {
+  private static func use(of task: Reeve_Api_V1_Task) -> String {
+    let live = task.details.liveUsage
+if let cpus = live.cpus.last?.millis, let memory = live.memoryBytes.last {
       return "\(Amounts.cpuCount(cpus)), \(Amounts.size(memory)) memory"
     }
-    guard task.usage.cpu != .zero || task.usage.memoryPeak > 0 else { return "" }
-    return "\(Amounts.span(task.usage.cpu)) CPU time, \(Amounts.size(task.usage.memoryPeak)) peak memory"
+    let (time, peak) = (task.usage.cpuTime.span, task.usage.peakMemoryBytes)
+guard time != .zero || peak > 0 else { return "" }
+return "\(Amounts.span(time)) CPU time, \(Amounts.size(peak)) peak memory"
   }
 
-  private static func words(of use: ImageUse) -> String {
-    use.digest.isEmpty ? use.driver : "\(use.driver), image \(use.digest)"
+  private static func imageWords(of attempt: Reeve_Api_V1_Attempt) -> String {
+    attempt.imageDigest.isEmpty ? attempt.driver : "\(attempt.driver), image \(attempt.imageDigest)"
   }
 
   /// Lists the known attempts if there was more than one.
-  private mutating func addAttempts(of task: TaskView) {
-    guard task.attempts > 1, let known = task.details?.attempts else { return }
-    let first = max(1, task.attempts - known.count + 1)
+  private mutating func addAttempts(of task: Reeve_Api_V1_Task) {
+    guard task.attemptCount > 1 else { return }
+let known = task.details.attempts
+    let first = max(1, Int(task.attemptCount) - known.count + 1)
     let lines = known.enumerated().map { index, attempt in
       let outcome = AttemptFields.outcome(of: attempt)
       let reason =
-        attempt.isOver && outcome == "failed" ? " (\(attempt.reason.words(status: attempt.status)))" : ""
+        attempt.ended && outcome == "failed" ? " (\(attempt.failureWords))" : ""
       return "\(first + index). \(outcome)\(reason)" + (attempt.node.isEmpty ? "" : " on \(attempt.node)")
-        + (attempt.image.map { " with \(Self.words(of: $0))" } ?? "")
+        + (attempt.driver.isEmpty ? "" : " with \(Self.imageWords(of: attempt))")
     }
-    add("attempts", lines.isEmpty ? "\(task.attempts)" : lines.joined(separator: "\n"))
+    add("attempts", lines.isEmpty ? "\(task.attemptCount)" : lines.joined(separator: "\n"))
   }
 
-  private mutating func addCheckpoint(_ checkpoint: CheckpointStatus?) {
-    guard let checkpoint else { return }
-    let saved = checkpoint.saved.map { "\(Amounts.size(checkpoint.bytes)) saved at \(Timestamp.text($0))" }
-    let resumed = checkpoint.resumedFrom.map { "resumed from \(Timestamp.text($0))" }
-    let lines = [saved ?? "", resumed ?? "", checkpoint.problem].filter { !$0.isEmpty }
+  private mutating func addCheckpoint(_ checkpoint: Reeve_Api_V1_CheckpointStatus) {
+let saved = "\(Amounts.size(checkpoint.sizeBytes)) saved at \(Timestamp.text(checkpoint.saveTime.wall))"
+let resumed = "resumed from \(Timestamp.text(checkpoint.resumedSaveTime.wall))"
+let lines = [checkpoint.hasSaveTime ? saved : "", checkpoint.hasResumedSaveTime ? resumed : "", checkpoint.problem].filter { !$0.isEmpty }
     add("checkpoint", lines.joined(separator: "\n"))
   }
 
-  private mutating func addLocality(_ counts: LocalityCounts) {
-    guard !counts.isEmpty else { return }
+  private mutating func addLocality(of job: Reeve_Api_V1_Job) {
+guard job.hasLocality else { return }
+let counts = job.locality
     let starts = [
-      (counts.nodeLocal, "node-local"), (counts.rackLocal, "rack-local"), (counts.remote, "remote"),
+      (counts.nodeLocalStarts, "node-local"), (counts.rackLocalStarts, "rack-local"), (counts.remoteStarts, "remote"),
     ]
     add("starts", starts.map { "\(Amounts.count(Int($0.0))) \($0.1)" }.joined(separator: ", "))
     guard counts.remoteBytes > 0 else { return }

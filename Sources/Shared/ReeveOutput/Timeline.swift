@@ -1,18 +1,19 @@
-package import ReeveModel
+package import ReeveAPI
+import ReeveModel
 
 /// The known steps of a task in order of time.
 package struct Timeline: Sendable {
-  private var steps: [(name: String, at: WallTime, attempt: AttemptID)] = []
+  private var steps: [(name: String, at: WallTime, attempt: String)] = []
 
-  package init(_ task: TaskView) {
-    add("submitted", task.submitted)
-    add("durable", task.details?.durable ?? .none)
-    add("queued", task.details?.queued ?? .none)
-    for attempt in task.details?.attempts ?? [] {
-      add("assigned", attempt.assigned, attempt.attempt)
-      add("sent", attempt.placement.sent(before: attempt.started), attempt.attempt)
-      add("started", attempt.started, attempt.attempt)
-      add("ended", attempt.ended, attempt.attempt)
+  package init(_ task: Reeve_Api_V1_Task) {
+    add("submitted", task.createTime.wall)
+    add("durable", task.details.commitTime.wall)
+    add("queued", task.details.queueTime.wall)
+    for attempt in task.details.attempts {
+      add("assigned", attempt.assignTime.wall, attempt.attemptID)
+      add("sent", attempt.sendTime.wall, attempt.attemptID)
+      add("started", attempt.startTime.wall, attempt.attemptID)
+      add("ended", attempt.endTime.wall, attempt.attemptID)
     }
     // The times come from several clocks, so a step may seem earlier than its cause.
     steps = steps.enumerated().sorted { ($0.element.at, $0.offset) < ($1.element.at, $1.offset) }.map(
@@ -20,7 +21,7 @@ package struct Timeline: Sendable {
     )
   }
 
-  private mutating func add(_ name: String, _ at: WallTime, _ attempt: AttemptID = .none) {
+  private mutating func add(_ name: String, _ at: WallTime, _ attempt: String = "") {
     if at != .none { steps.append((name, at, attempt)) }
   }
 
@@ -28,7 +29,7 @@ package struct Timeline: Sendable {
     let all = steps.map { step in
       Value.object([
         Field("step", .text(step.name)), Field("at", .time(step.at)),
-        Field("attempt", step.attempt == .none ? .null : .text("\(step.attempt)")),
+        Field("attempt", .word(step.attempt)),
       ])
     }
     return [Field("steps", .list(all))]
@@ -45,7 +46,7 @@ package struct Timeline: Sendable {
       let span = TimeSpan(microseconds: step.at.microseconds - last.microseconds)
       rows.append([
         step.name, Timestamp.text(step.at), "\(JSON.decimal(thousandths: span.microseconds)) ms",
-        step.attempt == .none ? "-" : "\(step.attempt)",
+        Cell.word(step.attempt),
       ])
       last = step.at
     }

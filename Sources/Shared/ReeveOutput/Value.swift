@@ -18,6 +18,7 @@ package enum Value: Hashable, Sendable {
     .millionths(Int64((max(-1e12, min(1e12, amount)) * 1e6).rounded()))
   }
   package static func integer(_ n: Int) -> Value { .integer(Int64(n)) }
+  static func integer(_ n: Int32) -> Value { .integer(Int64(n)) }
   /// Returns `null` for an empty text.
   package static func word(_ text: String) -> Value { text.isEmpty ? .null : .text(text) }
   /// Formats a time by RFC 3339 in UTC with milliseconds. `null`: it hasn't happened.
@@ -25,10 +26,13 @@ package enum Value: Hashable, Sendable {
     time == .none ? .null : .text(Timestamp.text(time))
   }
   package static func strings(_ strings: [String]) -> Value { .list(strings.map { .text($0) }) }
-  package static func variables(_ variables: [TaskTemplate.Variable]) -> Value {
-    .object(variables.map { Field($0.name, .text($0.value)) })
+  package static func variables(_ variables: [String: String]) -> Value {
+    .object(variables.sortedByKey.map { Field($0.key, .text($0.value)) })
   }
-  package static func counts(_ units: [CustomResourceAmount]) -> Value {
+  static func counts(_ counts: [String: Int64]) -> Value {
+.object(counts.sortedByKey.map { Field($0.key, .integer($0.value)) })
+}
+package static func counts(_ units: [CustomResourceAmount]) -> Value {
     .object(units.map { Field($0.name, $0.isFraction ? .thousandths($0.millis) : .integer($0.count)) })
   }
 }

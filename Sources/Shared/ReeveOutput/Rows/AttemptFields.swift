@@ -1,57 +1,35 @@
+import ReeveAPI
 import ReeveModel
 
 /// The fields of an attempt in the history of a task.
 enum AttemptFields {
-  static func of(_ attempt: AttemptView) -> [Field] {
-    let isKilled = attempt.status < 0
-    let hasStatus =
-      attempt.isOver && attempt.started != .none && !attempt.reason.isNodeLoss
-      && attempt.reason != .interrupted
-    return [
-      Field("attempt", .text("\(attempt.attempt)")),
+  static func of(_ attempt: Reeve_Api_V1_Attempt) -> [Field] {
+    [
+      Field("attempt", .text(attempt.attemptID)),
       Field("node", .word(attempt.node)),
       Field("rack", .word(attempt.rack)),
-      Field("cause", .word(attempt.placement.cause.code)),
-      Field("choices", attempt.placement.choices == 0 ? .null : .integer(Int(attempt.placement.choices))),
-      Field("why", .word(why(attempt.placement))),
-      Field("assigned", .time(attempt.assigned)),
-      Field("sent", .time(attempt.placement.sent(before: attempt.started))),
-      Field("started", .time(attempt.started)),
-      Field("ended", .time(attempt.ended)),
+      Field("cause", .word(attempt.placementCause)),
+      Field("choices", attempt.fittingNodeCount == 0 ? .null : .integer(attempt.fittingNodeCount)),
+      Field("why", .word(attempt.placementMessage)),
+      Field("assigned", .time(attempt.assignTime.wall)),
+      Field("sent", .time(attempt.sendTime.wall)),
+      Field("started", .time(attempt.startTime.wall)),
+      Field("ended", .time(attempt.endTime.wall)),
       Field("outcome", .text(outcome(of: attempt))),
-      Field("reason", .word(attempt.reason.code)),
-      Field("exitCode", hasStatus && !isKilled ? .integer(Int(attempt.status)) : .null),
-      Field("signal", hasStatus && isKilled ? .integer(Int(-attempt.status)) : .null),
-      Field("driver", .word(attempt.image?.driver ?? "")),
-      Field("digest", .word(attempt.image?.digest ?? "")),
+      Field("reason", .word(attempt.failure.code)),
+      Field("exitCode", attempt.exitCodeValue),
+      Field("signal", attempt.signalValue),
+      Field("driver", .word(attempt.driver)),
+      Field("digest", .word(attempt.imageDigest)),
     ]
   }
 
-  /// Explains the choice of the node to people.
-  private static func why(_ placement: PlacementReason) -> String {
-    let nodes = Int(placement.choices)
-    let most = Int(PlacementReason.choicesMax)
-    return switch placement.cause {
-    case .unknown: ""
-    case .bestFit where nodes == 1: "the only node with enough free resources"
-    case .bestFit: "best fit of \(nodes)\(nodes == most ? " or more" : "") nodes with enough free resources"
-    case .beside: "backfilled: it ends before the node's reservation starts"
-    case .ahead: "sent ahead to a node where a task was about to end"
-    case .gathered: "resources were reserved for it"
-    case .pinned: "its framework chose the node from an offer"
-    case .nearData: "the node has most of its inputs, or its image"
-    case .leastLoaded where nodes == 1: "the only node with enough free resources"
-    case .leastLoaded:
-      "least loaded of \(nodes)\(nodes == most ? " or more" : "") nodes with enough free resources"
-    }
-  }
-
-  static func outcome(of attempt: AttemptView) -> String {
-    guard attempt.isOver else { return attempt.started == .none ? "assigned" : "running" }
+  static func outcome(of attempt: Reeve_Api_V1_Attempt) -> String {
+    guard attempt.ended else { return attempt.hasStartTime ? "running" : "assigned" }
     return switch attempt.reason {
-    case .none: "completed"
+    case .unspecified: "completed"
     case .nodeLost: "lost"
-    case .preempted, .interrupted: attempt.reason.code
+    case .preempted, .interrupted: attempt.failure.code
     case .cancelled, .jobStopped: "cancelled"
     default: "failed"
     }

@@ -1,22 +1,15 @@
+package import ReeveAPI
 package import ReeveModel
 
 /// An image on a node in `reeve nodes images`.
 package struct ImageRow: Row {
-  package let node: String
-  package let image: NodeImage
+  private let image: Reeve_Api_V1_Image
 
-  package init(_ image: NodeImage, on node: String) {
-    self.node = node
-    self.image = image
-  }
-
-  /// The images of some nodes, ordered by node, image and driver.
-  package static func rows(of nodes: [NodeView]) -> [ImageRow] {
-    nodes.map(\.status).sorted { byName($0.name, $1.name) }.flatMap { status in
-      (status.images ?? []).sorted { ($0.name, $0.driver) < ($1.name, $1.driver) }.map {
-        ImageRow($0, on: status.name)
-      }
-    }
+  /// Orders images by node, name and driver.
+  package static func rows(of images: [Reeve_Api_V1_Image]) -> [ImageRow] {
+    images.sorted { a, b in
+      a.node == b.node ? (a.name, a.driver) < (b.name, b.driver) : byName(a.node, b.node)
+    }.map { ImageRow(image: $0) }
   }
 
   package var selector: String { image.name }
@@ -26,12 +19,12 @@ package struct ImageRow: Row {
 
   package var fields: [Field] {
     [
-      Field("node", .text(node)),
+      Field("node", .text(image.node)),
       Field("image", .text(image.name)),
       Field("driver", .text(image.driver)),
       Field("digest", .word(image.digest)),
-      Field("size", image.bytes > 0 ? .integer(image.bytes) : .null),
-      Field("lastUsed", .time(image.lastUsed)),
+      Field("size", image.sizeBytes > 0 ? .integer(image.sizeBytes) : .null),
+      Field("lastUsed", .time(image.lastUseTime.wall)),
     ]
   }
 
@@ -46,8 +39,8 @@ package struct ImageRow: Row {
 
   package func cells(at now: WallTime) -> [String] {
     [
-      node, image.name, image.driver, image.bytes > 0 ? Amounts.size(image.bytes) : "-",
-      Cell.time(image.lastUsed),
+      image.node, image.name, image.driver, image.sizeBytes > 0 ? Amounts.size(image.sizeBytes) : "-",
+      Cell.time(image.lastUseTime.wall),
     ]
   }
 

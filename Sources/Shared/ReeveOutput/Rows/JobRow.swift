@@ -1,38 +1,38 @@
+package import ReeveAPI
 package import ReeveModel
 
 /// A job in `reeve ps` and `reeve show`.
 package struct JobRow: Row {
-  package let job: JobProgress
+  package let job: Reeve_Api_V1_Job
 
-  package init(_ job: JobProgress) { self.job = job }
+  package init(_ job: Reeve_Api_V1_Job) { self.job = job }
 
-  package var selector: String { job.id.text }
-  package var state: String { job.shown }
+  package var selector: String { job.jobID }
+  package var state: String { job.state.shown }
   package static var stateColumn: Int { 2 }
 
   package var fields: [Field] {
-    let end = job.counts.total == 1 ? OneEnd(job) : OneEnd()
-    return [
-      Field("id", .text(job.id.text)),
+    [
+      Field("id", .text(job.jobID)),
       Field("name", .text(job.name)),
       Field("user", .text(job.user)),
       Field("labels", .variables(job.labels)),
-      Field("state", .text(job.shown)),
-      Field("submitted", .time(job.submitted)),
-      Field("ended", .time(job.ended)),
-    ] + job.counts.fields + [
-      Field("open", .flag(job.isOpen)),
-      Field("reason", end.reason),
-      Field("exitCode", end.exitCode),
-      Field("signal", end.signal),
-      Field("skipped", .integer(job.skipped)),
-      Field("keptUntil", .time(job.keptUntil)),
-      Field("dependencyFailed", .integer(job.dependencyFailures)),
-      Field("nodeLocalStarts", .integer(job.locality.nodeLocal)),
-      Field("rackLocalStarts", .integer(job.locality.rackLocal)),
-      Field("remoteStarts", .integer(job.locality.remote)),
+      Field("state", .text(job.state.shown)),
+      Field("submitted", .time(job.createTime.wall)),
+      Field("ended", .time(job.endTime.wall)),
+    ] + job.taskCounts.fields + [
+      Field("open", .flag(job.open)),
+      Field("reason", .word(job.failure.code)),
+      Field("exitCode", job.exitCodeValue),
+      Field("signal", job.signalValue),
+      Field("skipped", .integer(job.taskCounts.skipped)),
+      Field("keptUntil", .time(job.filesExpireTime.wall)),
+      Field("dependencyFailed", .integer(job.taskCounts.dependencyFailed)),
+      Field("nodeLocalStarts", .integer(job.locality.nodeLocalStarts)),
+      Field("rackLocalStarts", .integer(job.locality.rackLocalStarts)),
+      Field("remoteStarts", .integer(job.locality.remoteStarts)),
       Field("remoteBytes", .integer(job.locality.remoteBytes)),
-      Field("powerCutTasks", job.hitByPowerCut > 0 ? .integer(job.hitByPowerCut) : .null),
+      Field("powerCutTasks", job.powerCutTaskCount > 0 ? .integer(job.powerCutTaskCount) : .null),
     ]
   }
 
@@ -48,50 +48,18 @@ package struct JobRow: Row {
 
   package func cells(at now: WallTime) -> [String] {
     [
-      job.id.text, Cell.word(job.name), job.shown, "\(job.counts[.succeeded])/\(job.counts.total)",
-      "\(job.ownFailures)", Cell.length(from: job.submitted, to: .none, now: now),
-      Cell.length(from: job.submitted, to: job.ended, now: now),
+      job.jobID, Cell.word(job.name), job.state.shown, "\(job.taskCounts.completed)/\(job.taskCounts.total)",
+      "\(job.taskCounts.ownFailures)", Cell.length(from: job.createTime.wall, to: .none, now: now),
+      Cell.length(from: job.createTime.wall, to: job.endTime.wall, now: now),
     ]
   }
 
   package func wideCells(at now: WallTime) -> [String] {
     [
-      "\(job.counts.pending)", "\(job.counts.running)", "\(job.counts[.cancelled])", "\(job.skipped)",
+      "\(job.taskCounts.pending)", "\(job.taskCounts.running)", "\(job.taskCounts.stopped)", "\(job.taskCounts.skipped)",
       job.user,
-      Cell.time(job.submitted), Cell.time(job.ended), Cell.words(job.labels.map { "\($0.name)=\($0.value)" }),
+      Cell.time(job.createTime.wall), Cell.time(job.endTime.wall), Cell.words(job.labels.sortedByKey.map { "\($0.key)=\($0.value)" }),
     ]
-  }
-}
-
-/// The result of a single task as fields.
-struct OneEnd {
-  var reason = Value.null
-  var exitCode = Value.null
-  var signal = Value.null
-
-  /// All fields are `null`, for running tasks and for jobs with several tasks.
-  init() {}
-
-  init(_ job: JobProgress) {
-    // If the task failed before it started, there is no exit code.
-    let ran = job.counts[.succeeded] > 0 || [.exitCode, .signal].contains(job.reason) || job.status != 0
-    self.init(hasEnded: job.ended != .none, reason: job.reason, status: job.status, ran: ran)
-  }
-
-  init(_ task: TaskView) {
-    self.init(
-      hasEnded: task.state.isTerminal,
-      reason: task.reason,
-      status: task.status,
-      ran: task.started != .none
-    )
-  }
-
-  private init(hasEnded: Bool, reason: FailureReason, status: Int32, ran: Bool) {
-    guard hasEnded else { return }
-    self.reason = .word(reason.code)
-    guard ran else { return }
-    if status < 0 { signal = .integer(-Int(status)) } else { exitCode = .integer(Int(status)) }
   }
 }
 
@@ -108,19 +76,19 @@ enum Cell {
   static func word(_ word: String) -> String { word.isEmpty ? "-" : word }
 }
 
-extension TaskCounts {
+extension Reeve_Api_V1_TaskCounts {
   /// The counts by the states that users see, followed by the internal states.
   var fields: [Field] {
     [
       Field("tasks", .integer(total)),
       Field("pending", .integer(pending)),
       Field("running", .integer(running)),
-      Field("completed", .integer(self[.succeeded])),
-      Field("failed", .integer(self[.failed])),
-      Field("cancelled", .integer(shownCancelled)),
-      Field("blocked", .integer(self[.blocked])),
-      Field("queued", .integer(self[.queued])),
-      Field("assigned", .integer(self[.assigned])),
+      Field("completed", .integer(completed)),
+      Field("failed", .integer(failed)),
+      Field("cancelled", .integer(cancelled)),
+      Field("blocked", .integer(blocked)),
+      Field("queued", .integer(queued)),
+      Field("assigned", .integer(pending - blocked - queued)),
     ]
   }
 }

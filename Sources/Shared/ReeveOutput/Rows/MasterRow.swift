@@ -1,22 +1,23 @@
+package import ReeveAPI
 package import ReeveModel
 
 /// A master in `reeve masters`.
 package struct MasterRow: Row {
-  package let master: MasterView
+  package let master: Reeve_Api_V1_Master
 
-  package init(_ master: MasterView) { self.master = master }
+  package init(_ master: Reeve_Api_V1_Master) { self.master = master }
 
   package var selector: String { master.address }
-  package var state: String { master.isLeading ? "leading" : "standby" }
+  package var state: String { master.leader ? "leading" : "standby" }
   package static var stateColumn: Int { 1 }
 
   package var fields: [Field] {
     [
       Field("address", .text(master.address)),
       Field("state", .text(state)),
-      Field("behind", .integer(master.behind)),
+      Field("behind", .integer(master.lag)),
       Field("pid", .integer(master.pid)),
-      Field("http", .word(master.http)),
+      Field("http", .word(master.httpAddress)),
     ]
   }
 
@@ -28,6 +29,6 @@ package struct MasterRow: Row {
     [Table.Column("PID", isNumber: true), Table.Column("HTTP")]
   }
 
-  package func cells(at now: WallTime) -> [String] { [master.address, state, "\(master.behind)"] }
-  package func wideCells(at now: WallTime) -> [String] { ["\(master.pid)", Cell.word(master.http)] }
+  package func cells(at now: WallTime) -> [String] { [master.address, state, "\(master.lag)"] }
+  package func wideCells(at now: WallTime) -> [String] { ["\(master.pid)", Cell.word(master.httpAddress)] }
 }

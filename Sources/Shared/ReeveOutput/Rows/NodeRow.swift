@@ -1,66 +1,56 @@
+package import ReeveAPI
 package import ReeveModel
 
 /// A node in `reeve nodes`.
 package struct NodeRow: Row {
-  package let node: NodeView
+  package let node: Reeve_Api_V1_Node
 
-  package init(_ node: NodeView) { self.node = node }
+  package init(_ node: Reeve_Api_V1_Node) { self.node = node }
 
-  package var selector: String { node.status.name }
-  package var state: String {
-    guard node.status.state == .up else { return node.status.state.rawValue }
-    if node.status.health.interruption != nil { return "interrupted" }
-    if node.drain != nil { return node.status.running > 0 ? "draining" : "drained" }
-    if !node.status.health.isWell { return "unhealthy" }
-    return node.status.doubt.isEmpty ? "up" : "failing"
-  }
-  /// Why the node is lost, gets no tasks, or gets only one at a time.
-  package var problem: String {
-    node.status.health.isWell || node.status.state == .lost ? node.status.doubt : node.status.health.problem
-  }
+  package var selector: String { node.name }
+  package var state: String { node.state.shown }
   package static var stateColumn: Int { 2 }
 
   package var fields: [Field] {
     [
-      Field("name", .text(node.status.name)),
+      Field("name", .text(node.name)),
       Field("rack", .word(node.rack)),
       Field("state", .text(state)),
-      Field("drained", .flag(node.drain != nil)),
-      Field("drainEnds", .time(node.drain?.endsAt ?? .none)),
-      Field("running", .integer(node.status.running)),
-    ] + CapacityFields.fields(total: node.status.total, free: node.status.free) + [
-      Field("resources", .counts(node.status.units)),
+      Field("drained", .flag(node.drained)),
+      Field("drainEnds", .time(node.drainDeadlineTime.wall)),
+      Field("running", .integer(node.runningTaskCount)),
+    ] + CapacityFields.fields(total: node.total, free: node.free) + [
+      Field("resources", .counts(node.customResources)),
       Field("resourcesFree", .object(freeUnits)),
-      Field("attributes", .variables(node.status.attributes.joinedByName)),
-      Field("address", .word(node.status.address)),
-      Field("problem", .word(problem)),
+      Field("attributes", .variables(node.attributes)),
+      Field("address", .word(node.address)),
+      Field("problem", .word(node.problem)),
     ] + use + data
   }
 
   private var freeUnits: [Field] {
-    node.status.unitsFree.map { Field($0.name, .thousandths(node.status.freeMillis(of: $0.name))) }
+    node.freeCustomResources.keys.sorted().map { Field($0, .thousandths(freeMillis(of: $0))) }
   }
 
   private var use: [Field] {
-    let use = node.status.use
-    func field(_ name: String, _ value: (NodeUse) -> Value) -> Field { Field(name, use.map(value) ?? .null) }
+    func field(_ name: String, _ value: (Reeve_Api_V1_NodeUsage) -> Value) -> Field { Field(name, node.hasUsage ? value(node.usage) : .null) }
     return [
-      field("cpusUsed") { .thousandths($0.cpuMillis) },
-      field("memoryUsed") { .integer($0.memory) },
-      field("diskAvailable") { .integer($0.diskFree) },
-      field("load") { .thousandths($0.load) },
-      field("cpuPressure") { .thousandths($0.pressure.cpu) },
-      field("memoryPressure") { .thousandths($0.pressure.memory) },
-      field("ioPressure") { .thousandths($0.pressure.io) },
-      field("bytesReceived") { .integer($0.received) },
-      field("bytesSent") { .integer($0.sent) },
+      field("cpusUsed") { .thousandths($0.cpus.millis) },
+      field("memoryUsed") { .integer($0.memoryBytes) },
+      field("diskAvailable") { .integer($0.diskAvailableBytes) },
+      field("load") { .thousandths($0.load.millis) },
+      field("cpuPressure") { .thousandths($0.cpuPressure.millis) },
+      field("memoryPressure") { .thousandths($0.memoryPressure.millis) },
+      field("ioPressure") { .thousandths($0.ioPressure.millis) },
+      field("bytesReceived") { .integer($0.receiveByteRate) },
+      field("bytesSent") { .integer($0.sendByteRate) },
     ]
   }
 
   private var data: [Field] {
-    let data = node.status.data
+    let data = node.data
     return [
-      ("dataFiles", data.files), ("dataBytes", data.bytes), ("dataCached", data.cachedBytes),
+      ("dataFiles", data.fileCount), ("dataBytes", data.storedBytes), ("dataCached", data.cachedBytes),
       ("dataLocal", data.localBytes), ("dataFetched", data.fetchedBytes), ("dataServed", data.servedBytes),
     ].map { Field($0.0, .integer(Int($0.1))) }
   }
@@ -81,46 +71,58 @@ package struct NodeRow: Row {
   }
 
   package func cells(at now: WallTime) -> [String] {
-    [node.status.name, Cell.word(node.rack), state, "\(node.status.running)"]
-      + CapacityFields.cells(total: node.status.total, free: node.status.free)
-      + [Cell.word(problem)]
+    [node.name, Cell.word(node.rack), state, "\(node.runningTaskCount)"]
+      + CapacityFields.cells(total: node.total, free: node.free)
+      + [Cell.word(node.problem)]
   }
 
   package func wideCells(at now: WallTime) -> [String] {
     [
-      node.status.use.map { Amounts.cpus($0.cpuMillis) } ?? "-",
-      node.status.use.map { Amounts.size($0.memory) } ?? "-",
-      Cell.words(node.status.units.map { "\(freeOfTotal($0)) \($0.name)" }),
-      Cell.words(node.status.attributes.map { "\($0.name)=\($0.value)" }), Cell.word(node.status.address),
+      node.hasUsage ? Amounts.cpus(node.usage.cpus.millis) : "-",
+node.hasUsage ? Amounts.size(node.usage.memoryBytes) : "-",
+Cell.words(node.customResources.keys.sorted().map { "\(freeOfTotal($0)) \($0)" }),
+Cell.words(attributePairs), Cell.word(node.address),
     ]
   }
 
   package static var optionalColumn: String { "GPUS FREE" }
-  package var optionalCell: String { node.status.units[CustomResourceAmount.gpuName].map(freeOfTotal) ?? "" }
+  package var optionalCell: String { freeOfTotal(CustomResourceAmount.gpuName) }
 
-  private func freeOfTotal(_ unit: CustomResourceAmount) -> String {
-    "\(Quantity.text(unitMillis: node.status.freeMillis(of: unit.name)))/\(unit.count)"
-  }
+  private var attributePairs: [String] {
+node.attributes.sortedByKey.flatMap { name, values in
+values.split(separator: ",", omittingEmptySubsequences: false).map { "\(name)=\($0)" }
+}
+}
+
+/// Empty: the node doesn't have the resource.
+private func freeOfTotal(_ resource: String) -> String {
+node.customResources[resource].map { "\(Quantity.text(unitMillis: freeMillis(of: resource)))/\($0)" } ?? ""
+}
+
+private func freeMillis(of resource: String) -> Int64 {
+if resource == CustomResourceAmount.gpuName { return node.freeGpus.millis }
+return node.freeCustomResources[resource, default: 0].saturatingMultiply(1_000)
+}
 }
 
 /// A rack in `reeve racks`.
 package struct RackRow: Row {
-  package let rack: RackView
+  package let rack: Reeve_Api_V1_Rack
 
-  package init(_ rack: RackView) { self.rack = rack }
+  package init(_ rack: Reeve_Api_V1_Rack) { self.rack = rack }
 
   package var selector: String { rack.name }
-  package var state: String { rack.state.rawValue }
+  package var state: String { rack.state.shown }
   package static var stateColumn: Int { 1 }
 
   package var fields: [Field] {
     [
       Field("name", .text(rack.name)),
       Field("state", .text(state)),
-      Field("nodes", .integer(rack.nodes)),
-      Field("assigned", .integer(rack.assigned)),
+      Field("nodes", .integer(rack.nodeCount)),
+      Field("assigned", .integer(rack.assignedTaskCount)),
     ] + CapacityFields.fields(total: rack.total, free: rack.free) + [
-      Field("generation", .text(rack.generation.description)),
+      Field("generation", .text(rack.generation)),
       Field("address", .word(rack.address)),
     ]
   }
@@ -135,25 +137,25 @@ package struct RackRow: Row {
   package static var wideColumns: [Table.Column] { [Table.Column("GENERATION"), Table.Column("ADDRESS")] }
 
   package func cells(at now: WallTime) -> [String] {
-    [rack.name, state, "\(rack.nodes)", "\(rack.assigned)"]
+    [rack.name, state, "\(rack.nodeCount)", "\(rack.assignedTaskCount)"]
       + CapacityFields.cells(total: rack.total, free: rack.free)
   }
 
   package func wideCells(at now: WallTime) -> [String] {
-    [rack.generation.description, Cell.word(rack.address)]
+    [rack.generation, Cell.word(rack.address)]
   }
 }
 
 /// Total and free resources of a node or rack.
 enum CapacityFields {
-  static func fields(total: Resources, free: Resources) -> [Field] {
+  static func fields(total: Reeve_Api_V1_Resources, free: Reeve_Api_V1_Resources) -> [Field] {
     [
       Field("cpus", .thousandths(total.cpuMillis)),
-      Field("memory", .integer(total.memory)),
-      Field("disk", .integer(total.disk)),
+      Field("memory", .integer(total.memoryBytes)),
+      Field("disk", .integer(total.diskBytes)),
       Field("cpusFree", .thousandths(free.cpuMillis)),
-      Field("memoryFree", .integer(free.memory)),
-      Field("diskFree", .integer(free.disk)),
+      Field("memoryFree", .integer(free.memoryBytes)),
+      Field("diskFree", .integer(free.diskBytes)),
     ]
   }
 
@@ -161,10 +163,10 @@ enum CapacityFields {
     ["CPUS FREE", "MEMORY FREE", "DISK FREE"].map { Table.Column($0, isNumber: true) }
   }
 
-  static func cells(total: Resources, free: Resources) -> [String] {
+  static func cells(total: Reeve_Api_V1_Resources, free: Reeve_Api_V1_Resources) -> [String] {
     [
       "\(Amounts.cpus(free.cpuMillis))/\(Amounts.cpus(total.cpuMillis))",
-      Amounts.size(free.memory, of: total.memory), Amounts.size(free.disk, of: total.disk),
+      Amounts.size(free.memoryBytes, of: total.memoryBytes), Amounts.size(free.diskBytes, of: total.diskBytes),
     ]
   }
 }

@@ -1,51 +1,52 @@
+package import ReeveAPI
 package import ReeveModel
 
 /// A pool in `reeve pools`.
 package struct PoolRow: Row {
-  package let view: PoolView
+  package let pool: Reeve_Api_V1_Pool
 
-  package init(_ view: PoolView) { self.view = view }
+  package init(_ pool: Reeve_Api_V1_Pool) { self.pool = pool }
 
-  package var selector: String { view.pool.name }
-  package var state: String { view.isRemoved ? "removed" : view.failure == nil ? "ready" : "failing" }
+  package var selector: String { pool.spec.name }
+  package var state: String { pool.removed ? "removed" : pool.errorCode.isEmpty ? "ready" : "failing" }
   package static var stateColumn: Int { 1 }
 
   package var fields: [Field] {
     [
       Field("name", .text(selector)),
       Field("state", .text(state)),
-      Field("ordered", .integer(view.ordered)),
-      Field("starting", .integer(view.starting)),
-      Field("running", .integer(view.running)),
-      Field("stopping", .integer(view.stopping)),
-      Field("interruptions", .integer(view.interruptions)),
-      Field("hours", .millionths(rounding: view.machineTime.hours)),
-      Field("cost", view.cost.map { .millionths(rounding: $0) } ?? .null),
-      Field("error", .word(view.failure?.cause.rawValue ?? "")),
-      Field("reason", .word(view.sentence)),
+      Field("ordered", .integer(pool.orderedCount)),
+      Field("starting", .integer(pool.starting)),
+      Field("running", .integer(pool.running)),
+      Field("stopping", .integer(pool.stopping)),
+      Field("interruptions", .integer(pool.interruptionCount)),
+      Field("hours", .millionths(rounding: pool.machineDuration.span.hours)),
+      Field("cost", pool.hasCost ? .millionths(rounding: pool.cost) : .null),
+      Field("error", .word(pool.errorCode)),
+      Field("reason", .word(pool.reason)),
     ] + settings
   }
 
   private var settings: [Field] {
-    let pool = view.pool
+    let spec = pool.spec
     return [
-      Field("provider", .text(pool.provider)),
-      Field("cpus", .thousandths(pool.resources.cpuMillis)),
-      Field("memory", .integer(pool.resources.memory)),
-      Field("disk", .integer(pool.resources.disk)),
-      Field("resources", .counts(pool.units)),
-      Field("attributes", .variables(pool.attributes.joinedByName)),
-      Field("max", .integer(pool.machinesMax)),
-      Field("idle", .thousandths(pool.idle.milliseconds)),
-      Field("finishWithin", .thousandths(pool.finishWithin.milliseconds)),
-      Field("joinWithin", .thousandths(pool.joinWithin.milliseconds)),
-      Field("time", pool.lifetime.map { .thousandths($0.milliseconds) } ?? .null),
-      Field("keepOutputs", pool.keepOutputs.map { .thousandths($0.milliseconds) } ?? .null),
-      Field("price", pool.hourlyPrice.map { .millionths(rounding: $0) } ?? .null),
-      Field("package", .word(pool.packageURL)),
-      Field("packageSHA256", .word(pool.packageSHA256)),
-      Field("agentArguments", .strings(pool.agentArguments)),
-      Field("options", .word(pool.options)),
+      Field("provider", .text(spec.provider)),
+      Field("cpus", .thousandths(spec.resources.cpuMillis)),
+      Field("memory", .integer(spec.resources.memoryBytes)),
+      Field("disk", .integer(spec.resources.diskBytes)),
+      Field("resources", .counts(spec.customResources)),
+      Field("attributes", .variables(spec.attributes)),
+      Field("max", .integer(spec.maxMachines)),
+      Field("idle", .thousandths(spec.idle.span.milliseconds)),
+      Field("finishWithin", .thousandths(spec.finishWithin.span.milliseconds)),
+      Field("joinWithin", .thousandths(spec.joinWithin.span.milliseconds)),
+      Field("time", spec.hasLifetime ? .thousandths(spec.lifetime.span.milliseconds) : .null),
+      Field("keepOutputs", spec.hasKeepOutputs ? .thousandths(spec.keepOutputs.span.milliseconds) : .null),
+      Field("price", spec.hasHourlyPrice ? .millionths(rounding: spec.hourlyPrice) : .null),
+      Field("package", .word(spec.packageURL)),
+      Field("packageSHA256", .word(spec.packageSha256)),
+      Field("agentArguments", .strings(spec.agentArguments)),
+      Field("options", .word(spec.optionsJson)),
     ]
   }
 
@@ -67,16 +68,16 @@ package struct PoolRow: Row {
   }
 
   package func cells(at now: WallTime) -> [String] {
-    let counts = [view.ordered, view.starting, view.running, view.stopping, view.pool.machinesMax]
+    let counts = [Int(pool.orderedCount), pool.starting, pool.running, pool.stopping, Int(pool.spec.maxMachines)]
     return [selector, state] + counts.map { Amounts.count($0) }
-      + [Amounts.hundredths(view.machineTime.hours), view.cost.map(Amounts.hundredths) ?? "-"]
+      + [Amounts.hundredths(pool.machineDuration.span.hours), pool.hasCost ? Amounts.hundredths(pool.cost) : "-"]
   }
 
   package func wideCells(at now: WallTime) -> [String] {
-    let pool = view.pool
+    let spec = pool.spec
     return [
-      Amounts.cpus(pool.resources.cpuMillis), Amounts.size(pool.resources.memory), Amounts.span(pool.idle),
-      Amounts.count(view.interruptions), pool.provider,
+      Amounts.cpus(spec.resources.cpuMillis), Amounts.size(spec.resources.memoryBytes), Amounts.span(spec.idle.span),
+      Amounts.count(Int(pool.interruptionCount)), spec.provider,
     ]
   }
 }
@@ -84,26 +85,26 @@ package struct PoolRow: Row {
 /// A machine in `reeve pools --machines`.
 package struct MachineRow: Row {
   private let pool: String
-  private let machine: MachineView
+  private let machine: Reeve_Api_V1_Machine
 
-  package init(_ machine: MachineView, of pool: String) { (self.machine, self.pool) = (machine, pool) }
+  package init(_ machine: Reeve_Api_V1_Machine, of pool: String) { (self.machine, self.pool) = (machine, pool) }
 
   /// The machines of all pools.
-  package static func all(in view: PoolsView) -> [MachineRow] {
-    view.pools.flatMap { pool in pool.machines.map { MachineRow($0, of: pool.pool.name) } }
+  package static func all(in pools: [Reeve_Api_V1_Pool]) -> [MachineRow] {
+    pools.flatMap { pool in pool.machines.map { MachineRow($0, of: pool.spec.name) } }
   }
 
   package var selector: String { machine.node }
   package var state: String {
-    machine.isInterrupted && machine.phase != .stopping ? "interrupted" : machine.phase.rawValue
+    machine.interrupted && machine.state != .stopping ? "interrupted" : machine.state.shown
   }
   package static var stateColumn: Int { 2 }
 
   package var fields: [Field] {
     [
-      Field("id", .text(machine.id)), Field("pool", .text(pool)), Field("state", .text(state)),
-      Field("node", .text(machine.node)), Field("ordered", .time(machine.since)),
-      Field("reason", .word(machine.keptBecause)),
+      Field("id", .text(machine.machineID)), Field("pool", .text(pool)), Field("state", .text(state)),
+      Field("node", .text(machine.node)), Field("ordered", .time(machine.orderTime.wall)),
+      Field("reason", .word(machine.keepReason)),
     ]
   }
 
@@ -117,8 +118,8 @@ package struct MachineRow: Row {
   package static var wideColumns: [Table.Column] { [] }
 
   package func cells(at now: WallTime) -> [String] {
-    let age = Cell.length(from: machine.since, to: .none, now: now)
-    return [machine.id, pool, state, machine.node, age, Cell.word(machine.keptBecause)]
+    let age = Cell.length(from: machine.orderTime.wall, to: .none, now: now)
+    return [machine.machineID, pool, state, machine.node, age, Cell.word(machine.keepReason)]
   }
 
   package func wideCells(at now: WallTime) -> [String] { [] }
@@ -126,31 +127,36 @@ package struct MachineRow: Row {
 
 /// The limits of all pools together, and their use.
 package struct PoolLimitSheet {
-  private let view: PoolsView
+  private let limit: Reeve_Api_V1_PoolLimit
 
-  package init(_ view: PoolsView) { self.view = view }
+package init(_ limit: Reeve_Api_V1_PoolLimit) { self.limit = limit }
 
-  package var fields: [Field] {
-    [
-      Field("machines", .integer(view.limit.machines)),
-      Field("machinesUsed", .integer(view.machineCount)),
-      Field("hours", view.limit.machineTime.map { .millionths(rounding: $0.hours) } ?? .null),
-      Field("hoursUsed", .millionths(rounding: view.machineTime.hours)),
-      Field("since", .time(view.limit.since)),
-    ]
-  }
+private var hoursMax: Double? { limit.hasMaxMachineDuration ? limit.maxMachineDuration.span.hours : nil }
+private var hoursUsed: Double { limit.machineDuration.span.hours }
 
-  package var text: String {
-    let machines = "\(Amounts.count(view.machineCount)) of \(Amounts.count(view.limit.machines, "machine"))"
-    guard let most = view.limit.machineTime else { return "\(machines) in use, no limit on hours" }
-    let hours = "\(Amounts.hundredths(view.machineTime.hours)) of \(Amounts.hundredths(most.hours)) hours"
-    return "\(machines) in use, \(hours) used since \(Timestamp.text(view.limit.since))"
-  }
+package var fields: [Field] {
+[
+Field("machines", .integer(limit.maxMachines)),
+Field("machinesUsed", .integer(limit.machineCount)),
+Field("hours", hoursMax.map { .millionths(rounding: $0) } ?? .null),
+Field("hoursUsed", .millionths(rounding: hoursUsed)),
+Field("since", .time(limit.startTime.wall)),
+]
 }
 
-extension PoolsView {
-  /// The number of machines of all pools, including ordered ones.
-  package var machineCount: Int { pools.reduce(0) { $0 + $1.ordered + $1.machines.count } }
+package var text: String {
+let machines = "\(Amounts.count(Int(limit.machineCount))) of \(Amounts.count(Int(limit.maxMachines), "machine"))"
+guard let hoursMax else { return "\(machines) in use, no limit on hours" }
+let hours = "\(Amounts.hundredths(hoursUsed)) of \(Amounts.hundredths(hoursMax)) hours"
+return "\(machines) in use, \(hours) used since \(Timestamp.text(limit.startTime.wall))"
+}
+}
+
+extension Reeve_Api_V1_Pool {
+package var starting: Int { machines.count { $0.state == .starting } }
+package var running: Int { machines.count { $0.state == .running && !$0.interrupted } }
+/// The number of machines that are interrupted, draining or stopping.
+var stopping: Int { machines.count - starting - running }
 }
 
 extension TimeSpan {

@@ -1,46 +1,47 @@
+package import ReeveAPI
 package import ReeveModel
 
 /// A framework in `reeve frameworks`.
 package struct FrameworkRow: Row {
-  package let framework: FrameworkView
+  package let framework: Reeve_Api_V1_Framework
 
-  package init(_ framework: FrameworkView) { self.framework = framework }
+  package init(_ framework: Reeve_Api_V1_Framework) { self.framework = framework }
 
-  package var selector: String { framework.info.id.text }
-  package var state: String { framework.state.rawValue }
+  package var selector: String { framework.frameworkID }
+  package var state: String { framework.connected ? "connected" : "away" }
   package static var stateColumn: Int { 2 }
 
   package var fields: [Field] {
     [
-      Field("id", .text(framework.info.id.text)),
-      Field("name", .text(framework.info.name)),
-      Field("role", .text(framework.info.role)),
-      Field("user", .word(framework.info.user)),
+      Field("id", .text(framework.frameworkID)),
+      Field("name", .text(framework.displayName)),
+      Field("role", .text(framework.role)),
+      Field("user", .word(framework.user)),
       Field("state", .text(state)),
-      Field("failover", .thousandths(framework.info.failover.milliseconds)),
-      Field("leaves", framework.state == .away ? .thousandths(framework.leaves.milliseconds) : .null),
-      Field("pending", .integer(framework.job.counts.pending)),
-      Field("running", .integer(framework.job.counts.running)),
-    ] + Use.fields(used: framework.used, offered: framework.offered) + [
-      Field("share", Share.value(framework.share)),
-      Field("fairShare", Share.value(framework.fairShare)),
+      Field("failover", .thousandths(framework.failoverTimeout.span.milliseconds)),
+      Field("leaves", framework.hasRemainingFailover ? .thousandths(framework.remainingFailover.span.milliseconds) : .null),
+      Field("pending", .integer(framework.taskCounts.pending)),
+      Field("running", .integer(framework.taskCounts.running)),
+    ] + Use.fields(used: framework.used, custom: framework.usedCustomResources, offered: framework.offered) + [
+      Field("share", Share.value(framework.share.actual)),
+      Field("fairShare", Share.value(framework.share.fair)),
       Field("demands", .list(framework.demands.map { .object(Self.fields(of: $0)) })),
-      Field("code", .text(framework.code.rawValue)),
-      Field("sentence", .text(framework.sentence)),
+      Field("code", .text(framework.waitReason.shown)),
+      Field("sentence", .text(framework.waitMessage)),
     ]
   }
 
-  private static func fields(of demand: FrameworkView.DemandView) -> [Field] {
+  private static func fields(of demand: Reeve_Api_V1_DemandStatus) -> [Field] {
     [
       Field("key", .integer(Int64(demand.key))),
       Field("cpus", .thousandths(demand.resources.cpuMillis)),
-      Field("memory", .integer(demand.resources.memory)),
-      Field("disk", .integer(demand.resources.disk)),
+      Field("memory", .integer(demand.resources.memoryBytes)),
+      Field("disk", .integer(demand.resources.diskBytes)),
       Field("constraints", .strings(demand.constraints.map(\.text))),
       Field("count", .integer(demand.count)),
-      Field("offered", .integer(demand.offered)),
-      Field("declines", .integer(demand.declines)),
-      Field("rests", .thousandths(demand.rests.milliseconds)),
+      Field("offered", .integer(demand.offeredCount)),
+      Field("declines", .integer(demand.declineCount)),
+      Field("rests", .thousandths(demand.remainingDelay.span.milliseconds)),
     ]
   }
 
@@ -60,40 +61,40 @@ package struct FrameworkRow: Row {
 
   package func cells(at now: WallTime) -> [String] {
     [
-      framework.info.id.text, framework.info.role, state, "\(framework.job.counts.pending)",
-      "\(framework.job.counts.running)",
+      framework.frameworkID, framework.role, state, "\(framework.taskCounts.pending)",
+      "\(framework.taskCounts.running)",
     ] + Use.cells(used: framework.used, offered: framework.offered) + [
-      Share.text(framework.share), Share.text(framework.fairShare), framework.code.rawValue,
+      Share.text(framework.share.actual), Share.text(framework.share.fair), framework.waitReason.shown,
     ]
   }
 
   package func wideCells(at now: WallTime) -> [String] {
-    [framework.info.name, Cell.word(framework.info.user), framework.sentence]
+    [framework.displayName, Cell.word(framework.user), framework.waitMessage]
   }
 }
 
 /// An offer in `reeve offers`.
 package struct OfferRow: Row {
-  package let offer: OfferView
+  package let offer: Reeve_Api_V1_OpenOffer
 
-  package init(_ offer: OfferView) { self.offer = offer }
+  package init(_ offer: Reeve_Api_V1_OpenOffer) { self.offer = offer }
 
-  package var selector: String { "\(offer.id)" }
+  package var selector: String { "\(offer.offerID)" }
   package var state: String { "open" }
   package static var stateColumn: Int { 1 }
 
   package var fields: [Field] {
     [
-      Field("id", .text("\(offer.id)")),
-      Field("framework", .text(offer.framework.text)),
+      Field("id", .text("\(offer.offerID)")),
+      Field("framework", .text(offer.frameworkID)),
       Field("role", .text(offer.role)),
       Field("rack", .text(offer.rack)),
       Field("count", .integer(offer.count)),
       Field("cpus", .thousandths(offer.resources.cpuMillis)),
-      Field("memory", .integer(offer.resources.memory)),
-      Field("disk", .integer(offer.resources.disk)),
-      Field("age", .thousandths(offer.age.milliseconds)),
-      Field("expires", .thousandths(offer.expires.milliseconds)),
+      Field("memory", .integer(offer.resources.memoryBytes)),
+      Field("disk", .integer(offer.resources.diskBytes)),
+      Field("age", .thousandths(offer.age.span.milliseconds)),
+      Field("expires", .thousandths(offer.ttl.span.milliseconds)),
     ]
   }
 
@@ -109,9 +110,9 @@ package struct OfferRow: Row {
 
   package func cells(at now: WallTime) -> [String] {
     [
-      "\(offer.id)", state, offer.framework.text, offer.role, offer.rack, "\(offer.count)",
-      Amounts.cpus(offer.resources.cpuMillis), Amounts.size(offer.resources.memory),
-      Amounts.size(offer.resources.disk), Amounts.span(offer.age), Amounts.span(offer.expires),
+      "\(offer.offerID)", state, offer.frameworkID, offer.role, offer.rack, "\(offer.count)",
+      Amounts.cpus(offer.resources.cpuMillis), Amounts.size(offer.resources.memoryBytes),
+      Amounts.size(offer.resources.diskBytes), Amounts.span(offer.age.span), Amounts.span(offer.ttl.span),
     ]
   }
 
@@ -120,48 +121,48 @@ package struct OfferRow: Row {
 
 /// A role in `reeve roles`.
 package struct RoleRow: Row {
-  package let role: RoleView
+  package let role: Reeve_Api_V1_Role
 
-  package init(_ role: RoleView) { self.role = role }
+  package init(_ role: Reeve_Api_V1_Role) { self.role = role }
 
-  package var selector: String { role.role.name }
-  package var state: String { Share.state(SharePair(share: role.share, fairShare: role.fairShare)) }
+  package var selector: String { role.name }
+  package var state: String { Share.state(role.share) }
   package static var stateColumn: Int { 1 }
 
   package var fields: [Field] {
     [
-      Field("name", .text(role.role.name)),
+      Field("name", .text(role.name)),
       Field("state", .text(state)),
-      Field("weight", .thousandths(Int64((role.role.weight * 1_000).rounded()))),
-      Field("guarantee", role.role.guarantee.map { .object(Self.fields(of: $0)) } ?? .null),
-      Field("limit", role.role.limit == .unlimited ? .null : .object(Self.fields(of: role.role.limit))),
-      Field("frameworks", .integer(role.frameworks)),
-    ] + Use.fields(used: role.used, offered: role.offered) + [
-      Field("share", Share.value(role.share)),
-      Field("fairShare", Share.value(role.fairShare)),
+      Field("weight", .thousandths(role.weight.millis)),
+      Field("guarantee", role.hasGuarantee ? .object(Self.fields(of: role.guarantee)) : .null),
+      Field("limit", role.hasLimit ? .object(Self.fields(of: role.limit)) : .null),
+      Field("frameworks", .integer(role.frameworkCount)),
+    ] + Use.fields(used: role.used, custom: role.usedCustomResources, offered: role.offered) + [
+      Field("share", Share.value(role.share.actual)),
+      Field("fairShare", Share.value(role.share.fair)),
     ] + Share.fields(of: role.history) + [
-      Field("blocked", role.blocked.map { .object(Self.fields(of: $0)) } ?? .null),
-      Field("preempted", .integer(role.wasted.preempted)),
-      Field("wastedCoreSeconds", .thousandths(role.wasted.coreTime.milliseconds)),
+      Field("blocked", role.hasBlockedRequest ? .object(blockedFields) : .null),
+      Field("preempted", .integer(role.preemptedCount)),
+      Field("wastedCoreSeconds", .thousandths(role.preemptedCpuDuration.span.milliseconds)),
     ]
   }
 
-  private static func fields(of blocked: BlockedShape) -> [Field] {
+  private var blockedFields: [Field] {
     [
-      Field("framework", .text(blocked.framework.text)),
-      Field("cpus", .thousandths(blocked.resources.cpuMillis)),
-      Field("memory", .integer(blocked.resources.memory)),
-      Field("disk", .integer(blocked.resources.disk)),
+      Field("framework", .text(role.blockedFrameworkID)),
+      Field("cpus", .thousandths(role.blockedRequest.cpuMillis)),
+      Field("memory", .integer(role.blockedRequest.memoryBytes)),
+      Field("disk", .integer(role.blockedRequest.diskBytes)),
     ]
   }
 
   /// The resources that a quota limits.
-  private static func fields(of quota: ResourceQuota) -> [Field] {
-    [
-      ("cpus", quota.standard.cpuMillis, Value.thousandths(quota.standard.cpuMillis)),
-      ("memory", quota.standard.memory, .integer(quota.standard.memory)),
-      ("disk", quota.standard.disk, .integer(quota.standard.disk)),
-    ].filter { $0.1 != .max }.map { Field($0.0, $0.2) } + Use.fields(of: quota.sortedCustom)
+  private static func fields(of quota: Reeve_Api_V1_Quota) -> [Field] {
+[
+("cpus", quota.hasCpus, Value.thousandths(quota.cpus.millis)),
+("memory", quota.hasMemoryBytes, .integer(quota.memoryBytes)),
+("disk", quota.hasDiskBytes, .integer(quota.diskBytes)),
+].filter { $0.1 }.map { Field($0.0, $0.2) } + Use.fields(of: quota.customResources)
   }
 
   package static var columns: [Table.Column] {
@@ -182,49 +183,57 @@ package struct RoleRow: Row {
 
   package func cells(at now: WallTime) -> [String] {
     [
-      role.role.name, state, JSON.decimal(thousandths: Int64((role.role.weight * 1_000).rounded())),
-      "\(role.frameworks)",
+      role.name, state, JSON.decimal(thousandths: role.weight.millis),
+      "\(role.frameworkCount)",
     ]
       + Use.cells(used: role.used, offered: role.offered)
       + [
-        Share.text(role.share), Share.text(role.fairShare), Self.text(role.role.guarantee),
-        Self.text(role.role.limit == .unlimited ? nil : role.role.limit),
+        Share.text(role.share.actual), Share.text(role.share.fair), Self.text(role.guarantee),
+        Self.text(role.limit),
       ]
   }
 
   package func wideCells(at now: WallTime) -> [String] {
     [
-      Share.text(role.history.mean.share), Share.text(role.history.mean.fairShare),
-      Self.text(role.blocked.map { ResourceQuota($0.resources) }),
-      "\(role.wasted.preempted)", Amounts.span(role.wasted.coreTime),
+      Share.text(role.history.mean.actual), Share.text(role.history.mean.fair),
+      Self.text(blockedAmounts),
+      "\(role.preemptedCount)", Amounts.span(role.preemptedCpuDuration.span),
     ]
   }
 
-  private static func text(_ quota: ResourceQuota?) -> String {
-    guard let quota else { return Cell.word("") }
-    var parts: [String] = []
-    if quota.standard.cpuMillis != .max { parts.append("cpus=\(Amounts.cpus(quota.standard.cpuMillis))") }
-    if quota.standard.memory != .max { parts.append("memory=\(Amounts.size(quota.standard.memory))") }
-    if quota.standard.disk != .max { parts.append("disk=\(Amounts.size(quota.standard.disk))") }
-    return (parts + quota.sortedCustom.map(\.text)).joined(separator: ",")
+  private var blockedAmounts: Reeve_Api_V1_Quota {
+var amounts = Reeve_Api_V1_Quota()
+guard role.hasBlockedRequest else { return amounts }
+let request = role.blockedRequest
+(amounts.cpus, amounts.memoryBytes, amounts.diskBytes) = (request.cpus, request.memoryBytes, request.diskBytes)
+return amounts
+}
+
+private static func text(_ quota: Reeve_Api_V1_Quota) -> String {
+var parts: [String] = []
+if quota.hasCpus { parts.append("cpus=\(Amounts.cpus(quota.cpus.millis))") }
+if quota.hasMemoryBytes { parts.append("memory=\(Amounts.size(quota.memoryBytes))") }
+if quota.hasDiskBytes { parts.append("disk=\(Amounts.size(quota.diskBytes))") }
+parts += quota.customResources.sortedByKey.map { "\($0.key)=\(Quantity.text(unitMillis: $0.value.millis))" }
+return Cell.words(parts)
   }
 }
 
 /// Used and offered resources.
 private enum Use {
-  static func fields(of sums: [ResourceSet.CustomSum]) -> [Field] {
-    sums.map { Field($0.name, .thousandths($0.millis)) }
+  static func fields(of sums: [String: Double]) -> [Field] {
+    sums.sortedByKey.map { Field($0.key, .thousandths($0.value.millis)) }
   }
 
-  static func fields(used: ResourceSet, offered: Resources) -> [Field] {
+  static func fields(used: Reeve_Api_V1_Resources, custom: [String: Double], offered: Reeve_Api_V1_Resources) -> [Field] {
     [
-      Field("cpus", .thousandths(used.standard.cpuMillis)),
-      Field("memory", .integer(used.standard.memory)),
-      Field("disk", .integer(used.standard.disk)),
-      Field("resources", .object(Use.fields(of: used.custom))),
+      Field("cpus", .thousandths(used.cpuMillis)),
+      Field("memory", .integer(used.memoryBytes)),
+      Field("disk", .integer(used.diskBytes)),
+      Field("resources", .object(Use.fields(of: custom))),
       Field("cpusOffered", .thousandths(offered.cpuMillis)),
-      Field("memoryOffered", .integer(offered.memory)),
-      Field("diskOffered", .integer(offered.disk)),
+      Field("memoryOffered", .integer(offered.memoryBytes)),
+      Field("diskOffered", .integer(offered.diskBytes)),
     ]
   }
 
@@ -232,34 +241,34 @@ private enum Use {
     ["CPUS", "OFFERED", "MEMORY"].map { Table.Column($0, isNumber: true) }
   }
 
-  static func cells(used: ResourceSet, offered: Resources) -> [String] {
+  static func cells(used: Reeve_Api_V1_Resources, offered: Reeve_Api_V1_Resources) -> [String] {
     [
-      Amounts.cpus(used.standard.cpuMillis), Amounts.cpus(offered.cpuMillis),
-      Amounts.size(used.standard.memory),
+      Amounts.cpus(used.cpuMillis), Amounts.cpus(offered.cpuMillis),
+      Amounts.size(used.memoryBytes),
     ]
   }
 }
 
 /// A user in `reeve roles --users`.
 package struct UserRow: Row {
-  package let user: UserView
+  package let user: Reeve_Api_V1_User
 
-  package init(_ user: UserView) { self.user = user }
+  package init(_ user: Reeve_Api_V1_User) { self.user = user }
 
   package var selector: String { user.name }
-  package var state: String { Share.state(user.now) }
+  package var state: String { Share.state(user.share) }
   package static var stateColumn: Int { 1 }
 
   package var fields: [Field] {
     [
       Field("name", .text(user.name)),
       Field("state", .text(state)),
-      Field("cpus", .thousandths(user.used.standard.cpuMillis)),
-      Field("memory", .integer(user.used.standard.memory)),
-      Field("disk", .integer(user.used.standard.disk)),
-      Field("resources", .object(Use.fields(of: user.used.custom))),
-      Field("share", Share.value(user.now.share)),
-      Field("fairShare", Share.value(user.now.fairShare)),
+      Field("cpus", .thousandths(user.used.cpuMillis)),
+      Field("memory", .integer(user.used.memoryBytes)),
+      Field("disk", .integer(user.used.diskBytes)),
+      Field("resources", .object(Use.fields(of: user.usedCustomResources))),
+      Field("share", Share.value(user.share.actual)),
+      Field("fairShare", Share.value(user.share.fair)),
     ] + Share.fields(of: user.history)
   }
 
@@ -274,9 +283,9 @@ package struct UserRow: Row {
 
   package func cells(at now: WallTime) -> [String] {
     [
-      user.name, state, Amounts.cpus(user.used.standard.cpuMillis), Amounts.size(user.used.standard.memory),
-      Share.text(user.now.share), Share.text(user.now.fairShare), Share.text(user.history.mean.share),
-      Share.text(user.history.mean.fairShare),
+      user.name, state, Amounts.cpus(user.used.cpuMillis), Amounts.size(user.used.memoryBytes),
+      Share.text(user.share.actual), Share.text(user.share.fair), Share.text(user.history.mean.actual),
+      Share.text(user.history.mean.fair),
     ]
   }
 
@@ -286,24 +295,24 @@ package struct UserRow: Row {
 /// A share of the cluster. Scripts get a number from 0 to 1, and people a percentage.
 private enum Share {
   /// Compares a share with the fair share. Differences of up to 0.01 count as equal.
-  static func state(_ pair: SharePair) -> String {
-    if pair.share < pair.fairShare - 0.01 { return "below" }
-    return pair.share > pair.fairShare + 0.01 ? "above" : "even"
+  static func state(_ pair: Reeve_Api_V1_Share) -> String {
+    if pair.actual < pair.fair - 0.01 { return "below" }
+    return pair.actual > pair.fair + 0.01 ? "above" : "even"
   }
 
   static func value(_ share: Double) -> Value {
     share.isFinite ? .thousandths(Int64((share * 1_000).rounded())) : .null
   }
 
-  static func fields(of history: ShareHistory) -> [Field] {
+  static func fields(of history: Reeve_Api_V1_ShareHistory) -> [Field] {
     [
-      Field("shareLastHour", value(history.mean.share)),
-      Field("fairShareLastHour", value(history.mean.fairShare)),
+      Field("shareLastHour", value(history.mean.actual)),
+      Field("fairShareLastHour", value(history.mean.fair)),
       Field(
         "minutes",
         .list(
           history.minutes.map {
-            .object([Field("share", value($0.share)), Field("fairShare", value($0.fairShare))])
+            .object([Field("share", value($0.actual)), Field("fairShare", value($0.fair))])
           }
         )
       ),

@@ -1,12 +1,14 @@
+import FoundationEssentials
+package import ReeveAPI
 package import ReeveModel
 
 /// A task in `reeve ps` and `reeve show`.
 package struct TaskRow: Row {
-  package let task: TaskView
+  package let task: Reeve_Api_V1_Task
   /// The labels of the job.
-  package let labels: [TaskTemplate.Variable]
+  package let labels: [String: String]
 
-  package init(_ task: TaskView, labels: [TaskTemplate.Variable] = []) {
+  package init(_ task: Reeve_Api_V1_Task, labels: [String: String] = [:]) {
     self.task = task
     self.labels = labels
   }
@@ -16,133 +18,123 @@ package struct TaskRow: Row {
   package static var stateColumn: Int { 1 }
 
   package var fields: [Field] {
-    let end = OneEnd(task)
+    let details = task.details
     let fields = [
       Field("id", .text(selector)),
-      Field("job", .text(task.job.text)),
-      Field("name", .text(task.name)),
+      Field("job", .text(task.jobID)),
+      Field("name", .text(task.taskID)),
       Field("index", index),
       Field("state", .text(state)),
       Field("phase", .text(phase)),
-      Field("reason", end.reason),
+      Field("reason", task.state.isTerminal ? .word(task.failure.code) : .null),
       Field("node", .word(task.node)),
       Field("rack", .word(task.rack)),
-      Field("attempts", .integer(task.attempts)),
-      Field("exitCode", end.exitCode),
-      Field("signal", end.signal),
+      Field("attempts", .integer(task.attemptCount)),
+      Field("exitCode", task.exitCodeValue),
+      Field("signal", task.signalValue),
       Field("priority", .integer(Int64(task.priority))),
       Field("cpus", .thousandths(task.resources.cpuMillis)),
-      Field("memory", .integer(task.resources.memory)),
-      Field("disk", .integer(task.resources.disk)),
-      Field("submitted", .time(task.submitted)),
-      Field("started", .time(task.started)),
-      Field("ended", .time(task.ended)),
-      Field("cpuSeconds", isUsageUnknown ? .null : .thousandths(task.usage.cpu.milliseconds)),
-      Field("memoryPeak", isUsageUnknown ? .null : .integer(task.usage.memoryPeak)),
+      Field("memory", .integer(task.resources.memoryBytes)),
+      Field("disk", .integer(task.resources.diskBytes)),
+      Field("submitted", .time(task.createTime.wall)),
+      Field("started", .time(task.startTime.wall)),
+      Field("ended", .time(task.endTime.wall)),
+      Field("cpuSeconds", isUsageUnknown ? .null : .thousandths(task.usage.cpuTime.span.milliseconds)),
+      Field("memoryPeak", isUsageUnknown ? .null : .integer(task.usage.peakMemoryBytes)),
       Field("readBytes", isUsageUnknown ? .null : .integer(task.usage.readBytes)),
       Field("writeBytes", isUsageUnknown ? .null : .integer(task.usage.writeBytes)),
       Field("labels", .variables(allLabels)),
-      Field("inputs", .strings(task.inputs.filter { !DataName.isUpload($0) })),
-      Field("outputs", .strings(task.outputs)),
-      Field("constraints", .strings(task.constraints.map(\.text))),
-      Field("placement", .word(task.placement.rule?.word ?? "")),
-      Field("exclusive", task.placement.isExclusive ? .flag(true) : .null),
-      Field("apart", .word(task.placement.antiAffinity)),
-      Field(
-        "apartBy",
-        .word(task.placement.antiAffinity.isEmpty ? "" : task.placement.antiAffinityDomain.word)
-      ),
-      Field("resources", .counts(task.placement.units)),
-      Field("memoryMax", task.memoryMax.map { .integer($0) } ?? .null),
-      Field("powerCut", task.isHitByPowerCut ? .flag(true) : .null),
-    ]
-    return task.details.map { fields + self.fields(of: $0) } ?? fields
-  }
+      Field("inputs", .strings(details.inputs)),
+Field("outputs", .strings(details.outputs)),
+Field("constraints", .strings(details.constraints.map(\.text))),
+Field("placement", .word(details.placement.shown)),
+Field("exclusive", details.exclusive ? .flag(true) : .null),
+Field("apart", .word(details.apart)),
+Field("apartBy", .word(details.apartBy.shown)),
+Field("resources", .counts(details.units)),
+Field("memoryMax", details.maxMemoryBytes > 0 ? .integer(details.maxMemoryBytes) : .null),
+Field("powerCut", task.powerCut ? .flag(true) : .null),
+]
+guard task.hasDetails, !details.settingsOnly else { return fields }
+return fields + self.fields(of: details) + Self.liveFields(of: details) + [Field("container", Self.container(of: details))]
+}
 
-  private func fields(of details: TaskView.Details) -> [Field] {
-    [
-      Field("time", task.timeLimit.map { .thousandths($0.milliseconds) } ?? .null),
-      Field("begin", .time(task.beginTime ?? .none)),
-      Field("command", .strings(details.command)),
-      Field("value", details.value.map { .text($0) } ?? .null),
-      Field("env", .variables(details.environment)),
-      Field("stdoutFile", .word(outputFile(isStderr: false))),
-      Field("stderrFile", .word(outputFile(isStderr: true))),
-      Field("after", .strings(details.after)),
-      Field("inheritedPriority", details.prioritySource.map { .integer(Int64($0.priority)) } ?? .null),
-      Field("inheritedFrom", .word(details.prioritySource?.task ?? "")),
-      Field("message", .word(details.end?.message ?? "")),
-      Field("stdoutTail", .word(String(decoding: details.end?.stdoutTail ?? [], as: UTF8.self))),
-      Field("stderrTail", .word(String(decoding: details.end?.stderrTail ?? [], as: UTF8.self))),
-      Field("outputValues", .variables(details.end?.outputs.values ?? [])),
-      Field("durable", .time(details.durable)),
-      Field("queued", .time(details.queued)),
-      Field("history", .list(details.attempts.map { .object(AttemptFields.of($0)) })),
-      Field("cpusUsed", details.live?.cpuMillis.last.map { .thousandths($0) } ?? .null),
-      Field("memoryUsed", details.live?.memory.last.map { .integer($0) } ?? .null),
-      Field("processes", details.live.map { .integer($0.processes) } ?? .null),
-      Field("cpusHistory", .list(details.live?.cpuMillis.map { .thousandths($0) } ?? [])),
-      Field("memoryHistory", .list(details.live?.memory.map { .integer($0) } ?? [])),
-      Field("progress", details.live?.progress.map { .thousandths(Int64($0.fraction * 1_000)) } ?? .null),
-      Field("progressMessage", .word(details.live?.progress?.message ?? "")),
-    ] + Self.fields(of: details.live?.checkpoint) + [Field("container", Self.value(of: details.container))]
-  }
+private func fields(of details: Reeve_Api_V1_TaskDetails) -> [Field] {
+[
+Field("time", details.hasTimeLimit ? .thousandths(details.timeLimit.span.milliseconds) : .null),
+Field("begin", .time(details.beginTime.wall)),
+Field("command", .strings(details.command)),
+Field("value", details.hasArrayValue ? .text(details.arrayValue) : .null),
+Field("env", .variables(details.env)),
+Field("stdoutFile", .word(task.outputFile(isStderr: false) ?? "")),
+Field("stderrFile", .word(task.outputFile(isStderr: true) ?? "")),
+Field("after", .strings(details.dependencies)),
+Field("inheritedPriority", details.prioritySource.isEmpty ? .null : .integer(details.inheritedPriority)),
+Field("inheritedFrom", .word(details.prioritySource)),
+Field("message", .word(details.message)),
+Field("stdoutTail", .word(String(decoding: details.stdoutTail, as: UTF8.self))),
+Field("stderrTail", .word(String(decoding: details.stderrTail, as: UTF8.self))),
+Field("outputValues", .variables(details.results)),
+Field("durable", .time(details.commitTime.wall)),
+Field("queued", .time(details.queueTime.wall)),
+Field("history", .list(details.attempts.map { .object(AttemptFields.of($0)) })),
+]
+}
 
-  private static func value(of container: ContainerSpec?) -> Value {
-    guard let container else { return .null }
-    return .object([
-      Field("image", .word(container.image)),
-      Field("driver", .word(container.driver ?? "")),
-      Field("mounts", .strings(container.mounts.map(\.text))),
-      Field("network", .text(container.network.word)),
-      Field("pull", .text(container.pull.word)),
-    ])
-  }
+private static func liveFields(of details: Reeve_Api_V1_TaskDetails) -> [Field] {
+let (live, checkpoint) = (details.liveUsage, details.checkpoint)
+return [
+Field("cpusUsed", live.cpus.last.map { .thousandths($0.millis) } ?? .null),
+Field("memoryUsed", live.memoryBytes.last.map { .integer($0) } ?? .null),
+Field("processes", details.hasLiveUsage ? .integer(live.processCount) : .null),
+Field("cpusHistory", .list(live.cpus.map { .thousandths($0.millis) })),
+Field("memoryHistory", .list(live.memoryBytes.map { .integer($0) })),
+Field("progress", details.hasProgress ? .thousandths(Int64(details.progress * 1_000)) : .null),
+Field("progressMessage", .word(details.progressMessage)),
+Field("checkpointed", .time(checkpoint.saveTime.wall)),
+Field("checkpointBytes", details.hasCheckpoint ? .integer(checkpoint.sizeBytes) : .null),
+Field("resumedFrom", .time(checkpoint.resumedSaveTime.wall)),
+Field("checkpointProblem", .word(checkpoint.problem)),
+]
+}
 
-  func outputFile(isStderr: Bool) -> String {
-    task.outputFile(isStderr: isStderr, of: task.attempt, on: task.node) ?? ""
-  }
+private static func container(of details: Reeve_Api_V1_TaskDetails) -> Value {
+guard details.hasContainer else { return .null }
+return .object([
+Field("image", .word(details.image)),
+Field("driver", .word(details.driver)),
+Field("mounts", .strings(details.mounts.map(\.text))),
+Field("network", .text(details.network.shown)),
+Field("pull", .text(details.pull.shown)),
+])
+}
 
-  private static func fields(of checkpoint: CheckpointStatus?) -> [Field] {
-    [
-      Field("checkpointed", .time(checkpoint?.saved ?? .none)),
-      Field("checkpointBytes", checkpoint.map { .integer($0.bytes) } ?? .null),
-      Field("resumedFrom", .time(checkpoint?.resumedFrom ?? .none)),
-      Field("checkpointProblem", .word(checkpoint?.problem ?? "")),
-    ]
-  }
-
-  /// The labels of the job and the task. The task's own labels take precedence.
-  var allLabels: [TaskTemplate.Variable] {
-    guard !task.labels.isEmpty else { return labels }
-    let own = Set(task.labels.map(\.name))
-    return (labels.filter { !own.contains($0.name) } + task.labels).sorted { $0.name < $1.name }
+/// The labels of the job and the task. The task's own labels take precedence.
+  var allLabels: [String: String] {
+    labels.merging(task.labels) { _, ofTask in ofTask }
   }
 
   /// Whether the task has run without being measured, such as a pod. A measured process has used some memory.
   private var isUsageUnknown: Bool {
-    task.usage == TaskEnd.Usage() && task.started != .none
-      && (task.state.isTerminal || task.details?.container != nil)
+    !task.hasUsage && task.hasStartTime && (task.state.isTerminal || task.details.hasContainer)
   }
 
-  private var index: Value { task.index.map { .integer(Int64($0)) } ?? .null }
+  private var index: Value { task.hasArrayIndex ? .integer(task.arrayIndex) : .null }
 
   /// Uses literals. Getting the name of a case by reflection costs a microsecond per row.
   var phase: String {
     if task.awaitsNode { return "waiting for its node" }
-    if task.isHeld, !task.state.isTerminal, !task.state.hasAttempt { return "held" }
-    if task.isInBackOff { return "back-off" }
-    if task.isFetchingImage { return "fetching image" }
-    return switch task.state {
-    case .blocked: "blocked"
-    case .queued: "queued"
-    case .assigned: "assigned"
-    case .running: "running"
-    case .succeeded: "succeeded"
-    case .failed: "failed"
-    case .cancelled: "cancelled"
-    case .skipped: "skipped"
-    }
+    if task.held, task.state == .pending, !task.isAssigned { return "held" }
+if task.state == .completed { return "succeeded" }
+if task.reason == .notNeeded { return "skipped" }
+return switch task.pendingPhase {
+case .blocked: "blocked"
+case .queued: "queued"
+case .assigned: "assigned"
+case .backingOff: "back-off"
+case .fetchingImage: "fetching image"
+case .unspecified, .UNRECOGNIZED: state
+}
   }
 
   package static var columns: [Table.Column] {
@@ -164,37 +156,31 @@ package struct TaskRow: Row {
   package func cells(at now: WallTime) -> [String] {
     [
       selector, state, Cell.word(task.node), exit,
-      Cell.length(from: task.started, to: task.ended, now: now),
-      task.usage.cpu == .zero ? "-" : Amounts.span(task.usage.cpu),
-      task.usage.memoryPeak == 0 ? "-" : Amounts.size(task.usage.memoryPeak),
-      task.isFetchingImage ? phase : Cell.word(task.reason.code),
+      Cell.length(from: task.startTime.wall, to: task.endTime.wall, now: now),
+      task.usage.cpuTime.span == .zero ? "-" : Amounts.span(task.usage.cpuTime.span),
+      task.usage.peakMemoryBytes == 0 ? "-" : Amounts.size(task.usage.peakMemoryBytes),
+      task.pendingPhase == .fetchingImage ? phase : Cell.word(task.failure.code),
     ]
   }
 
   package func wideCells(at now: WallTime) -> [String] {
-    var request = "\(Amounts.cpuCount(task.resources.cpuMillis)), \(Amounts.size(task.resources.memory))"
-    if let millis = task.placement.units[CustomResourceAmount.gpuName]?.millis {
+    var request = "\(Amounts.cpuCount(task.resources.cpuMillis)), \(Amounts.size(task.resources.memoryBytes))"
+    if case let millis = task.details.gpus.millis, millis > 0 {
       request += ", \(Quantity.text(unitMillis: millis)) GPU\(millis == 1_000 ? "" : "s")"
     }
     return [
-      phase, Cell.word(task.rack), "\(task.attempts)", request, Cell.time(task.submitted),
-      Cell.time(task.started), Cell.time(task.ended),
+      phase, Cell.word(task.rack), "\(task.attemptCount)", request, Cell.time(task.createTime.wall),
+      Cell.time(task.startTime.wall), Cell.time(task.endTime.wall),
     ]
   }
 
   package static var optionalColumn: String { "VALUE" }
 
   /// Line breaks and escape sequences would damage the table.
-  package var optionalCell: String { TailText.plain(task.shortValue[...]) }
+  package var optionalCell: String { TailText.plain(task.arrayValuePreview[...]) }
 
   /// The exit code, or the number of the signal.
   package var exit: String {
-    guard task.state.isTerminal, task.started != .none else { return "-" }
-    return task.status < 0 ? "signal \(-task.status)" : "\(task.status)"
+    task.hasSignal ? "signal \(task.signal)" : task.hasExitCode ? "\(task.exitCode)" : "-"
   }
-}
-
-extension TaskView {
-  /// The name as it is in lists: `JOB/TASK`.
-  package var fullName: String { job.text + "/" + name }
 }

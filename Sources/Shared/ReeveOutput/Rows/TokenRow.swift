@@ -1,26 +1,26 @@
+package import ReeveAPI
 package import ReeveModel
 
 /// A token or an invitation in `reeve token list`.
 package struct TokenRow: Row {
-  package let record: CredentialRecord
+  package let token: Reeve_Api_V1_Token
 
-  package init(_ record: CredentialRecord) { self.record = record }
+  package init(_ token: Reeve_Api_V1_Token) { self.token = token }
 
-  package var selector: String { CredentialRecord.text(ofID: record.id) }
-  package var state: String { caller == nil ? "invitation" : "token" }
+  package var selector: String { token.tokenID }
+  package var state: String { token.kind == .invitation ? "invitation" : "token" }
   package static var stateColumn: Int { 1 }
 
-  private var caller: Caller? { if case .user(let caller) = record.purpose { caller } else { nil } }
-  private var usesLeft: Int? { if case .invitation(let count) = record.purpose { Int(count) } else { nil } }
+  private var usesLeft: Int64? { token.kind == .invitation ? token.remainingUses : nil }
 
   package var fields: [Field] {
     [
       Field("id", .text(selector)),
       Field("kind", .text(state)),
-      Field("user", .word(caller?.user ?? "")),
-      Field("access", .word(caller?.access.rawValue ?? "")),
+      Field("user", .word(token.user)),
+      Field("access", .word(token.accessLevel.shown)),
       Field("usesLeft", usesLeft.map { .integer($0) } ?? .null),
-      Field("expires", .time(record.expires)),
+      Field("expires", .time(token.expireTime.wall)),
     ]
   }
 
@@ -35,8 +35,8 @@ package struct TokenRow: Row {
 
   package func cells(at now: WallTime) -> [String] {
     [
-      selector, state, caller?.user ?? "-", caller?.access.rawValue ?? "-", usesLeft.map { "\($0)" } ?? "-",
-      Cell.time(record.expires),
+      selector, state, Cell.word(token.user), Cell.word(token.accessLevel.shown), usesLeft.map { "\($0)" } ?? "-",
+      Cell.time(token.expireTime.wall),
     ]
   }
 

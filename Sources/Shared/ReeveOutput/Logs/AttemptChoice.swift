@@ -1,3 +1,6 @@
+package import ReeveAPI
+package import ReeveModel
+
 /// An attempt of a task, as users name it.
 package enum AttemptChoice: Hashable, Sendable {
   /// Counted from 1.
@@ -17,24 +20,19 @@ package enum AttemptChoice: Hashable, Sendable {
   }
 
   /// Whether the task has had such an attempt. An ID may still belong to another task.
-  package func exists(in task: TaskView) -> Bool {
+  package func exists(in task: Reeve_Api_V1_Task) -> Bool {
     guard case .number(let number) = self else { return task.hasRun }
-    return number <= task.attempts
+    return number <= Int(task.attemptCount)
   }
 
   /// Finds the attempt in the details of a task. `nil`: it isn't known, or not known any more.
-  package func find(in task: TaskView) -> AttemptID? {
-    let known = task.details?.attempts ?? []
+  package func find(in task: Reeve_Api_V1_Task) -> Reeve_Api_V1_Attempt? {
+    let known = task.details.attempts
     switch self {
-    case .id(let id): return known.first { $0.attempt == id }?.attempt
+    case .id(let id): return known.first { $0.attemptID == id.description }
     case .number(let number):
-      let index = number - 1 - max(0, task.attempts - known.count)
-      return known.indices.contains(index) ? known[index].attempt : nil
+      let index = number - 1 - max(0, Int(task.attemptCount) - known.count)
+      return known.indices.contains(index) ? known[index] : nil
     }
   }
-}
-
-extension TaskView {
-  /// Whether an attempt has started since the task was submitted or retried by a user.
-  package var hasRun: Bool { started != .none || attempts > (state == .assigned ? 1 : 0) }
 }
