@@ -36,6 +36,16 @@ import Testing
     )
   }
 
+  @Test(arguments: FailureReason.allCases)
+  func `only a completed task has the exit code 0`(reason: FailureReason) {
+    var task = task
+    (task.state, task.reason, task.status) = (reason.outcome, reason, 0)
+    #expect(TaskRow(task).exit == (reason == .none ? "0" : "-"))
+    #expect(JSON.line(.object(TaskRow(task).fields)).contains(#""exitCode":null"#) == (reason != .none))
+    task.status = 3
+    #expect(TaskRow(task).exit == "3")
+  }
+
   @Test func `a list of files shows directories, links and unreadable names`() {
     let files = [
       TaskFile(path: "out", kind: .directory), TaskFile(path: "out/a b", kind: .file, size: 2_048),

@@ -3,10 +3,7 @@ import ReeveModel
 /// The fields of an attempt in the history of a task.
 enum AttemptFields {
   static func of(_ attempt: AttemptView) -> [Field] {
-    let isKilled = attempt.status < 0
-    let hasStatus =
-      attempt.isOver && attempt.started != .none && !attempt.reason.isNodeLoss
-      && attempt.reason != .interrupted
+    let end = ExitReport(attempt)
     return [
       Field("attempt", .text("\(attempt.attempt)")),
       Field("node", .word(attempt.node)),
@@ -20,8 +17,8 @@ enum AttemptFields {
       Field("ended", .time(attempt.ended)),
       Field("outcome", .text(outcome(of: attempt))),
       Field("reason", .word(attempt.reason.code)),
-      Field("exitCode", hasStatus && !isKilled ? .integer(Int(attempt.status)) : .null),
-      Field("signal", hasStatus && isKilled ? .integer(Int(-attempt.status)) : .null),
+      Field("exitCode", end.codeValue),
+      Field("signal", end.signalValue),
       Field("driver", .word(attempt.image?.driver ?? "")),
       Field("digest", .word(attempt.image?.digest ?? "")),
     ]

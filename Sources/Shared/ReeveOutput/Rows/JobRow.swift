@@ -11,7 +11,8 @@ package struct JobRow: Row {
   package static var stateColumn: Int { 2 }
 
   package var fields: [Field] {
-    let end = job.counts.total == 1 ? OneEnd(job) : OneEnd()
+    let end = ExitReport(job)
+    let reason = job.counts.total == 1 && job.ended != .none ? Value.word(job.reason.code) : .null
     return [
       Field("id", .text(job.id.text)),
       Field("name", .text(job.name)),
@@ -22,9 +23,9 @@ package struct JobRow: Row {
       Field("ended", .time(job.ended)),
     ] + job.counts.fields + [
       Field("open", .flag(job.isOpen)),
-      Field("reason", end.reason),
-      Field("exitCode", end.exitCode),
-      Field("signal", end.signal),
+      Field("reason", reason),
+      Field("exitCode", end.codeValue),
+      Field("signal", end.signalValue),
       Field("skipped", .integer(job.skipped)),
       Field("keptUntil", .time(job.keptUntil)),
       Field("dependencyFailed", .integer(job.dependencyFailures)),
@@ -63,36 +64,9 @@ package struct JobRow: Row {
   }
 }
 
-/// The result of a single task as fields.
-struct OneEnd {
-  var reason = Value.null
-  var exitCode = Value.null
-  var signal = Value.null
-
-  /// All fields are `null`, for running tasks and for jobs with several tasks.
-  init() {}
-
-  init(_ job: JobProgress) {
-    // If the task failed before it started, there is no exit code.
-    let ran = job.counts[.succeeded] > 0 || [.exitCode, .signal].contains(job.reason) || job.status != 0
-    self.init(hasEnded: job.ended != .none, reason: job.reason, status: job.status, ran: ran)
-  }
-
-  init(_ task: TaskView) {
-    self.init(
-      hasEnded: task.state.isTerminal,
-      reason: task.reason,
-      status: task.status,
-      ran: task.started != .none
-    )
-  }
-
-  private init(hasEnded: Bool, reason: FailureReason, status: Int32, ran: Bool) {
-    guard hasEnded else { return }
-    self.reason = .word(reason.code)
-    guard ran else { return }
-    if status < 0 { signal = .integer(-Int(status)) } else { exitCode = .integer(Int(status)) }
-  }
+extension ExitReport {
+  var codeValue: Value { code.map { .integer(Int($0)) } ?? .null }
+  var signalValue: Value { signal.map { .integer(Int($0)) } ?? .null }
 }
 
 /// Formats cells that several tables use.

@@ -16,7 +16,8 @@ package struct TaskRow: Row {
   package static var stateColumn: Int { 1 }
 
   package var fields: [Field] {
-    let end = OneEnd(task)
+    let end = ExitReport(task)
+    let reason = task.state.isTerminal ? Value.word(task.reason.code) : .null
     let fields = [
       Field("id", .text(selector)),
       Field("job", .text(task.job.text)),
@@ -24,12 +25,12 @@ package struct TaskRow: Row {
       Field("index", index),
       Field("state", .text(state)),
       Field("phase", .text(phase)),
-      Field("reason", end.reason),
+      Field("reason", reason),
       Field("node", .word(task.node)),
       Field("rack", .word(task.rack)),
       Field("attempts", .integer(task.attempts)),
-      Field("exitCode", end.exitCode),
-      Field("signal", end.signal),
+      Field("exitCode", end.codeValue),
+      Field("signal", end.signalValue),
       Field("priority", .integer(Int64(task.priority))),
       Field("cpus", .thousandths(task.resources.cpuMillis)),
       Field("memory", .integer(task.resources.memory)),
@@ -189,8 +190,8 @@ package struct TaskRow: Row {
 
   /// The exit code, or the number of the signal.
   package var exit: String {
-    guard task.state.isTerminal, task.started != .none else { return "-" }
-    return task.status < 0 ? "signal \(-task.status)" : "\(task.status)"
+    let end = ExitReport(task)
+    return end.signal.map { "signal \($0)" } ?? end.code.map { "\($0)" } ?? "-"
   }
 }
 

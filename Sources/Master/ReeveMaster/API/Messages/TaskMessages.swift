@@ -15,11 +15,9 @@ extension Reeve_Api_V1_Task {
     held = view.isHeld
     powerCut = view.isHitByPowerCut
     reason = Reeve_Api_V1_FailureReason(view.reason)
-    if view.state.isTerminal, view.started != .none {
-      let exit = ExitReport(view.status, view.reason)
-      if let code = exit.code { exitCode = code }
-      if let number = exit.signal { signal = number }
-    }
+    let exit = ExitReport(view)
+    if let code = exit.code { exitCode = code }
+    if let number = exit.signal { signal = number }
     (node, rack) = (view.node, view.rack)
     if view.attempt != .none { attemptID = view.attempt.description }
     attemptCount = Int32(clamping: view.attempts)
@@ -31,21 +29,6 @@ extension Reeve_Api_V1_Task {
     if view.ended != .none { endTime = Google_Protobuf_Timestamp(view.ended) }
     if view.usage != TaskEnd.Usage() { usage = Reeve_Api_V1_TaskUsage(view.usage) }
     if let own = view.details { details = Reeve_Api_V1_TaskDetails(own, of: view) }
-  }
-}
-
-/// The exit code or the signal of an attempt that has run and ended.
-private struct ExitReport {
-  var code: Int32?
-  var signal: Int32?
-
-  init(_ status: Int32, _ reason: FailureReason) {
-    if status < 0 {
-      signal = Int32(clamping: status.magnitude)
-    } else if status > 0 || !reason.isNodeLoss {
-      // Lost attempts have the status 0, which would look like success.
-      code = status
-    }
   }
 }
 
@@ -125,11 +108,9 @@ extension Reeve_Api_V1_Attempt {
     ended = view.isOver
     if let use = view.image { (driver, imageDigest) = (use.driver, use.digest) }
     reason = Reeve_Api_V1_FailureReason(view.reason)
-    if view.isOver, view.started != .none {
-      let exit = ExitReport(view.status, view.reason)
-      if let code = exit.code { exitCode = code }
-      if let number = exit.signal { signal = number }
-    }
+    let exit = ExitReport(view)
+    if let code = exit.code { exitCode = code }
+    if let number = exit.signal { signal = number }
     if view.started != .none { startTime = Google_Protobuf_Timestamp(view.started) }
     if view.ended != .none { endTime = Google_Protobuf_Timestamp(view.ended) }
   }
