@@ -15,7 +15,7 @@ struct SandboxFiles {
   /// - Throws: `.missing` if a matching name isn't UTF-8, because no job could request it.
   func paths(matching pattern: String) throws(DataError) -> [String] {
     var found: [String] = []
-    let parts = pattern.split(separator: "/").map(String.init)
+    let parts = pattern.pathParts.filter { !$0.isEmpty }
     guard let directory = openRoot().asDescriptor else { return [] }
     try collect(parts[...], in: directory, below: "", into: &found)
     return found.sorted()
@@ -120,7 +120,7 @@ struct SandboxFiles {
   ///   - isMade: whether to create missing directories.
   /// - Returns: a descriptor that the caller must close, or -1 with `errno`, and the last part of the path.
   func openParent(of path: String, isMade: Bool = false) -> (directory: Int32, name: String) {
-    var parts = path.split(separator: "/").map(String.init)
+    var parts = path.pathParts.filter { !$0.isEmpty }
     let last = parts.popLast() ?? ""
     var directory = openRoot()
     for part in parts where directory >= 0 {
@@ -137,7 +137,7 @@ struct SandboxFiles {
   /// Removes a file if it still has this inode, and then its empty parent directories.
   func remove(_ path: String, inode: UInt64) {
     guard let directory = openRoot().asDescriptor else { return }
-    remove(path.split(separator: "/").map(String.init)[...], inode, in: directory)
+    remove(path.pathParts.filter { !$0.isEmpty }[...], inode, in: directory)
   }
 
   /// Closes `directory`.

@@ -33,25 +33,33 @@ package struct TaskFile: Hashable, Sendable {
 
   /// Whether the path stays below the sandbox. Nodes send no other paths, unless they are malicious.
   package var isPathValid: Bool {
-    !path.isEmpty && !path.utf8.contains(0)
-      && path.split(separator: "/", omittingEmptySubsequences: false).allSatisfy {
-        !$0.isEmpty && $0 != "." && $0 != ".."
-      }
+    !path.utf8.contains(0) && path.pathParts.allSatisfy { !$0.isEmpty && $0 != "." && $0 != ".." }
   }
 
   /// The paths of all directories above the file, except the sandbox.
   var parents: some Sequence<String> {
-    path.indices.lazy.filter { path[$0] == "/" }.map { String(path[..<$0]) }
+    let parts = path.pathParts
+    return parts.indices.dropFirst().lazy.map { parts[..<$0].joined(separator: "/") }
   }
 
   /// Whether a link stays below the sandbox, wherever that is.
   ///
   /// `..` is only allowed at the start of the target. After a name, it could follow another link.
   package var isTargetInside: Bool {
-    guard !target.isEmpty, !target.hasPrefix("/"), !target.utf8.contains(0) else { return false }
-    let parts = target.split(separator: "/").filter { $0 != "." }
+    guard target.pathParts.first != "", !target.utf8.contains(0) else { return false }
+    let parts = target.pathParts.filter { !$0.isEmpty && $0 != "." }
     let upwards = parts.prefix { $0 == ".." }.count
-    return upwards < path.split(separator: "/").count && !parts.dropFirst(upwards).contains("..")
+    return upwards < path.pathParts.count && !parts.dropFirst(upwards).contains("..")
+  }
+}
+
+extension String {
+  /// The parts between slashes, also empty ones.
+  ///
+  /// This splits bytes as the kernel does. Swift joins a slash and a following accent into one character.
+  package var pathParts: [String] {
+    utf8.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
+      .map { String(decoding: $0, as: UTF8.self) }
   }
 }
 

@@ -17,6 +17,8 @@ import Testing
     ("a", "../b", false), ("a/b", "../../c", false), ("a", "/etc/passwd", false), ("a", "", false),
     // `p` could be a link to `.`, so that `p/..` is outside.
     ("a", "p/../b", false),
+    // A slash and an accent are one character in Swift.
+    ("a", "../\u{301}b", false), ("a", "/\u{301}b", false),
   ])
   func `a link is fetched only if it stays in the sandbox`(path: String, target: String, isInside: Bool) {
     let plan = FetchPlan([link(path, to: target)], overwrites: true) { _ in nil }
@@ -24,7 +26,7 @@ import Testing
     #expect(plan.omitted.allSatisfy { !$0.isFailure })
   }
 
-  @Test(arguments: ["../a", "/a", "a/../../b", "a//b", ".", "", "a\0b"])
+  @Test(arguments: ["../a", "/a", "a/../../b", "a//b", ".", "", "a\0b", "../\u{301}a", "/\u{301}a"])
   func `a path of a malicious node is never written`(path: String) {
     let plan = FetchPlan([file(path)], overwrites: true) { _ in nil }
     #expect(plan.isEmpty && plan.omitted.map(\.path) == [path])
@@ -33,7 +35,7 @@ import Testing
   @Test func `nothing is written through a link`() {
     // The second link is in `c`, so that it leads to the parent of the sandbox.
     let found = [link("a/b", to: ".."), link("a/b/c/d", to: "../../.."), file("a/b/c/d/e"), file("a/bc")]
-    let plan = FetchPlan(found, overwrites: true) { _ in nil }
+    let plan = FetchPlan(found + [file("a/b/\u{301}")], overwrites: true) { _ in nil }
     #expect(plan.links.map(\.path) == ["a/b"] && plan.files.map(\.path) == ["a/bc"])
   }
 
