@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from .client.async_client import AsyncClient
     from .client.client import Client
+    from .client.files import TaskFile
     from .client.spec import After, Checkpoint, JobSettings, Retry, Settings, Signal, TaskSpec
     from .client.status import (
         FailureReason,
@@ -59,6 +60,7 @@ _MODULES = {
     "Task": "model",
     "TaskCounts": "client.status",
     "TaskDetails": "client.status",
+    "TaskFile": "client.files",
     "TaskSpec": "client.spec",
     "TaskState": "client.status",
     "TaskStatus": "client.status",
@@ -95,6 +97,7 @@ __all__ = [
     "Task",
     "TaskCounts",
     "TaskDetails",
+    "TaskFile",
     "TaskSpec",
     "TaskState",
     "TaskStatus",

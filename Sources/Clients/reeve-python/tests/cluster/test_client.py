@@ -208,6 +208,33 @@ def test_the_async_client_follows_and_can_be_cancelled(client: Client) -> None:
     asyncio.run(main())
 
 
+def test_a_directory_is_uploaded_and_results_are_downloaded(client: Client) -> None:
+    script = "git init -q p; cd p; git init -q sub; seq 900000 > sub/in; ln -s sub/in in; touch key gone; git add gone"
+    subprocess.run(f"{script}; rm gone; echo key > .gitignore; echo ls > run; chmod +x run", shell=True, check=True)
+    job = client.submit("./run; mkdir out; cp in run out; ln -s out/in near; ln -s .. far", upload="p")
+    Path("job.yaml").write_text("open: true\ntasks: [{command: ./run}]")
+    other = client.add_tasks(client.submit_file("job.yaml", upload="p"), [TaskSpec("b", "./run")], upload="p")
+    assert client.wait(client.close_job(other)).counts.completed == 2
+    assert client.logs(client.wait(job)).split() == ["in", "run", "sub"]
+    assert [(file.path, file.size) for file in client.files(job, "*/r*")] == [("out/run", 3)]
+    for _ in range(2):
+        assert client.download(job, to="a/b") == [Path("a/b", name) for name in ["near", "out/in", "out/run"]]
+    assert Path("a/b/near").read_bytes() == Path("p/in").read_bytes() and os.access("a/b/out/run", os.X_OK)
+    Path("a/b/out/run").write_text("mine")
+    with pytest.raises(ReeveError, match="would be replaced"):
+        client.download(job, to="a/b")
+    assert client.download(job, "out/run", to="a/b", overwrite=True)[0].read_text() == "ls\n"
+
+
+def test_a_wrong_upload_is_rejected(client: Client) -> None:
+    subprocess.run("mkdir empty large; truncate -s 101M large/data", shell=True, check=True)
+    for upload, problem in [("/", "home"), ("empty", "no files"), ("large", '"data"'), ("large/data", "a directory")]:
+        with pytest.raises(ReeveError, match=problem):
+            client.submit(["true"], upload=upload)
+    with pytest.raises(ReeveError, match="remove directory"):
+        client.submit(["true"], upload=".", directory="/tmp")
+
+
 def test_calls_survive_the_death_of_the_leader(client: Client) -> None:
     wait_until(lambda: len(masters()) == 2)
     job = client.submit_graph([TaskSpec("early", ["true"]), TaskSpec("long", f"seq 3; {GATE}; seq 4 6")])

@@ -109,6 +109,8 @@ class AsyncClient:
     logs = _awaitable(Client.logs)
     raw_logs = _awaitable(Client.raw_logs)
     results = _awaitable(Client.results)
+    files = _awaitable(Client.files)
+    download = _awaitable(Client.download)
     job = _awaitable(Client.job)
     task = _awaitable(Client.task)
     explain = _awaitable(Client.explain)

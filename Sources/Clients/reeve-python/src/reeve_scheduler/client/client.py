@@ -17,9 +17,11 @@ from ..cluster import Cluster
 from ..errors import ReeveError
 from . import spec, submission
 from .connection import Connection
+from .files import Sandbox, TaskFile
 from .logs import LogReader
 from .spec import Command, Dependencies, FilePath, JobSettings, Settings, Target, TaskSpec, Time
 from .status import Job, Node, TaskStatus, decode_job, decode_node, decode_task, encode_word, encode_words
+from .upload import send_directory
 
 LogStream = Literal["stdout", "stderr"]
 _Page = TypeVar("_Page", jobs_pb.ListJobsResponse, tasks_pb.ListTasksResponse, nodes_pb.ListNodesResponse)
@@ -82,17 +84,26 @@ class Client:
 
     def submit_graph(self, tasks: Iterable[TaskSpec], **settings: Unpack[JobSettings]) -> Job:
         """Submits tasks that can depend on each other. A task's own settings take precedence over `settings`."""
-        method, request = submission.create_job(tasks, spec.given(settings))
+        method, request = submission.create_job(self._connection, tasks, spec.given(settings))
         return decode_job(self._connection.call(method, request, job_pb2.Job))
 
-    def submit_file(self, path: FilePath, *, id: str = "") -> Job:
-        """Submits a job file in YAML or JSON, like `reeve submit -f`. Raises `OSError` if the file can't be read."""
-        request = submission.create_job_from_file(Path(path).read_text(encoding="utf-8"), id)
+    def submit_file(self, path: FilePath, *, id: str = "", upload: FilePath | None = None) -> Job:
+        """Submits a job file in YAML or JSON, like `reeve submit -f`.
+
+        `JobSettings` describes `id` and `upload`. Raises `OSError` if a file can't be read.
+        """
+        text = Path(path).read_text(encoding="utf-8")
+        uploads = [] if upload is None else send_directory(self._connection, upload)
+        request = submission.create_job_from_file(text, id, uploads)
         return decode_job(self._connection.call("JobService/CreateJob", request, job_pb2.Job))
 
-    def add_tasks(self, job: Target, tasks: Iterable[TaskSpec], **settings: Unpack[Settings]) -> Job:
+    def add_tasks(
+        self, job: Target, tasks: Iterable[TaskSpec], *, upload: FilePath | None = None, **settings: Unpack[Settings]
+    ) -> Job:
         """Adds tasks to a job that was submitted with `open=True`. The settings of earlier calls don't apply."""
-        defaults, messages = spec.encode_tasks(tasks, spec.given(settings))
+        defaults, messages = submission.prepare_tasks(
+            self._connection, tasks, spec.given({**settings, "upload": upload})
+        )
         request = jobs_pb.AddTasksRequest(
             job_id=_job_id(job), tasks=messages, defaults=defaults, request_id=uuid.uuid4().hex
         )
@@ -174,6 +185,22 @@ class Client:
                 raise ReeveError("denied", f'job "{task.job_id}" belongs to another user')
             results[task.id] = dict(task.details.results)
         return results
+
+    def files(self, task: Target, path: str = "") -> list[TaskFile]:
+        """Lists the files that a task has written to its sandbox, like `reeve ls`.
+
+        `path` selects a file, a directory or a pattern. You can pass a job that has only one task.
+        """
+        return Sandbox(self._connection, self._one_task(task), path).files
+
+    def download(self, task: Target, path: str = "", *, to: FilePath = ".", overwrite: bool = False) -> list[Path]:
+        """Copies the entries of `files` into the directory `to`, like `reeve get`. Returns the local files and links.
+
+        Files that you have already aren't copied again. If one differs, you get the code `conflict`, unless you set
+        `overwrite`. Pipes, devices and links that lead out of the sandbox are left out with a warning in the log.
+        Raises `OSError` if a file can't be written. If the node can't read one, you get `unavailable` after the others.
+        """
+        return Sandbox(self._connection, self._one_task(task), path).download(Path(to), overwrite)
 
     # Look up.
 

@@ -152,6 +152,8 @@ class JobSettings(Settings, total=False):
         allow_pending: Whether to accept tasks that fit on no current node.
         max_failures: The number of failed tasks at which the others are cancelled (default: no limit).
         open: Whether you can add tasks. The job then doesn't end before `Client.close_job`.
+        upload: A directory of at most 100 MiB. Each task starts in a copy of it, without the files that Git ignores.
+            You get `OSError` if a file can't be read.
     """
 
     id: str | None
@@ -160,6 +162,7 @@ class JobSettings(Settings, total=False):
     allow_pending: bool | None
     max_failures: int | None
     open: bool | None
+    upload: FilePath | None
 
 
 class TaskSpec:

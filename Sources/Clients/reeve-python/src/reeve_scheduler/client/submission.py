@@ -11,8 +11,11 @@ from google.protobuf.message import Message
 
 from .._api import job_pb2
 from .._api import job_service_pb2 as pb
+from ..errors import ReeveError
 from . import spec
+from .connection import Connection
 from .spec import Command, Dependencies, TaskSpec
+from .upload import send_directory
 
 # Larger jobs are sent as a stream, because one message is limited to 64 MiB.
 _TASKS_PER_MESSAGE = 1_000
@@ -35,11 +38,28 @@ def single_task(
     return name, TaskSpec(name, command, array=array, values=values, max_parallel=max_parallel, after=others)
 
 
-def create_job(tasks: Iterable[TaskSpec], settings: dict[str, Any]) -> tuple[str, Message | Sequence[Message]]:
+def prepare_tasks(
+    connection: Connection, tasks: Iterable[TaskSpec], settings: dict[str, Any]
+) -> tuple[job_pb2.TaskSpec, list[job_pb2.TaskSpec]]:
+    """Returns the messages for the defaults and the tasks, and sends the directory of the setting `upload`."""
+    if (upload := settings.pop("upload", None)) is None:
+        return spec.encode_tasks(tasks, settings)
+    if "directory" in settings or not settings.setdefault("sandbox", True):
+        raise ReeveError("invalid", "tasks start in the uploaded copy", "upload", "remove directory and sandbox")
+    defaults, messages = spec.encode_tasks(tasks, settings)
+    if not messages:
+        raise ReeveError("invalid", "no task would get the files", "upload", "pass it together with tasks")
+    defaults.uploads.extend(send_directory(connection, upload))
+    return defaults, messages
+
+
+def create_job(
+    connection: Connection, tasks: Iterable[TaskSpec], settings: dict[str, Any]
+) -> tuple[str, Message | Sequence[Message]]:
     """Returns the method to call, and its request or requests."""
     job_id, request_id = settings.pop("id", ""), uuid.uuid4().hex
     own = {key: settings.pop(key) for key in _JOB_FIELDS if key in settings}
-    defaults, messages = spec.encode_tasks(tasks, settings)
+    defaults, messages = prepare_tasks(connection, tasks, settings)
     job = job_pb2.JobSpec(defaults=defaults, tasks=messages[:_TASKS_PER_MESSAGE], **own)
     if len(messages) <= _TASKS_PER_MESSAGE:
         return "JobService/CreateJob", pb.CreateJobRequest(spec=job, job_id=job_id, request_id=request_id)
@@ -52,7 +72,9 @@ def create_job(tasks: Iterable[TaskSpec], settings: dict[str, Any]) -> tuple[str
     return "JobService/CreateJobFromStream", requests
 
 
-def create_job_from_file(text: str, job_id: str) -> pb.CreateJobRequest:
+def create_job_from_file(text: str, job_id: str, uploads: list[str]) -> pb.CreateJobRequest:
     """Returns the request for a job file, with the directory and variables of this process."""
-    submitter = pb.Submitter(directory=os.getcwd(), env=spec.inherited_environment(), umask=spec.inherited_umask())
+    submitter = pb.Submitter(
+        directory=os.getcwd(), env=spec.inherited_environment(), umask=spec.inherited_umask(), uploads=uploads
+    )
     return pb.CreateJobRequest(job_file=text, job_id=job_id, request_id=uuid.uuid4().hex, submitter=submitter)
