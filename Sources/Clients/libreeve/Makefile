@@ -6,8 +6,8 @@
 #   make fuzz        FUZZ_SECONDS (20) of libFuzzer over what a master may send
 #   make install     PREFIX (/usr/local), DESTDIR
 #
-# Wants Debian's libgrpc-dev, libprotobuf-dev, libprotobuf-c-dev and protobuf-c-compiler, or as much from elsewhere. The tests also need
-# openssl and libssl-dev.
+# Wants Debian's libgrpc-dev, libprotobuf-dev, libprotobuf-c-dev, libssl-dev and protobuf-c-compiler, or as much from elsewhere. The
+# tests also need openssl.
 
 BUILD ?= ../../../.build/libreeve
 PREFIX ?= /usr/local
@@ -18,7 +18,7 @@ MAJOR = 1
 WARNINGS = -Wall -Wextra $(WERROR) -Wconversion -Wshadow -Wstrict-prototypes
 CFLAGS ?= -O2 -g
 COMMON = -std=c11 -fPIC -fvisibility=hidden -I. -I$(GENERATED) -MMD -MP
-LIBRARIES = $(shell pkg-config --libs libprotobuf-c) -lgrpc -lgpr -pthread
+LIBRARIES = $(shell pkg-config --libs libprotobuf-c) -lgrpc -lgpr -lcrypto -pthread
 
 # Made from ../../../proto at each build: what protoc-c makes goes with the version of protobuf-c that it is compiled against,
 # and refuses others.
@@ -26,12 +26,12 @@ GENERATED = $(BUILD)/generated
 PROTO = ../../../proto
 PROTOS = $(addprefix reeve/internal/v1/,framework_session job pool rack_session columns scheduler task)
 PB_C = $(PROTOS:%=$(GENERATED)/%.pb-c.c)
-API = $(addprefix reeve/api/v1/,common job job_service task task_service)
+API = $(addprefix reeve/api/v1/,common file_service job job_service task task_service)
 API_PROTOS = $(API) google/protobuf/duration google/protobuf/timestamp
 API_C = $(API_PROTOS:%=$(GENERATED)/%.pb-c.c)
 PB_H = $(PB_C:.c=.h) $(API_C:.c=.h)
 
-SOURCES = client cluster configuration connection incoming inside job_calls login news offers outbox requests session slices stream tasks unix_socket
+SOURCES = client cluster configuration connection file_calls incoming inside job_calls login news offers outbox requests session slices stream tasks unix_socket upload
 
 all: $(BUILD)/libreeve.a $(BUILD)/libreeve.so
 
@@ -84,7 +84,7 @@ $(BUILD)/checked/tests/%.o: $(TESTS)/%.c $(PB_H)
 	$(CC) $(COMMON) $(WARNINGS) $(SANITIZE) -c -o $@ $<
 
 $(BUILD)/check: $(TEST_OBJECTS) $(checked_OBJECTS)
-	$(CC) $(SANITIZE) -o $@ $^ $(LIBRARIES) -lssl -lcrypto
+	$(CC) $(SANITIZE) -o $@ $^ $(LIBRARIES) -lssl
 
 check: $(BUILD)/check
 	$<

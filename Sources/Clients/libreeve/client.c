@@ -79,7 +79,7 @@ static int judge_end(reeve_client *client, const struct call *call, const struct
   if (call->is_complete) return 0;
   char *reason = stream_explain_end(stream, address);
   bool is_denied = stream->status == GRPC_STATUS_UNAUTHENTICATED || stream->status == GRPC_STATUS_PERMISSION_DENIED;
-  int status = is_denied ? REEVE_DENIED : REEVE_REJECTED;
+  int status = is_denied ? REEVE_DENIED : strcmp(stream->code, "unavailable") == 0 ? REEVE_UNAVAILABLE : REEVE_REJECTED;
   if (stream_was_rejected(stream) || stream->status == GRPC_STATUS_RESOURCE_EXHAUSTED) {
     client_fail(client, status, "%s%s%s", stream->field, *stream->field == 0 ? "" : ": ", reason);
   } else {

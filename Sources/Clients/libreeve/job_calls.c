@@ -13,6 +13,7 @@
 #include "client.h"
 #include "reeve/api/v1/job_service.pb-c.h"
 #include "reeve/api/v1/task_service.pb-c.h"
+#include "upload.h"
 
 static char *text(const char *string) { return (char *)(string == NULL ? protobuf_c_empty_string : string); }
 
@@ -133,7 +134,7 @@ static int find_directory(reeve_client *client, char directory[PATH_MAX]) {
   return client_fail(client, REEVE_INVALID, "can't read the current directory: %s; change to another", strerror(errno));
 }
 
-int reeve_submit_file(reeve_client *client, const char *file, struct reeve_job_status *out) {
+int reeve_submit_file(reeve_client *client, const char *file, const char *upload, struct reeve_job_status *out) {
   char directory[PATH_MAX];
   if (find_directory(client, directory) != 0) return REEVE_INVALID;
   Reeve__Api__V1__Submitter submitter;
@@ -144,7 +145,12 @@ int reeve_submit_file(reeve_client *client, const char *file, struct reeve_job_s
   Reeve__Api__V1__CreateJobRequest request = REEVE__API__V1__CREATE_JOB_REQUEST__INIT;
   request.job_file = text(file);
   request.submitter = &submitter;
-  int status = create_job(client, &request, out);
+  struct strings uploads = {0};
+  int status = upload_directory(client, upload, &uploads);
+  submitter.uploads = uploads.items;
+  submitter.n_uploads = uploads.count;
+  if (status == 0) status = create_job(client, &request, out);
+  strings_free(&uploads);
   free_variables(submitter.env);
   return status;
 }
@@ -152,6 +158,9 @@ int reeve_submit_file(reeve_client *client, const char *file, struct reeve_job_s
 static int check_job(reeve_client *client, const struct reeve_job *job) {
   if (job == NULL || job->size < sizeof *job) {
     return client_fail(client, REEVE_INVALID, "size: invalid size; set it to sizeof (struct reeve_job)");
+  }
+  if (job->upload != NULL && *text(job->directory) != 0) {
+    return client_fail(client, REEVE_INVALID, "upload: directory is also set; leave it out, because tasks start in the copy");
   }
   for (size_t i = 0, count = list_length(job->env); i < count; i++) {
     if (strchr(job->env[i], '=') != NULL) continue;
@@ -179,7 +188,7 @@ int reeve_submit(reeve_client *client, const struct reeve_job *job, struct reeve
   set_resources(&task, job->resources);
   task.priority = job->priority;
   task.has_priority_case = REEVE__API__V1__TASK_SPEC__HAS_PRIORITY_PRIORITY;
-  task.directory = job->directory == NULL ? directory : text(job->directory);
+  task.directory = job->directory == NULL && job->upload == NULL ? directory : text(job->directory);
   task.has_directory_case = REEVE__API__V1__TASK_SPEC__HAS_DIRECTORY_DIRECTORY;
   if (find_umask(&task.umask)) task.has_umask_case = REEVE__API__V1__TASK_SPEC__HAS_UMASK_UMASK;
   Reeve__Api__V1__ArraySpec array = REEVE__API__V1__ARRAY_SPEC__INIT;
@@ -202,7 +211,12 @@ int reeve_submit(reeve_client *client, const struct reeve_job *job, struct reeve
   Reeve__Api__V1__CreateJobRequest request = REEVE__API__V1__CREATE_JOB_REQUEST__INIT;
   request.spec = &spec;
   request.job_id = text(job->id);
-  int status = create_job(client, &request, out);
+  struct strings uploads = {0};
+  int status = upload_directory(client, job->upload, &uploads);
+  task.uploads = uploads.items;
+  task.n_uploads = uploads.count;
+  if (status == 0) status = create_job(client, &request, out);
+  strings_free(&uploads);
   free_variables(task.env);
   free_variables(task.inherited_env);
   return status;

@@ -57,6 +57,7 @@ enum reeve_status {
   REEVE_ENDED = -5,        ///< the session is over, for example because the master rejected the subscription
   REEVE_REJECTED = -6,     ///< the cluster has rejected a call of a client, and nothing has changed
   REEVE_STOPPED = -7,      ///< a callback has stopped a call of a client
+  REEVE_FILE_ERROR = -8,   ///< a local file can't be read or written, or is in the way
 };
 
 struct reeve_resources {

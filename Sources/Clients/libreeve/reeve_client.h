@@ -51,6 +51,9 @@ struct reeve_job {
   int32_t retries;                   ///< automatic retries after a failure
   int32_t priority;                  ///< larger is more urgent
   const char *directory;             ///< an absolute path. NULL: your current directory. "": an empty sandbox
+  /// A directory of at most 100 MiB, instead of `directory`. Each task starts in a copy of it, without the files that Git
+  /// ignores. You get `REEVE_FILE_ERROR` if a file can't be read.
+  const char *upload;
 };
 
 /// The state of a job or task.
@@ -73,7 +76,8 @@ struct reeve_job_status {
 /// Submits a job, and returns when it is on disk. The library's own retries during an outage create no second job.
 REEVE_API int reeve_submit(reeve_client *, const struct reeve_job *, struct reeve_job_status *out);
 /// Submits the text of a job file in YAML or JSON, like `reeve submit -f`. Use it for workflows and all other settings.
-REEVE_API int reeve_submit_file(reeve_client *, const char *text, struct reeve_job_status *out);
+/// `upload` is that of `struct reeve_job`, or NULL.
+REEVE_API int reeve_submit_file(reeve_client *, const char *text, const char *upload, struct reeve_job_status *out);
 
 /// Waits until a job has ended. A failed job isn't an error, so check `out->state`.
 /// `progress` may be NULL. It is called now and after changes.
@@ -103,6 +107,45 @@ REEVE_API int reeve_tasks(
 REEVE_API int reeve_logs(
     reeve_client *, const char *job, const char *task, bool follow,
     int (*output)(const void *bytes, size_t length, bool is_stderr, void *context), void *context);
+
+enum reeve_file_kind {
+  REEVE_FILE_REGULAR = 1,
+  REEVE_FILE_DIRECTORY = 2,
+  REEVE_FILE_LINK = 3,
+  REEVE_FILE_OTHER = 4,  ///< a pipe, a socket or a device
+};
+
+/// An entry in the sandbox of a task.
+struct reeve_file {
+  const char *path;  ///< relative to the sandbox
+  enum reeve_file_kind kind;
+  int64_t bytes;             ///< the size of a regular file
+  int64_t modified_seconds;  ///< the time of the last change, since 1970
+  int32_t modified_nanos;    ///< its fraction of a second
+  bool is_executable;
+  const char *link_target;  ///< it can lead out of the sandbox. Empty: the entry isn't a link
+  const char *problem;      ///< the reason why the entry can't be read. Empty: none is known
+};
+
+/// Calls `each` for the files that a task has written to its sandbox, like `reeve ls`.
+/// `path` is a file, a directory or a pattern. NULL: all files. Returns `REEVE_UNAVAILABLE` if the node doesn't answer.
+REEVE_API int reeve_files(
+    reeve_client *, const char *job, const char *task, const char *path, int (*each)(const struct reeve_file *, void *context),
+    void *context);
+
+struct reeve_download_options {
+  size_t size;             ///< `sizeof (struct reeve_download_options)`
+  const char *job, *task;  ///< required
+  const char *to;          ///< required: the directory to copy to. It is created if necessary
+  const char *path;        ///< a file, a directory or a pattern in the sandbox. NULL: all files
+  bool overwrite;          ///< whether to replace files that differ. Those with the same size and time are always skipped
+};
+
+/// Copies files from the sandbox of a task, like `reeve get`. Each file appears when it is complete.
+/// Pipes, devices and links that lead out of the sandbox are left out. `omitted` gets their number, and may be NULL.
+/// Returns `REEVE_FILE_ERROR` if a file is in the way or can't be written. If the node can't read a file, it returns
+/// `REEVE_UNAVAILABLE` after the others.
+REEVE_API int reeve_download(reeve_client *, const struct reeve_download_options *, size_t *omitted);
 
 #ifdef __cplusplus
 }

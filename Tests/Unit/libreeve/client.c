@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "file_calls.h"
 #include "reeve_client.h"
 
 static reeve_client *client;
@@ -43,13 +44,61 @@ static void errors_name_the_field(void) {
 
 static void a_job_file_is_listed_in_pages_and_cancelled(void) {
   struct reeve_job_status status = {.size = sizeof status};
-  CHECK(reeve_submit_file(client, "hold: true\ntasks: [{id: a, command: 'true', array: 0-2499}]", &status) == 0);
+  CHECK(reeve_submit_file(client, "hold: true\ntasks: [{id: a, command: 'true', array: 0-2499}]", NULL, &status) == 0);
   CHECK(status.state == REEVE_PHASE_PENDING && status.total == 2500);
   CHECK(reeve_wait(client, status.id, stop, NULL, &status) == REEVE_STOPPED);
   CHECK(reeve_cancel(client, status.id, &status) == 0 && reeve_wait(client, status.id, NULL, NULL, &status) == 0);
   int cancelled = 0;
   CHECK(status.state == REEVE_PHASE_CANCELLED && reeve_tasks(client, status.id, REEVE_PHASE_ANY, count, &cancelled) == 0);
   CHECK(cancelled == 2500);
+}
+
+static void paths_and_links_that_lead_outside_are_left_out(void) {
+  for (const char **path = (const char *[]){"../a", "/a", "a/../../b", "a//b", "a/", ".", "", NULL}; *path != NULL; path++) {
+    CHECK(!file_can_be_copied(&(struct reeve_file){.path = *path, .kind = REEVE_FILE_REGULAR}));
+  }
+  struct reeve_file link = {.path = ".../.b", .kind = REEVE_FILE_LINK, .link_target = ".././c"};
+  CHECK(file_can_be_copied(&link));
+  for (const char **target = (const char *[]){"../..", "/etc", "", "c/../d", ".//.././../e", NULL}; *target != NULL; target++) {
+    link.link_target = *target;
+    CHECK(!file_can_be_copied(&link));
+  }
+}
+
+static int add_bytes(const struct reeve_file *file, void *total) {
+  *(int64_t *)total += file->bytes;
+  return 0;
+}
+
+static void a_directory_is_uploaded_and_results_are_downloaded(void) {
+  CHECK(system("d=$(printf %0120d 0); mkdir -p p/$d; cd p; seq 900000 >$d/in; ln -s $d/in in; echo ls >run; chmod +x run") == 0);
+  const char *script = "./run && mkdir out && cp in run out && ln -s out/in near && ln -s .. far && touch $(seq 1001)";
+  struct reeve_job job = {.size = sizeof job, .argv = (const char *[]){"sh", "-c", script, NULL}, .upload = "/"};
+  struct reeve_job_status status = {.size = sizeof status};
+  CHECK(reeve_submit(client, &job, &status) == REEVE_INVALID && strstr(reeve_client_error(client), "home") != NULL);
+  job.upload = "missing";
+  CHECK(reeve_submit(client, &job, &status) == REEVE_FILE_ERROR);
+  job.upload = "p";
+  CHECK(reeve_submit(client, &job, &status) == 0 && reeve_wait(client, status.id, NULL, NULL, &status) == 0 && status.completed);
+  int64_t bytes = 0;
+  CHECK(reeve_files(client, status.id, "0", "*/r*", add_bytes, &bytes) == 0 && bytes == 3);
+  struct reeve_download_options download = {.size = sizeof download, .job = status.id, .task = "0", .to = "a/b"};
+  size_t omitted;
+  for (int i = 0; i < 2; i++) CHECK(reeve_download(client, &download, &omitted) == 0 && omitted == 1);
+  CHECK(system("cmp p/in a/b/near && test -x a/b/out/run -a $(ls -A a/b | wc -l) = 1003 && echo mine >a/b/out/run") == 0);
+  download.path = "out/run";
+  CHECK(reeve_download(client, &download, NULL) == REEVE_FILE_ERROR && system("grep -q mine a/b/out/run") == 0);
+  download.overwrite = true;
+  CHECK(reeve_download(client, &download, NULL) == 0 && system("cmp p/run a/b/out/run") == 0);
+  CHECK(system("rm -r a/b/out && ln -s .. a/b/out") == 0);
+  CHECK(reeve_download(client, &download, NULL) == REEVE_FILE_ERROR && system("test ! -e a/run") == 0);
+}
+
+static void a_job_file_gets_the_files_that_git_does_not_ignore(void) {
+  CHECK(system("git init -q g; cd g; git init -q sub; touch key gone sub/in; git add gone; rm gone; echo key >.gitignore") == 0);
+  struct reeve_job_status status = {.size = sizeof status};
+  CHECK(reeve_submit_file(client, "tasks: [{command: 'test -e sub/in -a ! -e key -a ! -e .git'}]", "g", &status) == 0);
+  CHECK(reeve_wait(client, status.id, NULL, NULL, &status) == 0 && status.completed == 1);
 }
 
 static void output_arrives_once_although_the_master_dies(void) {
@@ -73,6 +122,9 @@ int main(void) {
   CHECK(reeve_client_open(NULL, &client) == 0);
   errors_name_the_field();
   a_job_file_is_listed_in_pages_and_cancelled();
+  paths_and_links_that_lead_outside_are_left_out();
+  a_directory_is_uploaded_and_results_are_downloaded();
+  a_job_file_gets_the_files_that_git_does_not_ignore();
   output_arrives_once_although_the_master_dies();
   reeve_client_close(client);
 }
