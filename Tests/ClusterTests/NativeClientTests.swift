@@ -27,6 +27,7 @@ extension ClusterTests.ParallelTests {
         try await findFailures(client)
         try await runWorkflow(client)
         try await changeLargeJob(client)
+        try await copyFiles(client, cluster)
         let error = await #expect(throws: ClusterError.self) { try await client.job("missing") }
         #expect(error?.code == "not-found")
         #expect(try await client.nodes().count == 2)
@@ -80,6 +81,31 @@ extension ClusterTests.ParallelTests {
       }
       #expect(completed.withLock { $0 } == ["first", "second"])
       #expect(!FileManager.default.fileExists(atPath: "two"), "a task with outputs starts in its sandbox")
+    }
+
+    private func copyFiles(_ client: ClusterClient, _ cluster: TemporaryCluster) async throws {
+      let (project, copy) = ("\(cluster.directory)/project", "\(cluster.directory)/copy")
+      try FileManager.default.createDirectory(atPath: project, withIntermediateDirectories: true)
+      let text = String(repeating: "line\n", count: 300_000)
+      _ = try cluster.write(text, to: "project/in")
+      let task = shell("mkdir out; cp in out/text; ln -s out/text near; ln -s .. far")
+      let id = try await client.submit(.with { $0.tasks = [task] }, upload: project).jobID
+      let other = try await client.submit(jobFile: "tasks: [{command: 'test -s in'}]", upload: project).jobID
+      for job in [id, other] { #expect(try await client.wait(for: job).state == .completed) }
+      #expect(try await client.files(of: "0", in: id).map(\.path) == ["far", "near", "out", "out/text"])
+      let first = try await client.download("0", in: id, to: copy)
+      #expect(first.copied == 2 && Array(first.omitted.keys) == ["far"] && cluster.text("copy/near") == text)
+      _ = try cluster.write("mine", to: "copy/out/text")
+      for (directory, code) in [(copy, "conflict"), ("", "invalid"), ("\(project)/in", "invalid")] {
+        let error = await #expect(throws: ClusterError.self) {
+          try await client.download("0", in: id, to: directory)
+        }
+        #expect(error?.code == code)
+      }
+      let second = try await client.download("0", in: id, to: copy, overwrite: true)
+      #expect(second.copied == 1 && second.unchanged == 1)
+      let error = await #expect(throws: ClusterError.self) { try await client.upload("/") }
+      #expect(error?.code == "invalid" && error?.description.contains("--") == false)
     }
 
     private func changeLargeJob(_ client: ClusterClient) async throws {

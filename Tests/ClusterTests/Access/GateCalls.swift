@@ -55,9 +55,6 @@ struct GateCall: Sendable {
         onResponse: { try await $0.messages.reduce("") { $0 + $1.problem.code } }
       )
     },
-    GateCall("WriteInput", .other, "upload") {
-      try await Scheduler(wrapping: $0).writeInput(.with { $0.upload.size = 1 }).problem.code
-    },
     GateCall("Open", .other) {
       try await Reeve_V1_FrameworkSession.Client(wrapping: $0).open(
         requestProducer: { try await $0.write(.with { $0.heartbeat = Reeve_V1_Heartbeat() }) },
@@ -105,24 +102,17 @@ struct GateCall: Sendable {
         try await $0.messages.first { _ in true }?.problem.code ?? ""
       }
     },
-    logs("output", .with { ($0.job, $0.task, $0.stdout) = ("done", "task.0", true) }),
-    logs("files", .with { ($0.job, $0.task, $0.files.node) = ("done", "task.0", "node-0") }),
-  ]
-
-  private static func logs(_ detail: String, _ request: Reeve_V1_LogsRequest) -> GateCall {
-    GateCall("Logs", .owner, detail) {
-      try await Scheduler(wrapping: $0).logs(request) {
+    GateCall("Logs", .owner) {
+      try await Scheduler(wrapping: $0).logs(
+        .with { ($0.job, $0.task, $0.stdout) = ("done", "task.0", true) }
+      ) {
         try await $0.messages.reduce("") { $0 + $1.problem.code }
       }
-    }
-  }
+    },
+  ]
 
   private static func others(_ attempt: AttemptID) -> [GateCall] {
     [
-      GateCall("WriteInput", .owner) {
-        try await Scheduler(wrapping: $0).writeInput(.with { ($0.job, $0.task) = ("busy", "task") }).problem
-          .code
-      },
       GateCall("Resize", .owner) {
         try await Scheduler(wrapping: $0).resize(
           .with { ($0.attempt, $0.node) = (attempt.rawValue, "node-0") }

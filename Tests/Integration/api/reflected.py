@@ -1,8 +1,11 @@
 """A client of the public API that knows only what server reflection tells it. Messages are dictionaries."""
 import functools
+import json
 import os
 import queue
+from http.client import HTTPConnection
 from pathlib import Path
+from urllib.parse import urlencode
 
 import grpc
 from google.protobuf import descriptor_pool, json_format, message_factory
@@ -37,6 +40,31 @@ def reason(error: grpc.RpcError) -> tuple[str, str, str]:
     """The name of the gRPC code, Reeve's code and the field."""
     trailers = dict(error.trailing_metadata() or ())
     return error.code().name, trailers.get("reeve-code", ""), trailers.get("reeve-field", "")
+
+
+def http_rule(method):
+    """The method's option `http`. None: the method has none."""
+    option = method.containing_service.file.pool.FindExtensionByName("reeve.api.v1.http")
+    options = message_factory.GetMessageClass(option.containing_type)
+    message_factory.GetMessageClass(option.message_type)
+    rule = options.FromString(method.GetOptions().SerializeToString()).Extensions[option]
+    return rule if rule.WhichOneof("pattern") else None
+
+
+def request_http(rule, fields: dict, token: str | None) -> tuple[int, str]:
+    """Returns the status and the error code."""
+    verb = rule.WhichOneof("pattern")
+    template = getattr(rule, verb)
+    rest = {name: value for name, value in fields.items() if f"{{{name}}}" not in template}
+    path = template.format(**fields) + (f"?{urlencode(rest, doseq=True)}" if rest and not rule.body else "")
+    body = json.dumps(rest if rule.body == "*" else rest[rule.body]) if rule.body else None
+    connection = HTTPConnection(os.environ["API_URL"].removeprefix("http://"), timeout=PATIENCE_SECONDS)
+    try:
+        connection.request(verb.upper(), path, body, {"Authorization": f"Bearer {token}"} if token else {})
+        response = connection.getresponse()
+        return response.status, "" if response.status == 200 else json.load(response)["code"]
+    finally:
+        connection.close()
 
 
 class Client:

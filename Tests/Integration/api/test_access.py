@@ -1,16 +1,11 @@
 """Calls every public method with every access level and without a token, with gRPC and with HTTP."""
 import getpass
-import json
-import os
 import unittest
-from http.client import HTTPConnection
-from urllib.parse import urlencode
 
 import grpc
 import pytest
-from google.protobuf import message_factory
-from reflected import Client, Session, methods, reason
-from support import PATIENCE_SECONDS, wait_for
+from reflected import Client, Session, http_rule, methods, reason, request_http
+from support import wait_for
 
 pytestmark = [pytest.mark.api, pytest.mark.usefixtures("api_cluster")]
 
@@ -51,6 +46,10 @@ CALLS = {
     "HoldTasks": (OWNER, SELECTED, ""),
     "ReleaseTasks": (OWNER, SELECTED, ""),
     "UpdateTasks": (OWNER, {**SELECTED, "priority": 2}, ""),
+    "WriteUpload": (OTHER, {"sha256": "0" * 64, "size_bytes": 1}, ""),
+    "WriteStdin": (OWNER, {"job_id": "busy", "task_id": "task"}, ""),
+    "ListFiles": (OWNER, DONE_TASK, ""),
+    "ReadFiles": (OWNER, {**DONE_TASK, "paths": ["a"]}, ""),
     "GetNode": (VIEWER, {"node": "node-0"}, ""),
     "ListNodes": (VIEWER, {}, ""),
     "DrainNodes": (OPERATOR, {"nodes": ["none"]}, "not-found"),
@@ -95,31 +94,6 @@ CALLS = {
 def is_admitted(name: str, rank: int) -> bool:
     # Added tasks run under the owner's account, so not even an operator can add some.
     return rank == OWNER if name == "AddTasks" else rank >= CALLS[name][0]
-
-
-def http_rule(method):
-    """The method's option `http`. None: the method has none."""
-    option = method.containing_service.file.pool.FindExtensionByName("reeve.api.v1.http")
-    options = message_factory.GetMessageClass(option.containing_type)
-    message_factory.GetMessageClass(option.message_type)
-    rule = options.FromString(method.GetOptions().SerializeToString()).Extensions[option]
-    return rule if rule.WhichOneof("pattern") else None
-
-
-def request_http(rule, fields: dict, token: str | None) -> tuple[int, str]:
-    """Returns the status and the error code."""
-    verb = rule.WhichOneof("pattern")
-    template = getattr(rule, verb)
-    rest = {name: value for name, value in fields.items() if f"{{{name}}}" not in template}
-    path = template.format(**fields) + (f"?{urlencode(rest)}" if rest and not rule.body else "")
-    body = json.dumps(rest if rule.body == "*" else rest[rule.body]) if rule.body else None
-    connection = HTTPConnection(os.environ["API_URL"].removeprefix("http://"), timeout=PATIENCE_SECONDS)
-    try:
-        connection.request(verb.upper(), path, body, {"Authorization": f"Bearer {token}"} if token else {})
-        response = connection.getresponse()
-        return response.status, "" if response.status == 200 else json.load(response)["code"]
-    finally:
-        connection.close()
 
 
 class AccessTests(unittest.TestCase):

@@ -13,7 +13,7 @@ from support import PATIENCE_SECONDS
 pytestmark = [pytest.mark.api, pytest.mark.usefixtures("api_cluster")]
 
 Status = health_pb2.HealthCheckResponse
-SERVICES = [f"reeve.api.v1.{name}Service" for name in ["Cluster", "Framework", "Job", "Node", "Task"]]
+SERVICES = [f"reeve.api.v1.{name}Service" for name in ["Cluster", "File", "Framework", "Job", "Node", "Task"]]
 
 
 def health(*channel):

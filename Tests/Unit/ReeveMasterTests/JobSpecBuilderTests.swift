@@ -7,6 +7,9 @@ import SwiftProtobuf
 import Testing
 
 @Suite("Job specs of the public API") struct JobSpecBuilderTests {
+  private static let upload = String(repeating: "ab", count: 32)
+  private static let uploadInput = "upload-\(upload.prefix(16)):\(upload).tar"
+
   /// All settings of a task, each with another value than its default.
   private static let settings = """
     "cpus": 2.5, "memoryBytes": 1073741824, "maxMemoryBytes": 2147483648, "diskBytes": 4096,
@@ -15,7 +18,7 @@ import Testing
     "retry": {"limit": 3, "delay": "10s", "exitCodes": [75], "reasons": ["FAILURE_REASON_OUT_OF_MEMORY"]},
     "onNodeLoss": "NODE_LOSS_ACTION_WAIT", "env": {"B": "2", "A": "1"}, "inheritedEnv": {"HOME": "/home/ada"},
     "directory": "/work", "stdin": "aGk=", "stdoutPath": "out-%{task}", "stderrPath": "err-%{task}",
-    "umask": 63,
+    "umask": 63, "uploads": ["\(upload)"], "streamStdin": false,
     "appendOutput": true, "inputs": ["set:in"], "outputs": ["result"], "labels": {"team": "blue"},
     "checkpoint": {"directory": "state", "interval": "300s", "warning": {"signal": "HUP", "leadTime": "5s"}},
     "constraints": [{"attribute": "zone", "values": ["b", "a"], "negated": true}],
@@ -46,7 +49,7 @@ import Testing
        "time": "10m", "warning": "USR1@60s", "grace": "1500ms", "deadline": "2h", "begin": "2030-01-02T03:04:05Z",
        "priority": -7, "retries": {"limit": 3, "delay": "10s", "exitCodes": [75], "reasons": ["out-of-memory"]},
        "onNodeLoss": "wait", "env": {"A": "1", "B": "2"}, "directory": "/work", "stdin": "hi",
-       "stdout": "out-%{task}", "stderr": "err-%{task}", "appendOutput": true, "inputs": ["set:in"],
+       "stdout": "out-%{task}", "stderr": "err-%{task}", "appendOutput": true, "inputs": ["set:in", "\(uploadInput)"],
        "outputs": ["result"], "labels": {"team": "blue"},
        "checkpoint": {"directory": "state", "every": "5m", "warning": "HUP@5s"}, "constraints": ["zone!=a,b"],
        "placement": "spread", "exclusive": true, "apart": "web", "apartBy": "rack",
@@ -125,6 +128,17 @@ import Testing
     #expect(try build(message) == read(file))
   }
 
+  @Test func `a task with its own inputs keeps the uploads of the defaults`() throws {
+    let message = """
+      {"defaults": {"uploads": ["\(Self.upload)"], "inputs": ["set:a"], "streamStdin": true},
+       "tasks": [{"command": ["a"], "inputs": ["set:b"]},
+                 {"command": ["a"], "uploads": ["\(Self.upload)"], "streamStdin": false}]}
+      """
+    let templates = try build(message).templates
+    #expect(templates.map(\.inputs) == [["set:b", Self.uploadInput], ["set:a", Self.uploadInput]])
+    #expect(templates.map(\.standardInput) == [.stream, .empty])
+  }
+
   @Test func `containers are merged as in job files, and need no command`() throws {
     let message = """
       {"defaults": {"image": "a", "mounts": [{"source": "/a"}, {"source": "/b"}]},
@@ -157,6 +171,7 @@ import Testing
     (#""warning": {"signal": "HUP"}"#, "warning.lead_time"),
     (#""checkpoint": {}"#, "checkpoint.directory"), (#""dependencies": [{}]"#, "dependencies[0].task_id"),
     (#""placement": 9"#, "placement"), (#""network": 9"#, "network"), (#""pull": 9"#, "pull"),
+    (#""uploads": ["ab"]"#, "uploads[0]"), (#""streamStdin": true, "stdin": """#, "stream_stdin"),
     (#""beginTime": "9000-01-01T00:00:00Z""#, "begin_time"),
   ])
   func `a value that the model can't represent is rejected with its path`(fields: String, path: String) {

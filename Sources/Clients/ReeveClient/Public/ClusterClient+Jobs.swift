@@ -10,16 +10,28 @@ extension ClusterClient {
   /// Submits a job, and returns when it is on disk. A repeated call after an outage creates no second job.
   ///
   /// As with `reeve submit`, tasks take over `PATH` and similar variables. They start in your current directory,
-  /// unless they have a `directory`, inputs, outputs or a checkpoint.
+  /// unless they have a `directory`, uploads, inputs, outputs or a checkpoint.
   /// - Parameters:
   ///   - spec: The tasks and their settings.
   ///   - id: The ID of the job. Empty: Reeve assigns a number.
+  ///   - directory: A directory to send with `upload(_:)`. Each task starts in a copy of it. `nil`: none.
   /// - Returns: The new job.
   /// - Throws: `invalid` with the wrong field, or `conflict` if another job has the ID.
-  @concurrent public func submit(_ spec: Reeve_Api_V1_JobSpec, id: String = "") async throws
+  @concurrent public func submit(
+    _ spec: Reeve_Api_V1_JobSpec,
+    id: String = "",
+    upload directory: String? = nil
+  ) async throws
     -> Reeve_Api_V1_Job
   {
     var (prepared, defaults) = (spec, spec.defaults)
+    if let directory {
+      guard defaults.directory.isEmpty else {
+        let hint = "leave out the directory: tasks start in the copy"
+        throw ClusterError(Refusal(.invalid, field: "upload", "defaults.directory is also set", hint: hint))
+      }
+      defaults.uploads += try await upload(directory)
+    }
     prepare(&prepared.tasks, &defaults)
     prepared.defaults = defaults
     let (spec, requestID) = (prepared, UUID().uuidString)
@@ -46,8 +58,14 @@ extension ClusterClient {
   }
 
   /// Submits the text of a job file in YAML or JSON, like `reeve submit -f`.
-  @concurrent public func submit(jobFile: String, id: String = "") async throws -> Reeve_Api_V1_Job {
+  ///
+  /// The other parameters and the errors are those of `submit(_:id:upload:)`.
+  @concurrent public func submit(jobFile: String, id: String = "", upload directory: String? = nil)
+    async throws -> Reeve_Api_V1_Job
+  {
+    let uploads: [String] = if let directory { try await upload(directory) } else { [] }
     let request = Reeve_Api_V1_CreateJobRequest.with {
+      $0.submitter.uploads = uploads
       ($0.jobFile, $0.jobID, $0.requestID) = (jobFile, id, UUID().uuidString)
       ($0.submitter.directory, $0.submitter.env) = (FileManager.default.currentDirectoryPath, inherited)
     }
@@ -166,7 +184,7 @@ extension ClusterClient {
   /// Adds the variables and the directory of this process.
   private func prepare(_ tasks: inout [Reeve_Api_V1_TaskSpec], _ defaults: inout Reeve_Api_V1_TaskSpec) {
     func usesSandbox(_ task: Reeve_Api_V1_TaskSpec) -> Bool {
-      !task.inputs.isEmpty || !task.outputs.isEmpty || task.hasCheckpoint
+      !task.uploads.isEmpty || !task.inputs.isEmpty || !task.outputs.isEmpty || task.hasCheckpoint
     }
     defaults.inheritedEnv.merge(inherited) { own, _ in own }
     if !defaults.hasUmask, let umask = currentUmask() { defaults.umask = Int32(umask) }

@@ -20,6 +20,7 @@ public final class ClusterClient: Sendable {
   public struct Services: Sendable {
     public let jobs: any Reeve_Api_V1_JobService.ClientProtocol
     public let tasks: any Reeve_Api_V1_TaskService.ClientProtocol
+    public let files: any Reeve_Api_V1_FileService.ClientProtocol
     public let nodes: any Reeve_Api_V1_NodeService.ClientProtocol
     public let cluster: any Reeve_Api_V1_ClusterService.ClientProtocol
     public let options = callOptions
@@ -27,13 +28,14 @@ public final class ClusterClient: Sendable {
     fileprivate init(_ channel: Channel) {
       jobs = Reeve_Api_V1_JobService.Client(wrapping: channel)
       tasks = Reeve_Api_V1_TaskService.Client(wrapping: channel)
+      files = Reeve_Api_V1_FileService.Client(wrapping: channel)
       nodes = Reeve_Api_V1_NodeService.Client(wrapping: channel)
       cluster = Reeve_Api_V1_ClusterService.Client(wrapping: channel)
     }
   }
 
-  private let client: ReeveClient
-  private let outagePolicy: OutagePolicy
+  let client: ReeveClient
+  let outagePolicy: OutagePolicy
   /// The variables that tasks take over.
   let inherited: [String: String]
 
@@ -116,7 +118,7 @@ public struct ClusterError: Error, Hashable, Sendable, CustomStringConvertible {
   }
 
   /// Leaves a cancellation and the errors of callbacks as they are.
-  fileprivate static func wrapping(_ error: any Error) -> any Error {
+  static func wrapping(_ error: any Error) -> any Error {
     Refusal(error).map(ClusterError.init) ?? error
   }
 }

@@ -7,16 +7,16 @@ extension ReeveClient {
   ///
   /// Without a choice, it is the latest attempt that has started.
   func sandbox(of task: TaskView, _ choice: AttemptChoice?) async throws -> AttemptSandbox {
-    func sandbox(_ attempt: AttemptID, _ node: String) -> AttemptSandbox {
-      AttemptSandbox(job: task.job, task: task.name, attempt: attempt, node: node)
+    func sandbox(_ attempt: AttemptID) -> AttemptSandbox {
+      AttemptSandbox(job: task.job.text, task: task.name, attempt: attempt.description)
     }
-    if choice == nil, task.started != .none { return sandbox(task.attempt, task.node) }
+    if choice == nil, task.started != .none { return sandbox(task.attempt) }
     guard task.hasRun else { throw task.reasonForNoFiles }
     let what = TaskSelector(job: task.job, task: task.name)
     let details = task.details == nil ? try await self.task(what, details: true) : task
     let found = try choice?.view(in: details) ?? details.details?.attempts.last { $0.started != .none }
     guard let found, found.started != .none else { throw task.reasonForNoFiles }
-    return sandbox(found.attempt, found.node)
+    return sandbox(found.attempt)
   }
 }
 

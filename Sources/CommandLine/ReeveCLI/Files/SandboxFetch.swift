@@ -81,32 +81,16 @@ final class SandboxFetch: Sendable {
     let sandbox = try await client.sandbox(of: task, attempt)
     let found = try await client.files(in: sandbox, path: path)
     guard !found.isEmpty else { throw task.emptySandbox }
-    let plan = FetchPlan(found, overwrites: overwrites) { TargetDirectory.find($0, in: directory) }
-    if let first = plan.conflicts.first {
-      let path = TargetDirectory.path(of: first, in: directory).quoted
-      let count = plan.conflicts.count - 1
-      let others = count > 0 ? " and \(Amounts.count(count, "other file"))" : ""
-      throw Refusal(
-        .conflict,
-        "\(path)\(others) would be replaced",
-        hint: "use --overwrite, or --to for another directory"
-      )
-    }
-    notice(plan.omitted.filter { !$0.isFailure }, of: task)
-    let target = TargetDirectory(directory, for: plan.files)
-    defer { add(target.result, plan, of: task) }
-    if plan.bytes > 0 { try target.checkSpace(for: plan.bytes) }
-    for name in plan.directories { try target.makeDirectory(name) }
-    for link in plan.links { try target.makeLink(link) }
-    try await client.read(plan.files.map(\.path), in: sandbox, outagePolicy: outagePolicy) {
-      try target.write($0)
-    }
+    let hint = "use --overwrite, or --to for another directory"
+    let target = try TargetDirectory(directory, for: found, overwrites: overwrites, conflictHint: hint)
+    notice(target.plan.omitted.filter { !$0.isFailure }, of: task)
+    defer { add(target.result, target.plan, of: task) }
+    try await client.copy(sandbox, to: target, outagePolicy: outagePolicy)
   }
 
-  private func add(_ result: FetchResult, _ plan: FetchPlan, of task: TaskView) {
-    var result = result
-    result.unchanged = plan.unchanged
-    result.unreadable += plan.omitted.filter(\.isFailure)
+  private func add(_ copied: TargetDirectory.CopiedFiles, _ plan: FetchPlan, of task: TaskView) {
+    var result = FetchResult(files: copied.count, bytes: copied.bytes, unchanged: plan.unchanged)
+    result.unreadable = copied.unreadable + plan.omitted.filter(\.isFailure)
     for i in result.unreadable.indices {
       result.unreadable[i].path = "\(task.fullName): \(result.unreadable[i].path)"
     }
@@ -142,4 +126,8 @@ final class SandboxFetch: Sendable {
     }
     return state.result
   }
+}
+
+extension UnwritableFile: HintedError {
+  var hint: String { "fix that and repeat the command, which keeps complete files, or choose another --to" }
 }

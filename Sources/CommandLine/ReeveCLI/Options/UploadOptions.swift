@@ -30,6 +30,6 @@ struct UploadOptions: ParsableArguments {
       )
     }
     task.sandbox = true
-    return try Upload(of: try UploadDirectory(upload))
+    return try Upload(ofDirectory: upload)
   }
 }

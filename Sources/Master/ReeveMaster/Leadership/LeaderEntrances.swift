@@ -38,8 +38,8 @@ struct LeaderEntrances: Sendable {
 
   private var publicServices: PublicServices {
     var methods: [PublicMethod] = []
-    // JobService and TaskService.
-    methods += PublicMethod.jobService + PublicMethod.taskService
+    // JobService, TaskService and FileService.
+    methods += PublicMethod.jobService + PublicMethod.taskService + PublicMethod.fileService
 
     // NodeService, ClusterService and FrameworkService.
     methods += NodeMethods.all + ClusterMethods.all + PublicFrameworkSession.methods

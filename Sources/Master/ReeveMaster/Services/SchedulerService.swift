@@ -155,7 +155,6 @@ struct SchedulerService: Reeve_V1_Scheduler.SimpleServiceProtocol {
   ) async throws {
     do {
       let call = try gate.enter(context, for: .readJob)
-      if request.hasFiles { return try await call.files(request, to: response) }
       let task = TaskSelector(job: request.job, task: request.task.isEmpty ? nil : request.task)
       var wanted = LogFollow(task: try await call.cluster.authorize(.readJob, on: task))
       (wanted.stdout, wanted.stderr) = (request.stdout, request.stderr)
@@ -164,7 +163,7 @@ struct SchedulerService: Reeve_V1_Scheduler.SimpleServiceProtocol {
       try await LogRelay(runtime: call.runtime, wanted: wanted, follows: request.follow) {
         try await response.write(Reeve_V1_LogsReply($0))
       }.run()
-    } catch let refusal as Refusal where !request.hasFiles || refusal.code == .denied {
+    } catch let refusal as Refusal {
       try await response.write(Reeve_V1_LogsReply(problem: refusal))
     }
   }
@@ -227,7 +226,7 @@ extension Reeve_V1_Event {
 }
 
 extension Reeve_V1_LogsReply {
-  init(problem: Refusal) {
+  fileprivate init(problem: Refusal) {
     self.init()
     self.problem = Reeve_V1_Problem(problem)
   }

@@ -22,7 +22,8 @@ extension NodeFilesService {
       (reply.taken, reply.stored) = (UInt64(taken), taken == archive.size)
       return reply
     } catch let error as DataError {
-      return Reeve_V1_WriteInputReply(problem: Refusal(.unavailable, field: "upload", "\(error)"))
+      let code: Refusal.Code = error.kind == .damaged ? .invalid : .unavailable
+      return Reeve_V1_WriteInputReply(problem: Refusal(code, field: "upload", "\(error)"))
     } catch {
       return Reeve_V1_WriteInputReply(problem: Refusal(ofRequest: error))
     }

@@ -2,14 +2,6 @@ import ReeveCore
 import ReeveModel
 import ReeveNode
 
-/// A standard input that is uploaded, because masters keep jobs in memory.
-///
-/// It is the only file of its archive, and the task's template says `TaskInput.stream`.
-package enum UploadedInput {
-  /// The path in the archive.
-  package static let path = ".reeve-stdin"
-}
-
 /// Passes standard input on to tasks.
 struct TaskInputs: Sendable {
   private let directory: InputDirectory

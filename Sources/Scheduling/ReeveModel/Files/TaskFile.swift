@@ -6,6 +6,9 @@ package struct TaskFile: Hashable, Sendable {
     case other
   }
 
+  /// The number of files that one request can read. With the longest paths, it then has 4 MiB.
+  package static let readsMax = 1_000
+
   /// Relative to the sandbox.
   package var path: String
   package var kind: Kind
@@ -60,18 +63,5 @@ extension String {
   package var pathParts: [String] {
     utf8.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
       .map { String(decoding: $0, as: UTF8.self) }
-  }
-}
-
-/// The sandbox of an attempt.
-package struct AttemptSandbox: Hashable, Sendable {
-  package var job: JobID
-  package var task: String
-  package var attempt: AttemptID
-  /// The node on which the attempt ran.
-  package var node: String
-
-  package init(job: JobID, task: String, attempt: AttemptID, node: String) {
-    (self.job, self.task, self.attempt, self.node) = (job, task, attempt, node)
   }
 }

@@ -9,6 +9,14 @@ package struct UploadedArchive: Hashable, Sendable {
   package var item: DataItem { DataItem(name: DataName(upload: checksum), size: size, checksum: checksum) }
 }
 
+/// A standard input that is uploaded, because masters keep jobs in memory.
+///
+/// It is the only file of its archive, and the task's template says `TaskInput.stream`.
+package enum UploadedInput {
+  /// The path in the archive.
+  package static let path = ".reeve-stdin"
+}
+
 // Uploaded archives are inputs of tasks, so that agents fetch them like other data.
 extension DataName {
   private static let uploadSet = "upload-"

@@ -20,8 +20,10 @@ extension UserCall {
     let key = try creationKey(jobID: request.jobID, requestID: request.requestID)
     if request.hasSpec, request.hasSubmitter { throw .both("submitter", and: "spec") }
     let submitter = request.hasSubmitter ? try SubmitterContext(request.submitter) : nil
+    let uploads = try DataName.uploads(request.submitter.uploads, field: "submitter.uploads")
     let source: JobSource =
-      request.hasSpec ? .message(request.spec, field: "spec") : .file(request.jobFile, submitter: submitter)
+      request.hasSpec
+      ? .message(request.spec, field: "spec") : .file(request.jobFile, submitter: submitter, uploads: uploads)
     let spec = try await submit(source, id: request.jobID, key: key, addition: "")
     return Reeve_Api_V1_Job(try await job(spec.id.text))
   }
@@ -121,7 +123,7 @@ extension UserCall {
     let isLarge =
       switch source {
       case .message(let spec, _): spec.tasks.count > Self.smallTasksMax
-      case .file(let text, _): text.utf8.count > Self.smallFileBytesMax
+      case .file(let text, _, _): text.utf8.count > Self.smallFileBytesMax
       }
     let pass = isLarge ? await cluster.admitLargeJob() : nil
     defer { pass?.release() }
@@ -163,6 +165,7 @@ extension SubmitterContext {
     }
     let variables = message.env.map { TaskTemplate.Variable(name: $0.key, value: $0.value) }
     self.init(directory: message.directory, environment: variables.sorted { $0.name < $1.name })
+    prefersSandbox = !message.uploads.isEmpty
     if message.hasUmask { umask = try TaskTemplate.checkedUmask(message.umask, field: "submitter.umask") }
   }
 }
@@ -171,7 +174,7 @@ extension SubmitterContext {
 private enum JobSource: Sendable {
   /// `field` is the path of the message in the request.
   case message(Reeve_Api_V1_JobSpec, field: String)
-  case file(String, submitter: SubmitterContext? = nil)
+  case file(String, submitter: SubmitterContext? = nil, uploads: [String] = [])
 
   func read(id: String, addition: String) throws(Refusal) -> JobSpec {
     switch self {
@@ -182,15 +185,17 @@ private enum JobSource: Sendable {
       }
       job.id = JobID(id)
       return job
-    case .file(let text, let submitter):
+    case .file(let text, let submitter, let uploads):
       do throws(Refusal) {
-        return try readJobFile(
+        var job = try readJobFile(
           Array(text.utf8),
           id: id.isEmpty ? nil : JobID(id),
           addition: addition,
           user: "",
           submitter: submitter
         )
+        for i in job.templates.indices where !uploads.isEmpty { job.templates[i].add(uploads: uploads) }
+        return job
       } catch { throw locate(error) }
     }
   }

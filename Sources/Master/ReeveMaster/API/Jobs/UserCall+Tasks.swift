@@ -92,18 +92,7 @@ extension UserCall {
     var wanted = LogFollow(task: try await authorized(.readJob, jobID: request.jobID, taskID: request.taskID))
     (wanted.stdout, wanted.stderr) = (request.stream != .stderr, request.stream != .stdout)
     wanted.tail.lines = UInt64(try Refusal.check(request.tailLines, in: 0...Int32.max, field: "tail_lines"))
-    if !request.attemptID.isEmpty {
-      guard let attempt = AttemptID(text: request.attemptID), attempt != .none else {
-        let hint = "use the attempt_id of a task, such as \"1.17\""
-        throw Refusal(
-          .invalid,
-          field: "attempt_id",
-          "invalid attempt ID \(request.attemptID.quoted)",
-          hint: hint
-        )
-      }
-      wanted.attempt = attempt
-    }
+    wanted.attempt = try AttemptID(requested: request.attemptID)
     let relay = LogRelay(runtime: runtime, wanted: wanted, follows: request.follow) {
       try await writer.write(Reeve_Api_V1_StreamLogsResponse($0))
     }
@@ -111,13 +100,23 @@ extension UserCall {
   }
 
   /// Checks that the caller may read or change a task.
-  private func authorized(_ action: AccessAction, jobID: String, taskID: String) async throws(Refusal)
+  func authorized(_ action: AccessAction, jobID: String, taskID: String) async throws(Refusal)
     -> TaskSelector
   {
     let selector = try TaskSelector(jobID: jobID, taskID: taskID)
     do throws(Refusal) { return try await cluster.authorize(action, on: selector) } catch {
       throw error.withRequestField
     }
+  }
+}
+
+extension AttemptID {
+  /// Converts the optional field `attempt_id`. An empty one gives `.none`.
+  init(requested text: String) throws(Refusal) {
+    self = AttemptID(text: text) ?? AttemptID.none
+    guard self == .none, !text.isEmpty else { return }
+    let hint = "use the attempt_id of a task, such as \"1.17\""
+    throw Refusal(.invalid, field: "attempt_id", "invalid attempt ID \(text.quoted)", hint: hint)
   }
 }
 

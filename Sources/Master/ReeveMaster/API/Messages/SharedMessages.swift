@@ -23,7 +23,7 @@ extension Google_Protobuf_Duration {
 
 extension WallTime {
   /// The seconds of the years 1 to 9999, which protobuf allows.
-  private static let validSeconds: ClosedRange<Int64> = -62_135_596_800...253_402_300_799
+  static let validSeconds: ClosedRange<Int64> = -62_135_596_800...253_402_300_799
 
   /// Converts a timestamp, and drops fractions of a microsecond.
   package init(_ time: Google_Protobuf_Timestamp, field: String) throws(Refusal) {

@@ -13,7 +13,7 @@ extension TaskTemplate {
     try applyTimes(spec)
     try applyFailures(spec)
     try applyPlacement(spec)
-    applyFiles(spec)
+    try applyFiles(spec)
     container = try ContainerSettings(spec).container(over: container)
     if spec.hasPriority { priority = spec.priority }
     if spec.hasUmask { umask = try Self.checkedUmask(spec.umask, field: "umask") }
@@ -105,14 +105,27 @@ extension TaskTemplate {
     }
   }
 
-  private mutating func applyFiles(_ spec: Reeve_Api_V1_TaskSpec) {
+  private mutating func applyFiles(_ spec: Reeve_Api_V1_TaskSpec) throws(Refusal) {
     if spec.hasDirectory { directory = spec.directory.isEmpty ? nil : spec.directory }
+    if spec.streamStdin {
+      guard !spec.hasStdin else { throw .both("stream_stdin", and: "stdin") }
+      standardInput = .stream
+    } else if spec.hasStreamStdin, standardInput == .stream {
+      standardInput = .empty
+    }
     if spec.hasStdin { standardInput = TaskInput([UInt8](spec.stdin)) }
     if spec.hasStdoutPath { outputFiles.stdout = spec.stdoutPath }
     if spec.hasStderrPath { outputFiles.stderr = spec.stderrPath }
     if spec.hasAppendOutput { outputFiles.appends = spec.appendOutput }
-    if !spec.inputs.isEmpty { inputs = spec.inputs }
+    if !spec.inputs.isEmpty { inputs = spec.inputs + inputs.filter { DataName.isUpload($0) } }
+    if !spec.uploads.isEmpty { add(uploads: try DataName.uploads(spec.uploads, field: "uploads")) }
     if !spec.outputs.isEmpty { outputs = spec.outputs }
+  }
+
+  /// Adds the names of uploaded archives to the inputs, unless the task has them.
+  mutating func add(uploads: [String]) {
+    var known = Set(inputs)
+    inputs += uploads.filter { known.insert($0).inserted }
   }
 }
 

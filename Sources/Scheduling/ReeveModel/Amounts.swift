@@ -1,6 +1,4 @@
-package import ReeveModel
-
-/// Formats amounts for people, rounded to about three digits. Scripts get exact amounts, see `Value`.
+/// Formats amounts for people, rounded to about three digits. Scripts get exact amounts.
 package enum Amounts {
   /// Formats bytes: `0`, `512B`, `64MiB`, `1.5GiB`.
   package static func size(_ bytes: Int64) -> String {
@@ -15,25 +13,12 @@ package enum Amounts {
     return sign + decimal(amount, whole: unit == "B" || amount >= 99.95) + unit
   }
 
-  /// Formats thousandths of cores: `2`, `0.5`.
-  package static func cpus(_ millis: Int64) -> String { JSON.decimal(thousandths: millis) }
-
-  /// Formats thousandths of cores with their noun: `1 CPU`, `0.5 CPUs`.
-  package static func cpuCount(_ millis: Int64) -> String {
-    "\(cpus(millis)) CPU\(millis == 1_000 ? "" : "s")"
-  }
-
   /// Formats a part of a size. A common unit is written once: `3.1/5.9GiB`, `512MiB/2GiB`.
   package static func size(_ part: Int64, of whole: Int64) -> String {
     let (first, second) = (size(part), size(whole))
     let number = first.prefix { !$0.isLetter }
     let hasSameUnit = first[number.endIndex...] == second.drop { !$0.isLetter }
     return "\(hasSameUnit ? String(number) : first)/\(second)"
-  }
-
-  /// Formats priority points: `12.346`.
-  package static func points(_ amount: Double) -> String {
-    JSON.decimal(thousandths: Int64((max(-1e15, min(1e15, amount)) * 1_000).rounded()))
   }
 
   /// Formats a duration: `350ms`, `4.2s`, `12m05s`, `3h10m`, `2d04h`.
@@ -65,7 +50,7 @@ package enum Amounts {
   /// Formats an amount of at least 0, with one decimal unless that is zero.
   ///
   /// Written by hand, because this target doesn't link the C library.
-  static func decimal(_ amount: Double, whole: Bool) -> String {
+  package static func decimal(_ amount: Double, whole: Bool) -> String {
     if whole { return String(Int64(amount + 0.5)) }
     let tenths = Int64(amount * 10 + 0.5)
     return tenths % 10 == 0 ? "\(tenths / 10)" : "\(tenths / 10).\(tenths % 10)"

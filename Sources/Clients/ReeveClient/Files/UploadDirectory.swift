@@ -1,39 +1,52 @@
 import Foundation
-import ReeveAgent
-import ReeveModel
-import ReeveOutput
+package import ReeveModel
 
 /// A directory whose files are sent with a job.
-struct UploadDirectory {
+package struct UploadDirectory {
   /// An absolute path without links.
-  let path: String
+  private let path: String
+  /// The option or parameter that errors name, such as `--upload`.
+  private let option: String
   /// Whether Git chooses the files.
   private let hasGit: Bool
 
   /// More files would take longer to unpack than to share in another way.
   private static let filesMax = 100_000
 
-  /// - Throws: `UsageError` if it isn't a directory, or contains a home directory.
-  init(_ text: String) throws {
+  /// - Throws: `invalid` if it isn't a directory, or contains a home directory.
+  package init(_ text: String, option: String) throws {
+    self.option = option
     guard let real = realpath(text, nil) else {
-      throw UsageError(
-        "--upload: can't read \(text.quoted): \(String(cString: strerror(errno)))",
-        hint: "name a directory, such as --upload ."
+      throw Refusal(
+        .invalid,
+        "\(option): can't read \(text.quoted): \(String(cString: strerror(errno)))",
+        hint: "name a directory" + Self.usage(", such as \(option) .", of: option)
       )
     }
     defer { free(real) }
-    let path = try pathText(real)
+    let name = ForeignText(UnsafeRawBufferPointer(start: real, count: strlen(real)))
+    guard let path = name.text else {
+      throw Refusal(
+        .invalid,
+        "the path \(name.quoted) isn't UTF-8",
+        hint: "rename the directory, or choose another one"
+      )
+    }
     guard Self.status(of: path).map({ $0.st_mode & S_IFMT == S_IFDIR }) == true else {
-      throw UsageError(
-        "--upload: \(text.quoted) isn't a directory",
-        hint: "to send the current directory, write --upload . \(text.shellWord)"
+      throw Refusal(
+        .invalid,
+        "\(option): \(text.quoted) isn't a directory",
+        hint: option.hasPrefix("-")
+          ? "to send the current directory, write \(option) . \(text.shellWord)" : "name a directory"
       )
     }
     let inside = path == "/" ? "/" : "\(path)/"
     if path == "/" || Self.homes.contains(where: { $0 == path || $0.hasPrefix(inside) }) {
-      throw UsageError(
-        "--upload would send \(path.quoted), which contains your home directory",
-        hint: "change to the directory of your project, or name it with --upload DIR"
+      throw Refusal(
+        .invalid,
+        "\(option) would send \(path.quoted), which contains your home directory",
+        hint: "change to the directory of your project, or name it"
+          + Self.usage(" with \(option) DIR", of: option)
       )
     }
     var parent = path[...]
@@ -42,6 +55,11 @@ struct UploadDirectory {
     }
     (self.path, hasGit) = (path, !parent.isEmpty)
   }
+
+  /// Returns a part of a hint if it is for the command line.
+  private static func usage(_ text: String, of option: String) -> String { option.hasPrefix("-") ? text : "" }
+
+  private var withOption: String { Self.usage(" with \(option) DIR", of: option) }
 
   private static var homes: [String] {
     let entry = getpwuid(getuid())?.pointee.pw_dir.map { String(cString: $0) }
@@ -61,28 +79,31 @@ struct UploadDirectory {
   // MARK: Files
 
   /// Returns the files, sorted by path.
-  /// - Throws: `UsageError` if there are none or too many.
-  func files() throws -> [UploadedFile] {
+  /// - Throws: `invalid` if there are none or too many.
+  package func files() throws -> [UploadedFile] {
     // The keys are bytes, because Swift treats different encodings of an accented letter as one string.
     var files: [[UInt8]: UploadedFile] = [:]
     try collect("", into: &files)
     let largest = files.values.max { ($0.size, $1.path) < ($1.size, $0.path) }
     guard let largest else {
-      throw UsageError(
-        "--upload: \(path.quoted) has no files\(hasGit ? " that Git doesn't ignore" : "")",
-        hint: "name another directory with --upload DIR"
+      throw Refusal(
+        .invalid,
+        "\(option): \(path.quoted) has no files\(hasGit ? " that Git doesn't ignore" : "")",
+        hint: "name another directory\(withOption)"
       )
     }
     if files[Array(UploadedInput.path.utf8)] != nil {
-      throw UsageError(
-        "--upload: tasks can't have a file named \(UploadedInput.path.quoted)",
+      throw Refusal(
+        .invalid,
+        "\(option): tasks can't have a file named \(UploadedInput.path.quoted)",
         hint: "rename the file"
       )
     }
     let bytes = files.values.reduce(0) { $0 + $1.size }
     if bytes > Limits.uploadBytes {
-      throw UsageError(
-        "--upload: the files of \(path.quoted) have \(Amounts.size(bytes)), and at most "
+      throw Refusal(
+        .invalid,
+        "\(option): the files of \(path.quoted) have \(Amounts.size(bytes)), and at most "
           + "\(Amounts.size(Limits.uploadBytes)) can be sent; the largest is \(largest.path.quoted) "
           + "(\(Amounts.size(largest.size)))",
         hint: "\(advice), and keep large data where all nodes can read it"
@@ -91,9 +112,40 @@ struct UploadDirectory {
     return files.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(\.value)
   }
 
+  /// Reads some of the files into an archive.
+  package func pack(_ files: [UploadedFile]) throws -> PackedArchive {
+    var tar = TarArchive()
+    for var file in files {
+      let content = file.target == nil ? try read("\(path)/\(file.path)") : []
+      // The file may have changed since it was listed.
+      file.size = Int64(content.count)
+      tar.add(file, content)
+    }
+    return PackedArchive(tar)
+  }
+
+  private func read(_ path: String) throws -> [UInt8] {
+    let file = fopen(path, "re")
+    defer { if let file { fclose(file) } }
+    if let file, case let bytes = Self.readToEnd(file), ferror(file) == 0 { return bytes }
+    let reason = String(cString: strerror(errno))
+    throw Refusal(
+      .invalid,
+      "\(option): can't read \(path.quoted): \(reason)",
+      hint: "\(advice), or change the file's permissions"
+    )
+  }
+
+  private static func readToEnd(_ file: UnsafeMutablePointer<FILE>) -> [UInt8] {
+    var bytes: [UInt8] = []
+    var chunk = [UInt8](repeating: 0, count: 64 << 10)
+    while case let count = fread(&chunk, 1, chunk.count, file), count > 0 { bytes += chunk[..<count] }
+    return bytes
+  }
+
   /// How to leave a file out, as the start of a sentence.
-  var advice: String {
-    hasGit ? "add it to .gitignore" : "choose a smaller directory with --upload DIR"
+  private var advice: String {
+    hasGit ? "add it to .gitignore" : "choose a smaller directory\(withOption)"
   }
 
   /// Adds the files below a directory. Repositories in it have their own rules.
@@ -103,8 +155,9 @@ struct UploadDirectory {
       guard let found = Self.status(of: "\(path)/\(name)") else {
         // Git also names files that were deleted.
         if errno == ENOENT || errno == ENOTDIR { continue }
-        throw UsageError(
-          "--upload: can't read \(name.quoted): \(String(cString: strerror(errno)))",
+        throw Refusal(
+          .invalid,
+          "\(option): can't read \(name.quoted): \(String(cString: strerror(errno)))",
           hint: advice
         )
       }
@@ -127,9 +180,10 @@ struct UploadDirectory {
       default: break
       }
       guard files.count <= Self.filesMax else {
-        throw UsageError(
-          "--upload: \(path.quoted) has more than \(Amounts.count(Self.filesMax)) files",
-          hint: "choose a smaller directory with --upload DIR"
+        throw Refusal(
+          .invalid,
+          "\(option): \(path.quoted) has more than \(Amounts.count(Self.filesMax)) files",
+          hint: "choose a smaller directory\(withOption)"
         )
       }
     }
@@ -138,8 +192,9 @@ struct UploadDirectory {
   private func names(in directory: String) throws -> [String] {
     guard let stream = opendir("\(path)/\(directory)") else {
       let name = "\(path)/\(directory)".quoted
-      throw UsageError(
-        "--upload: can't read the directory \(name)",
+      throw Refusal(
+        .invalid,
+        "\(option): can't read the directory \(name)",
         hint: "change its permissions, or choose another directory"
       )
     }
@@ -154,7 +209,11 @@ struct UploadDirectory {
 
   private func text(of name: ForeignText) throws -> String {
     if let text = name.text { return text }
-    throw UsageError("--upload: the name \(name.quoted) isn't UTF-8", hint: "\(advice), or rename the file")
+    throw Refusal(
+      .invalid,
+      "\(option): the name \(name.quoted) isn't UTF-8",
+      hint: "\(advice), or rename the file"
+    )
   }
 
   /// Lists the tracked files, and the new ones that aren't ignored.
@@ -162,18 +221,13 @@ struct UploadDirectory {
     let place = "\(path)/\(directory)".shellWord
     let line = "git -C \(place) ls-files --cached --others --exclude-standard -z"
     guard let output = popen(line, "re") else {
-      throw UsageError("--upload: can't start git: \(String(cString: strerror(errno)))")
+      throw Refusal(.invalid, "\(option): can't start git: \(String(cString: strerror(errno)))")
     }
-    var bytes: [UInt8] = []
-    var chunk = [UInt8](repeating: 0, count: 64 << 10)
-    while true {
-      let count = fread(&chunk, 1, chunk.count, output)
-      if count == 0 { break }
-      bytes += chunk[..<count]
-    }
+    let bytes = Self.readToEnd(output)
     guard pclose(output) == 0 else {
-      throw UsageError(
-        "--upload: git can't list the files of \(path.quoted)",
+      throw Refusal(
+        .invalid,
+        "\(option): git can't list the files of \(path.quoted)",
         hint: "check the repository with `git status`"
       )
     }

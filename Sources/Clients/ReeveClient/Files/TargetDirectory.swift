@@ -1,44 +1,64 @@
 import Foundation
-import ReeveClient
-import ReeveModel
-import ReeveOutput
+import ReeveAPI
+package import ReeveModel
 import Synchronization
 
 /// A directory of the user that gets the files of a sandbox.
 ///
 /// A file appears under its name when it is complete.
-final class TargetDirectory: Sendable {
+package final class TargetDirectory: Sendable {
+  /// The files and links that were written, and the files that their node couldn't read.
+  package struct CopiedFiles: Sendable {
+    package var count = 0
+    package var bytes: Int64 = 0
+    package var unreadable: [FetchPlan.OmittedFile] = []
+  }
+
   private struct TargetDirectoryState {
     /// The file that is being written. -1: none.
     var file: Int32 = -1
     /// Its name until it is complete.
     var part = ""
     var isNamed = false
-    var result = FetchResult()
+    /// The index of the current file in the plan.
+    var index = 0
+    var partCount = 0
+    var result = CopiedFiles()
   }
 
   /// `O_TMPFILE` without `O_DIRECTORY`. Swift doesn't see it, because it needs `_GNU_SOURCE`.
   private static let unnamed: Int32 = 0o20_000_000
 
-  let path: String
-  private let files: [String: TaskFile]
+  package let plan: FetchPlan
+  private let path: String
   private let state = Mutex(TargetDirectoryState())
 
   /// - Parameters:
   ///   - path: The directory. It is created with the first file.
-  ///   - files: The files to write.
-  init(_ path: String, for files: [TaskFile]) {
+  ///   - files: The files of the sandbox.
+  ///   - overwrites: Whether to replace files that differ.
+  ///   - conflictHint: The next step for a user who has such files.
+  /// - Throws: `conflict` if a file is in the way.
+  package init(_ path: String, for files: [TaskFile], overwrites: Bool, conflictHint: String) throws(Refusal)
+  {
     self.path = path
-    self.files = Dictionary(files.map { ($0.path, $0) }) { $1 }
+    plan = FetchPlan(files, overwrites: overwrites) { Self.find($0, in: path) }
+    guard let first = plan.conflicts.first else { return }
+    let count = plan.conflicts.count - 1
+    let others = count > 0 ? " and \(Amounts.count(count, "other file"))" : ""
+    throw Refusal(.conflict, "\(self.path(of: first).quoted)\(others) would be replaced", hint: conflictHint)
   }
 
   deinit { state.withLock { Self.discard(&$0) } }
 
   /// The files written so far.
-  var result: FetchResult { state.withLock { $0.result } }
+  package var result: CopiedFiles { state.withLock { $0.result } }
+  /// The regular files that are still to be read, in their order.
+  var missingFiles: ArraySlice<TaskFile> { plan.files.dropFirst(state.withLock { $0.index }) }
+  var partCount: Int { state.withLock { $0.partCount } }
 
   /// The path as users would write it.
-  static func path(of name: String, in directory: String) -> String {
+  private static func path(of name: String, in directory: String) -> String {
     if name.isEmpty { return directory }
     return directory == "." ? name : directory + (directory.hasSuffix("/") ? "" : "/") + name
   }
@@ -48,7 +68,7 @@ final class TargetDirectory: Sendable {
   // MARK: Existing files
 
   /// Describes what the user has at the place of a file. `nil`: nothing.
-  static func find(_ file: TaskFile, in directory: String) -> FetchPlan.LocalFile? {
+  private static func find(_ file: TaskFile, in directory: String) -> FetchPlan.LocalFile? {
     let path = Self.path(of: file.path, in: directory)
     var found = stat()
     // The user may have replaced a directory with a link to another disk.
@@ -66,7 +86,7 @@ final class TargetDirectory: Sendable {
   }
 
   /// Throws if the file system has less than `bytes` free.
-  func checkSpace(for bytes: Int64) throws {
+  private func checkSpace(for bytes: Int64) throws {
     try makeDirectory("")
     var found = statvfs()
     guard statvfs(path, &found) == 0 else { return }
@@ -80,61 +100,77 @@ final class TargetDirectory: Sendable {
 
   // MARK: Writing
 
-  func makeDirectory(_ name: String) throws(UnwritableFile) {
+  /// Creates the directories and links of the plan, if the disk has space for its files.
+  func prepare() throws {
+    if plan.bytes > 0 { try checkSpace(for: plan.bytes) }
+    for name in plan.directories { try makeDirectory(name) }
+    for link in plan.links { try makeLink(link) }
+  }
+
+  private func makeDirectory(_ name: String) throws(UnwritableFile) {
     try Self.create(path(of: name))
   }
 
   /// Creates a directory and its missing parents.
   private static func create(_ path: String) throws(UnwritableFile) {
     if mkdir(path, 0o777) == 0 || errno == EEXIST { return }
-    guard errno == ENOENT, let slash = path.lastIndex(of: "/"), slash != path.startIndex else {
+    guard errno == ENOENT, !parent(of: path).isEmpty else {
       throw UnwritableFile(path: path, errno: errno)
     }
-    try create(String(path[..<slash]))
+    try create(parent(of: path))
     guard mkdir(path, 0o777) == 0 || errno == EEXIST else { throw UnwritableFile(path: path, errno: errno) }
   }
 
-  func makeLink(_ link: TaskFile) throws(UnwritableFile) {
+  private func makeLink(_ link: TaskFile) throws(UnwritableFile) {
     try makeDirectory(Self.parent(of: link.path))
     let name = path(of: link.path)
     unlink(name)
     guard symlink(link.target, name) == 0 else { throw UnwritableFile(path: name, errno: errno) }
-    state.withLock { $0.result.files += 1 }
+    state.withLock { $0.result.count += 1 }
   }
 
-  /// Writes the next part of a file.
-  func write(_ part: FilePart) throws {
+  /// Writes a part of the first missing file. A file begins again at 0 if the connection was lost.
+  func write(_ part: Reeve_Api_V1_ReadFilesResponse) throws {
     try state.withLock { state in
-      guard part.problem.isEmpty else {
-        Self.discard(&state)
-        return state.result.unreadable.append(.init(path: part.path, reason: part.problem, isFailure: true))
+      guard state.index < plan.files.count, case let file = plan.files[state.index], file.path == part.path
+      else {
+        throw UnwritableFile(path: path(of: part.path), reason: "it wasn't requested")
       }
-      if part.offset == 0 { try begin(part.path, &state) }
-      try write(part, &state)
-      if part.isLast { try finish(part, &state) }
+      state.partCount += 1
+      if part.problem.isEmpty {
+        if part.offset == 0 { try begin(file, &state) }
+        try write(part, &state)
+        if part.last { try finish(file, size: part.offset + Int64(part.data.count), &state) }
+      } else {
+        Self.discard(&state)
+        state.result.unreadable.append(.init(path: file.path, reason: part.problem, isFailure: true))
+      }
+      if part.last { state.index += 1 }
     }
   }
 
-  private func begin(_ name: String, _ state: inout TargetDirectoryState) throws(UnwritableFile) {
+  private func begin(_ file: TaskFile, _ state: inout TargetDirectoryState) throws(UnwritableFile) {
     Self.discard(&state)
-    let parent = Self.parent(of: name)
+    let parent = Self.parent(of: file.path)
     try makeDirectory(parent)
-    let part = Self.path(of: ".reeve-part-\(getpid())", in: path(of: parent))
-    let mode: mode_t = files[name]?.isExecutable == true ? 0o777 : 0o666
+    let part = Self.path(of: ".reeve-part-\(UInt64.random(in: 0 ... .max))", in: path(of: parent))
+    let mode: mode_t = file.isExecutable ? 0o777 : 0o666
     // An unnamed file disappears if this process is interrupted. Not all file systems have such files.
     state.file = open(path(of: parent), O_WRONLY | O_DIRECTORY | Self.unnamed | O_CLOEXEC, mode)
     state.isNamed = state.file < 0
     if state.isNamed {
       state.file = open(part, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, mode)
     }
-    guard state.file >= 0 else { throw UnwritableFile(path: path(of: name), errno: errno) }
+    guard state.file >= 0 else { throw UnwritableFile(path: path(of: file.path), errno: errno) }
     state.part = part
   }
 
-  private func write(_ part: FilePart, _ state: inout TargetDirectoryState) throws(UnwritableFile) {
+  private func write(_ part: Reeve_Api_V1_ReadFilesResponse, _ state: inout TargetDirectoryState)
+    throws(UnwritableFile)
+  {
     var written = 0
-    while written < part.bytes.count {
-      let count = part.bytes.withUnsafeBytes { bytes in
+    while written < part.data.count {
+      let count = part.data.withUnsafeBytes { bytes in
         pwrite(
           state.file,
           bytes.baseAddress?.advanced(by: written),
@@ -148,10 +184,12 @@ final class TargetDirectory: Sendable {
     }
   }
 
-  private func finish(_ part: FilePart, _ state: inout TargetDirectoryState) throws(UnwritableFile) {
-    let name = path(of: part.path)
+  private func finish(_ source: TaskFile, size: Int64, _ state: inout TargetDirectoryState)
+    throws(UnwritableFile)
+  {
+    let name = path(of: source.path)
     // The next fetch skips files with the same time and size.
-    let modified = files[part.path]?.modified.microseconds ?? 0
+    let modified = source.modified.microseconds
     let (seconds, micros) = modified.quotientAndRemainder(dividingBy: 1_000_000)
     let isBefore = micros < 0
     let time = timespec(
@@ -173,8 +211,8 @@ final class TargetDirectory: Sendable {
       unlink(state.part)
       throw UnwritableFile(path: name, errno: reason)
     }
-    state.result.files += 1
-    state.result.bytes += part.offset + Int64(part.bytes.count)
+    state.result.count += 1
+    state.result.bytes += size
   }
 
   private static func discard(_ state: inout TargetDirectoryState) {
@@ -185,18 +223,17 @@ final class TargetDirectory: Sendable {
   }
 
   private static func parent(of name: String) -> String {
-    name.lastIndex(of: "/").map { String(name[..<$0]) } ?? ""
+    name.pathParts.dropLast().joined(separator: "/")
   }
 }
 
 /// A file that can't be written, for example because the disk is full.
-struct UnwritableFile: HintedError {
+package struct UnwritableFile: Error {
   let path: String
   let reason: String
 
   init(path: String, reason: String) { (self.path, self.reason) = (path, reason) }
   init(path: String, errno: Int32) { self.init(path: path, reason: String(cString: strerror(errno))) }
 
-  var message: String { "can't write \(path.quoted): \(reason)" }
-  var hint: String { "fix that and repeat the command, which keeps complete files, or choose another --to" }
+  package var message: String { "can't write \(path.quoted): \(reason)" }
 }

@@ -1,0 +1,80 @@
+import Foundation
+import GRPCCore
+import ReeveAPI
+import ReeveCore
+import ReeveGateway
+import ReeveModel
+import ReeveRuntime
+import ReeveWire
+import SwiftProtobuf
+
+extension UserCall {
+  /// A slow task reads only a part, and the client sends the rest again.
+  private static let stdinPartBytesMax = 1 << 20
+
+  /// Passes standard input on to the node of a task.
+  @concurrent func writeStdin(_ request: Reeve_Api_V1_WriteStdinRequest) async throws
+    -> Reeve_Api_V1_WriteStdinResponse
+  {
+    let expected = try AttemptID(requested: request.attemptID)
+    let offset = try Refusal.check(request.offset, in: Limits.amounts, field: "offset")
+    try Refusal.check(count: request.data.count, of: "bytes", atMost: Self.stdinPartBytesMax, field: "data")
+    let selector = try await authorized(.manageJob, jobID: request.jobID, taskID: request.taskID)
+    let hasEnded = try await task(selector, details: false).state.isTerminal
+    guard !hasEnded, let (running, address) = try await runtime.runningAttempt(of: selector) else {
+      return .with { $0.closed = hasEnded }
+    }
+    let part = Reeve_V1_WriteInputRequest.with {
+      $0.attempt = running.attempt.rawValue
+      // For another attempt, the client has to begin again. The node then only reports how much that one has got.
+      guard expected == .none || expected == running.attempt else { return }
+      ($0.offset, $0.data, $0.ends) = (UInt64(offset), request.data, request.last)
+    }
+    let reply = try? await runtime.nodes.call(address) { try await $0.writeInput(part, options: callOptions) }
+    guard let reply else {
+      // The node doesn't answer. Without a pause, the client would send the same part again at once.
+      try await Task.sleep(for: .milliseconds(200))
+      return Reeve_Api_V1_WriteStdinResponse()
+    }
+    if reply.hasProblem { throw try Refusal(wire: reply.problem) }
+    return .with {
+      $0.attemptID = running.attempt.description
+      ($0.receivedBytes, $0.closed) = (Int64(clamping: reply.taken), reply.closed)
+    }
+  }
+}
+
+extension MasterRuntime {
+  /// How long a client waits for the start of a task.
+  private static let patience = Duration.seconds(5)
+
+  /// Waits until a task runs.
+  /// - Returns: the task and the address of its node. `nil`: it hasn't started in time, or has ended.
+  /// - Throws: `Refusal` if the task doesn't exist.
+  @concurrent func runningAttempt(of task: TaskSelector) async throws -> (TaskView, address: String)? {
+    try task.validateNamed()
+    let (number, outbox) = listen(follows) { .followOpened($0, task) }
+    let clock = Task {
+      try await Task.sleep(for: Self.patience)
+      outbox.close()
+    }
+    defer {
+      clock.cancel()
+      leave(follows, number)
+    }
+    while let messages = await outbox.next() {
+      switch messages.last {
+      case .refused(let refusal)?: throw refusal
+      case .changed(let view, let address)?:
+        if view.state == .running, !address.isEmpty { return (view, address) }
+        if view.state.isTerminal {
+          // Otherwise the client would ask again at once.
+          try await Task.sleep(for: .seconds(1))
+          return nil
+        }
+      case nil: continue
+      }
+    }
+    return nil
+  }
+}

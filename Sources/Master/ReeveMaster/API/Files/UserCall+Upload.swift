@@ -1,0 +1,114 @@
+import Foundation
+import GRPCCore
+import ReeveAPI
+import ReeveCore
+import ReeveModel
+import ReeveRuntime
+import ReeveWire
+import SwiftProtobuf
+
+// Passes uploaded files on to the nodes that keep them.
+extension UserCall {
+  /// As for checkpoints, a second node has a copy.
+  private static let copies = 2
+  /// The master has each part in memory until the nodes have answered.
+  private static let uploadPartBytesMax = 4 << 20
+
+  /// Passes a part of an archive on.
+  ///
+  /// The nodes follow from the checksum, so that an unchanged archive is found again. The client continues
+  /// where the slower node is, because nodes ignore bytes that they have.
+  @concurrent func writeUpload(_ request: Reeve_Api_V1_WriteUploadRequest) async throws
+    -> Reeve_Api_V1_WriteUploadResponse
+  {
+    let archive = try Self.archive(of: request)
+    let part = Reeve_V1_WriteInputRequest.with {
+      ($0.upload, $0.offset, $0.data) = (Reeve_V1_Upload(archive), UInt64(request.offset), request.data)
+    }
+    let found = await runtime.ask(runtime.holders) {
+      .holdersSought($0, archive.seed, node: "")
+    }.value
+    var replies: [Reeve_V1_WriteInputReply] = []
+    var mismatches: [Refusal] = []
+    var problem = "no node is up to store the uploaded files"
+    for holder in found.holders where !holder.address.isEmpty {
+      do {
+        let reply = try await runtime.nodes.call(holder.address) { node in
+          try await node.writeInput(part, options: callOptions)
+        }
+        if reply.hasProblem { throw try Refusal(wire: reply.problem) }
+        replies.append(reply)
+      } catch let refusal as Refusal where refusal.code == .invalid {
+        mismatches.append(refusal)
+      } catch {
+        let reason = (error as? Refusal)?.message ?? "it doesn't answer"
+        problem = "node \(holder.node.quoted) can't store the uploaded files: \(reason)"
+      }
+      if max(replies.count, mismatches.count) == Self.copies { break }
+    }
+    // If another node has accepted the same bytes, the fault isn't the client's.
+    if let mismatch = mismatches.first, !replies.contains(where: \.stored) {
+      throw Refusal(
+        .invalid,
+        field: "sha256",
+        mismatch.message,
+        hint: "send the archive again, with its own SHA-256"
+      )
+    }
+    guard let received = replies.map(\.taken).min() else {
+      throw RPCError.nodesUnavailable(problem, hint: "try again later")
+    }
+    return .with {
+      ($0.receivedBytes, $0.complete) = (Int64(clamping: received), replies.allSatisfy(\.stored))
+    }
+  }
+
+  /// Validates the whole request.
+  private static func archive(of request: Reeve_Api_V1_WriteUploadRequest) throws(Refusal) -> UploadedArchive
+  {
+    let checksum = try DataChecksum(requested: request.sha256, field: "sha256")
+    let size = try Refusal.check(request.sizeBytes, in: 1...Limits.archiveBytes, field: "size_bytes")
+    let offset = try Refusal.check(request.offset, in: 0...size, field: "offset")
+    try Refusal.check(count: request.data.count, of: "bytes", atMost: uploadPartBytesMax, field: "data")
+    let end = offset + Int64(request.data.count)
+    guard end <= size else {
+      throw Refusal(
+        .invalid,
+        field: "data",
+        "the part ends at byte \(end), but the archive has \(size) bytes",
+        hint: "correct offset or size_bytes"
+      )
+    }
+    return UploadedArchive(checksum: checksum, size: size)
+  }
+}
+
+extension DataChecksum {
+  fileprivate init(requested text: String, field: String) throws(Refusal) {
+    guard let checksum = DataChecksum(hexadecimal: text) else {
+      let hint = "write 64 hexadecimal digits in lower case, as `sha256sum` does"
+      throw Refusal(.invalid, field: field, "invalid SHA-256 \(text.quoted)", hint: hint)
+    }
+    self = checksum
+  }
+}
+
+extension DataName {
+  /// A node starts `tar` for each archive of each attempt.
+  private static var uploadsMax: Int { 1_000 }
+
+  /// Converts the checksums of archives to the inputs of a task.
+  static func uploads(_ checksums: [String], field: String) throws(Refusal) -> [String] {
+    try Refusal.check(count: checksums.count, of: "entries", atMost: uploadsMax, field: field)
+    return try checksums.indices.map { i throws(Refusal) in
+      DataName(upload: try DataChecksum(requested: checksums[i], field: "\(field)[\(i)]")).description
+    }
+  }
+}
+
+extension UploadedArchive {
+  /// Chooses the nodes as for a task with this number, which no task ever has.
+  fileprivate var seed: TaskNumber {
+    TaskNumber(checksum.bytes.prefix(7).reduce(0) { $0 << 8 | UInt64($1) } | 1 << 61)
+  }
+}
