@@ -5,18 +5,17 @@ import os
 import signal
 import tempfile
 import threading
-from collections.abc import AsyncIterator, Iterable, Iterator
+from collections.abc import AsyncIterator, Iterable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from typing import Any
 
 import grpc
 from certificates import server_credentials
-from fake_master import add_session_service, cluster_at, updates
+from fake_master import add_session_service, cluster_at, task_update
 
-from reeve_scheduler import Cluster, State
-from reeve_scheduler._internal import framework_session_pb2 as pb
-from reeve_scheduler._internal import job_pb2
-from reeve_scheduler.wire import unpack
+from reeve_scheduler import Cluster, TaskState
+from reeve_scheduler._api import framework_service_pb2 as pb
+from reeve_scheduler._api import job_pb2
 
 
 class FakeCluster:
@@ -31,11 +30,11 @@ class FakeCluster:
         self.torn_down = False
         self.framework = ""
         self.gone: set[str] = set()
-        self._ended: dict[str, tuple[State, int]] = {}
-        self._wanted: pb.ShapeDemand | None = None
+        self._ended: dict[str, pb.TaskUpdate] = {}
+        self._wanted: pb.Demand | None = None
         self._offered: dict[int, int] = {}
         self._context: Any = None
-        self._templates: dict[str, job_pb2.TaskTemplate] = {}
+        self._specs: dict[str, job_pb2.TaskSpec] = {}
         self._cut_off: list[asyncio.subprocess.Process] = []
         self._watches: set[asyncio.Future[None]] = set()
         self._writing = asyncio.Lock()
@@ -53,36 +52,33 @@ class FakeCluster:
         lost = self.processes[task]
         lost.send_signal(signal.SIGSTOP)
         self._cut_off.append(lost)
-        await self._say(updates=updates([(0, task, State.QUEUED, 1 << 40 | 1)]))
+        for attempt in ("", "1.2"):
+            await self._say(updates={"updates": [task_update(0, task, TaskState.PENDING, attempt_id=attempt)]})
         await self._start(task, attempt=2)
 
-    async def handle(self, requests: AsyncIterator[pb.FrameworkUp], context: Any) -> None:
+    async def handle(self, requests: AsyncIterator[pb.OpenSessionRequest], context: Any) -> None:
         self._context = context
         async for message in requests:
-            match message.WhichOneof("message"):
+            match message.WhichOneof("request"):
                 case "subscribe":
-                    if message.subscribe.framework in self.gone:
+                    if message.subscribe.framework_id in self.gone:
                         await context.abort(grpc.StatusCode.ABORTED, "it was removed")
-                    self.framework = message.subscribe.framework
-                    await self._say(
-                        subscribed=pb.Subscribed(
-                            framework=message.subscribe.framework, job="job", term=1, heartbeat_micros=200_000
-                        )
-                    )
-                case "demand":
-                    self._wanted = next(iter(message.demand.shapes), None)
+                    self.framework = message.subscribe.framework_id
+                    await self._say(subscribed=pb.Subscribed(framework_id=self.framework))
+                case "set_demand":
+                    self._wanted = next(iter(message.set_demand.demands), None)
                 case "decline":
-                    self._take_back(message.decline.offers)
+                    self._take_back(message.decline.offer_ids)
                     self._wanted = None
                 case "accept":
-                    self._take_back(message.accept.offers)
+                    self._take_back(message.accept.offer_ids)
                     await self._launch(message.accept.tasks)
                 case "kill":
-                    for task in message.kill.tasks:
+                    for task in message.kill.task_ids:
                         if task in self.processes:
                             self.kill(task, signal.SIGTERM)
                 case "reconcile":
-                    for task in message.reconcile.tasks:
+                    for task in message.reconcile.task_ids:
                         await self._tell(task)
                 case "tear_down":
                     self.torn_down = True
@@ -91,7 +87,7 @@ class FakeCluster:
                 case "heartbeat":
                     await self._say(heartbeat={})
             if message.serial:
-                await self._say(reply=pb.FrameworkReply(serial=message.serial))
+                await self._say(reply=pb.SessionReply(serial=message.serial))
             await self._offer()
 
     async def end(self) -> None:
@@ -105,7 +101,7 @@ class FakeCluster:
         # The framework may have disconnected. The lock is needed because a stream allows one write at a time.
         with suppress(grpc.aio.UsageError):
             async with self._writing:
-                await self._context.write(pb.FrameworkDown(**message))
+                await self._context.write(pb.OpenSessionResponse(**message))
 
     def _take_back(self, offers: Iterable[int]) -> None:
         for offer in offers:
@@ -119,23 +115,22 @@ class FakeCluster:
         if count > 0:
             id = next(self._ids)
             self._offered[id] = count
-            shape = self._wanted.shape
-            offer = pb.Offer(id=id, shape=shape, count=count, rack="main", expires_micros=60_000_000)
+            size = self._wanted.resources
+            offer = pb.Offer(offer_id=id, resources=size, count=count, rack="main", ttl={"seconds": 60})
             await self._say(offers=pb.Offers(offers=[offer]))
 
-    async def _launch(self, spec: job_pb2.JobSpec) -> None:
+    async def _launch(self, tasks: Sequence[job_pb2.TaskSpec]) -> None:
         if self._wanted:
-            self._wanted.count -= min(self._wanted.count, len(spec.tasks.templates))
-        for name, place in zip(unpack(spec.tasks.names), spec.tasks.templates, strict=True):
-            self._templates[name] = spec.templates[place]
-            await self._start(name, attempt=1)
+            self._wanted.count -= min(self._wanted.count, len(tasks))
+        for task in tasks:
+            self._specs[task.task_id] = task
+            await self._start(task.task_id, attempt=1)
 
     async def _start(self, name: str, attempt: int) -> None:
-        template = self._templates[name]
-        environment = {variable.name: variable.value for variable in template.environment}
+        spec = self._specs[name]
         process = await asyncio.create_subprocess_exec(
-            *template.command,
-            env={"PATH": os.environ["PATH"], "REEVE_TASK_ID": name, "REEVE_ATTEMPT": f"1.{attempt}", **environment},
+            *spec.command,
+            env={"PATH": os.environ["PATH"], "REEVE_TASK_ID": name, "REEVE_ATTEMPT": f"1.{attempt}", **spec.env},
             cwd=tempfile.gettempdir(),
         )
         self.processes[name] = process
@@ -148,16 +143,14 @@ class FakeCluster:
         if self.processes.get(name) is not process:
             return
         del self.processes[name]
-        self._ended[name] = (State.FAILED if status else State.SUCCEEDED, status)
+        result = {"signal": -status} if status < 0 else {"exit_code": status}
+        self._ended[name] = task_update(0, name, TaskState.FAILED if status else TaskState.COMPLETED, **result)
         await self._tell(name)
         await self._offer()
 
     async def _tell(self, task: str) -> None:
-        running = State.RUNNING if task in self.processes else State.UNKNOWN
-        state, status = self._ended.get(task, (running, 0))
-        message = updates([(0, task, state, 0)])
-        message.statuses[0] = status
-        await self._say(updates=message)
+        running = task_update(0, task, TaskState.RUNNING if task in self.processes else None)
+        await self._say(updates={"updates": [self._ended.get(task, running)]})
 
 
 @contextmanager

@@ -1,17 +1,15 @@
 """A fake master whose messages are scripted by the test."""
 
 import asyncio
-from collections.abc import AsyncIterator, Iterable
+from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from typing import Any
 
 import grpc
 from certificates import authority, server_credentials
 
-from reeve_scheduler import Cluster, State
-from reeve_scheduler._internal import framework_session_pb2 as pb
-from reeve_scheduler._internal import job_pb2, scheduler_pb2
-from reeve_scheduler.wire import pack
+from reeve_scheduler import Cluster, TaskState
+from reeve_scheduler._api import framework_service_pb2 as pb
 
 TOKEN = "0123456789abcdef0123456789abcdef"
 WAIT = 5.0
@@ -27,75 +25,66 @@ class MasterStream:
     def __init__(self, context: Any, metadata: dict[str, str]) -> None:
         self.metadata = metadata
         self._context = context
-        self._heard: asyncio.Queue[pb.FrameworkUp] = asyncio.Queue()
+        self._heard: asyncio.Queue[pb.OpenSessionRequest] = asyncio.Queue()
         self._ended: asyncio.Future[tuple[grpc.StatusCode, str]] = asyncio.get_running_loop().create_future()
 
-    async def expect(self, kind: str) -> pb.FrameworkUp:
+    async def expect(self, kind: str) -> pb.OpenSessionRequest:
         """Returns the next message that isn't a heartbeat, and asserts that it is of this kind."""
         async with asyncio.timeout(WAIT):
-            while (message := await self._heard.get()).WhichOneof("message") == "heartbeat":
+            while (message := await self._heard.get()).WhichOneof("request") == "heartbeat":
                 pass
-        assert message.WhichOneof("message") == kind, f"{kind} expected, not {message}"
+        assert message.WhichOneof("request") == kind, f"{kind} expected, not {message}"
         return message
 
     async def acknowledged(self, count: int) -> list[int]:
         """Returns at least `count` acknowledged IDs. They may arrive in several messages."""
         ids: list[int] = []
         while len(ids) < count:
-            ids += (await self.expect("acknowledge")).acknowledge.ids
+            ids += (await self.expect("acknowledge")).acknowledge.update_ids
         return ids
 
     async def hears_nothing(self, seconds: float) -> None:
         await asyncio.sleep(seconds)
         while not self._heard.empty():
-            assert self._heard.get_nowait().WhichOneof("message") == "heartbeat"
+            assert self._heard.get_nowait().WhichOneof("request") == "heartbeat"
 
     async def hears_a_heartbeat(self, within: float) -> None:
         async with asyncio.timeout(within):
-            while (await self._heard.get()).WhichOneof("message") != "heartbeat":
+            while (await self._heard.get()).WhichOneof("request") != "heartbeat":
                 pass
 
     async def say(self, **message: Any) -> None:
-        await self._context.write(pb.FrameworkDown(**message))
+        await self._context.write(pb.OpenSessionResponse(**message))
 
-    async def subscribe(self, *, resumed: bool = False, heartbeat: float = 1) -> pb.Subscribe:
+    async def subscribe(self, *, resumed: bool = False) -> pb.Subscribe:
         """Waits for the framework's subscription, and confirms it."""
         subscribe = (await self.expect("subscribe")).subscribe
-        await self.say(
-            subscribed=pb.Subscribed(
-                framework=subscribe.framework,
-                job=f"job-{subscribe.framework}",
-                term=7,
-                resumed=resumed,
-                capabilities=["messages"],
-                heartbeat_micros=int(heartbeat * 1e6),
-            )
-        )
+        await self.say(subscribed=pb.Subscribed(framework_id=subscribe.framework_id, resumed=resumed))
         return subscribe
 
-    async def reply(self, to: pb.FrameworkUp, tasks: int = 0, problem: tuple[str, str, str] | None = None) -> None:
+    async def reply(
+        self, to: pb.OpenSessionRequest, tasks: int = 0, problem: tuple[str, str, str] | None = None
+    ) -> None:
         """Replies to a request. `problem` consists of a code, a field and a message."""
-        reply = pb.FrameworkReply(serial=to.serial, tasks=tasks)
+        reply = pb.SessionReply(serial=to.serial, count=tasks)
         if problem:
-            reply.problem.CopyFrom(scheduler_pb2.Problem(code=problem[0], field=problem[1], message=problem[2]))
+            reply.error.code, reply.error.field, reply.error.message = problem
         await self.say(reply=reply)
 
-    async def offer(self, *ids: int, key: int = 0, count: int = 1, cpu_millis: int = 1_000) -> None:
-        shape = job_pb2.Resources(cpu_millis=cpu_millis, memory=64 << 20)
-        offers = [
-            pb.Offer(id=id, key=key, shape=shape, count=count, rack="main", expires_micros=30_000_000) for id in ids
-        ]
+    async def offer(self, *ids: int, count: int = 1) -> None:
+        size = {"cpus": 1, "memory_bytes": 64 << 20}
+        offers = [pb.Offer(offer_id=id, resources=size, count=count, rack="main", ttl={"seconds": 30}) for id in ids]
         await self.say(offers=pb.Offers(offers=offers))
 
-    async def update(self, *rows: tuple[int, str, State]) -> None:
+    async def update(self, *rows: tuple[int, str, TaskState]) -> None:
         """Sends task updates. Each row has the update's ID, the task and its state."""
-        await self.say(updates=updates((*row, 1) for row in rows))
+        await self.say(updates={"updates": [task_update(*row, attempt_id="1.1") for row in rows]})
 
     def end(self, status: grpc.StatusCode = grpc.StatusCode.UNAVAILABLE, words: str = "over") -> None:
         if not self._ended.done():
             self._ended.set_result((status, words))
 
-    async def run(self, requests: AsyncIterator[pb.FrameworkUp]) -> None:
+    async def run(self, requests: AsyncIterator[pb.OpenSessionRequest]) -> None:
         async def listen() -> None:
             async for message in requests:
                 self._heard.put_nowait(message)
@@ -108,18 +97,9 @@ class MasterStream:
             await self._context.abort(*self._ended.result())
 
 
-def updates(rows: Iterable[tuple[int, str, State, int]]) -> pb.TaskUpdates:
-    """Encodes updates as columns. Each row has the update's ID, the task, its state and its attempt."""
-    ids, tasks, states, attempts = zip(*rows, strict=True)
-    return pb.TaskUpdates(
-        ids=ids,
-        names=pack(tasks),
-        states=[state.value for state in states],
-        reasons=pack("" for _ in ids),
-        statuses=[0] * len(ids),
-        nodes=pack("node-1" for _ in ids),
-        attempts=attempts,
-    )
+def task_update(id: int, task: str, state: TaskState | None, **fields: Any) -> pb.TaskUpdate:
+    name = state.name if state else "UNSPECIFIED"
+    return pb.TaskUpdate(update_id=id, task_id=task, state=f"TASK_STATE_{name}", node="node-1", **fields)
 
 
 class FakeMaster:
@@ -135,7 +115,7 @@ class FakeMaster:
         async with asyncio.timeout(WAIT):
             return await self._streams.get()
 
-    async def handle(self, requests: AsyncIterator[pb.FrameworkUp], context: Any) -> None:
+    async def handle(self, requests: AsyncIterator[pb.OpenSessionRequest], context: Any) -> None:
         self.was_called = True
         stream = MasterStream(context, dict(context.invocation_metadata()))
         self._streams.put_nowait(stream)
@@ -160,9 +140,9 @@ async def fake_master(credentials: grpc.ServerCredentials | None = None) -> Asyn
 def add_session_service(server: Any, handler: Any) -> None:
     method = grpc.stream_stream_rpc_method_handler(
         handler,
-        request_deserializer=pb.FrameworkUp.FromString,
-        response_serializer=pb.FrameworkDown.SerializeToString,
+        request_deserializer=pb.OpenSessionRequest.FromString,
+        response_serializer=pb.OpenSessionResponse.SerializeToString,
     )
     server.add_generic_rpc_handlers(
-        (grpc.method_handlers_generic_handler("reeve.internal.v1.FrameworkSession", {"Open": method}),)
+        (grpc.method_handlers_generic_handler("reeve.api.v1.FrameworkService", {"OpenSession": method}),)
     )

@@ -1,28 +1,31 @@
 import asyncio
 import contextlib
+import os
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
 from functools import wraps
 from typing import Any
+from unittest.mock import patch
 
 import grpc
 import pytest
-from fake_master import FakeMaster, MasterStream, cluster_at, fake_master
+from fake_master import FakeMaster, MasterStream, cluster_at, fake_master, task_update
 
 from reeve_scheduler import (
     Demand,
+    FailureReason,
     Framework,
     FrameworkGone,
     Offer,
     ReeveError,
     Resources,
     SessionEnded,
-    State,
-    Task,
+    TaskSpec,
+    TaskState,
     Update,
-    wire,
 )
-from reeve_scheduler._internal import framework_session_pb2 as pb
+from reeve_scheduler._api import framework_service_pb2 as pb
+from reeve_scheduler._api import job_pb2
 
 
 def story(test: Callable[[], Awaitable[None]]) -> Callable[[], None]:
@@ -38,15 +41,16 @@ def story(test: Callable[[], Awaitable[None]]) -> Callable[[], None]:
 @asynccontextmanager
 async def connected(heartbeat: float = 5) -> AsyncIterator[tuple[FakeMaster, Framework, MasterStream]]:
     async with fake_master() as master:
-        framework = Framework("f", cluster=master.cluster)
-        entering = asyncio.create_task(framework.__aenter__())
-        stream = await master.stream()
-        await stream.subscribe(heartbeat=heartbeat)
-        await entering
-        try:
-            yield master, framework, stream
-        finally:
-            await framework.__aexit__(None, None, None)
+        with patch("reeve_scheduler.stream._HEARTBEAT_SECONDS", heartbeat):
+            framework = Framework("f", cluster=master.cluster)
+            entering = asyncio.create_task(framework.__aenter__())
+            stream = await master.stream()
+            await stream.subscribe()
+            await entering
+            try:
+                yield master, framework, stream
+            finally:
+                await framework.__aexit__(None, None, None)
 
 
 @contextlib.asynccontextmanager
@@ -68,28 +72,46 @@ async def test_a_subscription_carries_the_token_and_what_the_framework_is() -> N
             stream = await master.stream()
             subscribe = await stream.subscribe()
         assert stream.metadata["authorization"] == f"Bearer {master.cluster.token}"
-        assert (subscribe.framework, subscribe.name, subscribe.role) == ("f", "Frames", "night")
-        assert subscribe.failover_micros == 60_000_000
-        assert (framework.job, framework.term, framework.resumed) == ("job-f", 7, False)
+        assert (subscribe.framework_id, subscribe.display_name, subscribe.role) == ("f", "Frames", "night")
+        assert subscribe.failover_timeout.seconds == 60
+        assert framework.connected and not framework.resumed
         await framework.__aexit__(None, None, None)
 
 
 @story
-async def test_tasks_of_one_kind_travel_with_one_template() -> None:
+async def test_an_accept_has_the_settings_of_its_tasks_and_inherits_nothing() -> None:
     async with connected() as (_, framework, stream):
         offers = await demand_and_offer(framework, stream)
-        tasks = [Task(f"t{n}", ["work"], [str(n)], environment={"B": "2", "A": "1"}) for n in range(3)]
-        async with meanwhile(framework.accept(offers, tasks, addition="first")) as accepting:
+        tasks = [
+            TaskSpec("a", ["train"], cpus=0.5, image="python:3", retries=2),
+            TaskSpec("b", "sort in >out", inputs=["in"], outputs=["out"]),
+            TaskSpec("c", ["ls"], directory="."),
+        ]
+        async with meanwhile(framework.accept(offers, tasks, request_id="first")) as accepting:
             request = await stream.expect("accept")
             await stream.reply(request, tasks=3)
         assert accepting.result() == 3
-        spec = request.accept.tasks
-        assert list(request.accept.offers) == [1] and (spec.id, spec.addition) == ("f", "first")
-        assert len(spec.templates) == 1 and list(spec.tasks.templates) == [0, 0, 0]
-        assert [variable.name for variable in spec.templates[0].environment] == ["A", "B"]
-        assert wire.unpack(spec.tasks.names) == ["t0", "t1", "t2"]
-        assert wire.unpack(spec.tasks.arguments.strings) == ["0", "1", "2"]
-        assert list(spec.tasks.arguments.ends) == [1, 2, 3]
+        assert (list(request.accept.offer_ids), request.accept.request_id) == ([1], "first")
+        assert list(request.accept.tasks) == [
+            job_pb2.TaskSpec(task_id="a", command=["train"], cpus=0.5, image="python:3", retry={"limit": 2}),
+            job_pb2.TaskSpec(task_id="b", shell_command="sort in >out", inputs=["in"], outputs=["out"]),
+            job_pb2.TaskSpec(task_id="c", command=["ls"], directory=os.getcwd()),
+        ]
+
+
+@story
+async def test_each_task_of_an_array_is_subtracted_from_the_demand() -> None:
+    async with connected() as (master, framework, stream):
+        offers = await demand_and_offer(framework, stream, count=100)
+        tasks = [
+            TaskSpec("a", ["x"], array=20, cpus=0.5, memory=0),
+            TaskSpec("b", ["x"], array="1,3-4,10-21:5"),
+            TaskSpec("c", ["x"], values=["u", "v"]),
+        ]
+        async with meanwhile(framework.accept(offers, tasks)):
+            await stream.reply(await stream.expect("accept"), tasks=28)
+        stream = await break_off(master, stream)
+        assert counts(await stream.expect("set_demand")) == [100 - 10 - 6 - 2]
 
 
 @story
@@ -97,7 +119,7 @@ async def test_what_is_refused_is_raised_with_code_field_and_message() -> None:
     async with connected() as (_, framework, stream):
         with pytest.raises(ReeveError) as refused:
             async with meanwhile(framework.demand([Demand(Resources(cpus=64), 1)])):
-                request = await stream.expect("demand")
+                request = await stream.expect("set_demand")
                 await stream.reply(request, problem=("exceeds-largest-node", "demand[0].cpus", "too many"))
         assert (refused.value.code, refused.value.field) == ("exceeds-largest-node", "demand[0].cpus")
         assert str(refused.value) == "demand[0].cpus: too many"
@@ -107,26 +129,30 @@ async def test_what_is_refused_is_raised_with_code_field_and_message() -> None:
 async def test_rescinded_offers_are_not_seen() -> None:
     async with connected() as (_, framework, stream):
         await stream.offer(1, 2)
-        await stream.say(rescind={"offers": [1], "reason": "expired"})
+        await stream.say(rescinded={"offer_ids": [1], "reason": "RESCIND_REASON_EXPIRED"})
         await stream.offer(3)
         await asyncio.sleep(0.1)
         assert [offer.id for offer in await anext(framework.offers())] == [2, 3]
 
 
 @story
-async def test_columns_may_be_empty_where_all_is_zero() -> None:
+async def test_updates_tell_results_missing_tasks_and_newer_states_apart() -> None:
     async with connected() as (_, framework, stream):
-        await stream.say(updates={"names": {"data": b"ab", "ends": [1, 2]}, "states": [3, 4]})
+        completed = task_update(1, "a", TaskState.COMPLETED, exit_code=0, attempt_id="1.7")
+        killed = task_update(2, "b", TaskState.FAILED, signal=9, reason="FAILURE_REASON_TIMED_OUT")
+        await stream.say(updates={"updates": [completed, killed, {"task_id": "c"}, {"task_id": "d", "state": 99}]})
         updates = framework.updates()
-        assert await anext(updates) == Update("a", State.RUNNING, "", 0, "", 0, 0)
-        assert await anext(updates) == Update("b", State.SUCCEEDED, "", 0, "", 0, 0)
+        assert await anext(updates) == Update("a", TaskState.COMPLETED, None, 0, None, "node-1", "1.7", 1)
+        assert await anext(updates) == Update("b", TaskState.FAILED, FailureReason.TIMED_OUT, None, 9, "node-1", "", 2)
+        assert (await anext(updates)).state is None
+        assert (await anext(updates)).state is TaskState.UNKNOWN
 
 
 @story
 async def test_an_update_is_acknowledged_once_its_step_is_done() -> None:
     async with connected() as (_, framework, stream):
         updates = framework.updates()
-        await stream.update((11, "a", State.SUCCEEDED), (12, "b", State.FAILED))
+        await stream.update((11, "a", TaskState.COMPLETED), (12, "b", TaskState.FAILED))
         assert (await anext(updates)).task == "a"
         await stream.hears_nothing(0.1)
         assert (await anext(updates)).task == "b"
@@ -136,7 +162,7 @@ async def test_an_update_is_acknowledged_once_its_step_is_done() -> None:
 @story
 async def test_an_update_whose_step_failed_comes_again() -> None:
     async with connected() as (_, framework, stream):
-        await stream.update((11, "a", State.SUCCEEDED))
+        await stream.update((11, "a", TaskState.COMPLETED))
         with pytest.raises(ZeroDivisionError):
             async for _update in framework.updates():
                 raise ZeroDivisionError
@@ -148,13 +174,13 @@ async def test_an_update_whose_step_failed_comes_again() -> None:
 async def test_a_repeated_update_is_acknowledged_again_and_not_seen() -> None:
     async with connected() as (_, framework, stream):
         updates = framework.updates()
-        await stream.update((11, "a", State.SUCCEEDED))
+        await stream.update((11, "a", TaskState.COMPLETED))
         await anext(updates)
         following = asyncio.ensure_future(anext(updates))
         assert await stream.acknowledged(1) == [11]
-        await stream.update((12, "a", State.SUCCEEDED))
+        await stream.update((12, "a", TaskState.COMPLETED))
         assert await stream.acknowledged(1) == [12]
-        await stream.update((13, "c", State.SUCCEEDED))
+        await stream.update((13, "c", TaskState.COMPLETED))
         assert (await following).task == "c"
 
 
@@ -162,13 +188,13 @@ async def test_a_repeated_update_is_acknowledged_again_and_not_seen() -> None:
 async def test_an_end_that_is_asked_for_is_seen_again() -> None:
     async with connected() as (_, framework, stream):
         updates = framework.updates()
-        await stream.update((11, "a", State.SUCCEEDED))
+        await stream.update((11, "a", TaskState.COMPLETED))
         await anext(updates)
         following = asyncio.ensure_future(anext(updates))
         await stream.expect("acknowledge")
         async with meanwhile(framework.reconcile(["a"])):
             await stream.reply(await stream.expect("reconcile"))
-        await stream.update((12, "a", State.SUCCEEDED))
+        await stream.update((12, "a", TaskState.COMPLETED))
         assert (await following).id == 12
 
 
@@ -176,11 +202,11 @@ async def test_an_end_that_is_asked_for_is_seen_again() -> None:
 async def test_a_task_is_sent_a_line_and_what_is_wrong_with_one_is_raised() -> None:
     async with connected() as (_, framework, stream):
         async with meanwhile(framework.send("a", b"stop")):
-            request = await stream.expect("task_message")
-            assert (request.task_message.task, request.task_message.data) == ("a", b"stop")
+            request = await stream.expect("send_message")
+            assert (request.send_message.task_id, request.send_message.line) == ("a", b"stop")
             await stream.reply(request, tasks=1)
         sending = asyncio.ensure_future(framework.send("a", b"two\nlines"))
-        await stream.reply(await stream.expect("task_message"), problem=("invalid", "data", "byte 3 is a newline"))
+        await stream.reply(await stream.expect("send_message"), problem=("invalid", "data", "byte 3 is a newline"))
         with pytest.raises(ReeveError, match="byte 3"):
             await sending
 
@@ -189,18 +215,18 @@ async def test_a_task_is_sent_a_line_and_what_is_wrong_with_one_is_raised() -> N
 async def test_acknowledgements_go_on_after_an_outage() -> None:
     async with connected() as (master, framework, stream):
         updates = framework.updates()
-        await stream.update((11, "a", State.SUCCEEDED), (12, "b", State.SUCCEEDED))
+        await stream.update((11, "a", TaskState.COMPLETED), (12, "b", TaskState.COMPLETED))
         await anext(updates)
         stream.end()
         stream = await master.stream()
         await anext(updates)
         await asyncio.sleep(0.1)
         await stream.subscribe()
-        await stream.update((13, "c", State.SUCCEEDED))
+        await stream.update((13, "c", TaskState.COMPLETED))
         assert (await anext(updates)).task == "c"
         following = asyncio.ensure_future(anext(updates))
         assert await stream.acknowledged(1) == [13]
-        await stream.update((21, "a", State.SUCCEEDED), (22, "b", State.SUCCEEDED))
+        await stream.update((21, "a", TaskState.COMPLETED), (22, "b", TaskState.COMPLETED))
         assert await stream.acknowledged(2) == [21, 22]
         following.cancel()
 
@@ -209,12 +235,12 @@ async def test_acknowledgements_go_on_after_an_outage() -> None:
 async def test_ids_of_an_earlier_stream_are_not_acknowledged() -> None:
     async with connected() as (master, framework, stream):
         updates = framework.updates()
-        await stream.update((1, "a", State.SUCCEEDED), (2, "b", State.SUCCEEDED))
+        await stream.update((1, "a", TaskState.COMPLETED), (2, "b", TaskState.COMPLETED))
         await anext(updates)
         stream.end()
         stream = await master.stream()
         await stream.subscribe()
-        await stream.update((1, "c", State.SUCCEEDED), (2, "d", State.SUCCEEDED), (3, "b", State.SUCCEEDED))
+        await stream.update((1, "c", TaskState.COMPLETED), (2, "d", TaskState.COMPLETED), (3, "b", TaskState.COMPLETED))
         await asyncio.sleep(0.1)
         assert (await anext(updates)).task == "b"
         assert (await anext(updates)).task == "c"
@@ -224,14 +250,14 @@ async def test_ids_of_an_earlier_stream_are_not_acknowledged() -> None:
 @story
 async def test_of_changes_that_wait_the_latest_is_seen() -> None:
     async with connected() as (_, framework, stream):
-        await stream.update((0, "a", State.ASSIGNED), (0, "b", State.RUNNING))
-        await stream.update((0, "a", State.RUNNING))
+        await stream.update((0, "a", TaskState.PENDING), (0, "b", TaskState.RUNNING))
+        await stream.update((0, "a", TaskState.RUNNING))
         await asyncio.sleep(0.1)
         updates = framework.updates()
         seen = [await anext(updates), await anext(updates)]
         assert [(update.task, update.state) for update in seen] == [
-            ("a", State.RUNNING),
-            ("b", State.RUNNING),
+            ("a", TaskState.RUNNING),
+            ("b", TaskState.RUNNING),
         ]
 
 
@@ -239,17 +265,17 @@ async def test_of_changes_that_wait_the_latest_is_seen() -> None:
 async def test_a_broken_stream_is_opened_again_with_what_was_wanted_and_unanswered() -> None:
     async with connected() as (master, framework, stream):
         offers = await demand_and_offer(framework, stream, count=5)
-        async with meanwhile(framework.accept(offers, [Task("a", ["x"]), Task("b", ["x"])])):
+        async with meanwhile(framework.accept(offers, [TaskSpec("a", ["x"]), TaskSpec("b", ["x"])])):
             await stream.reply(await stream.expect("accept"), tasks=2)
-        async with meanwhile(framework.accept([], [Task("c", ["x"])], addition="second")):
+        async with meanwhile(framework.accept([], [TaskSpec("c", ["x"])], request_id="second")):
             await stream.expect("accept")
             stream.end()
             stream = await master.stream()
-            assert (await stream.subscribe(resumed=True)).framework == "f"
-            assert not (await stream.expect("reconcile")).reconcile.tasks
-            assert counts(await stream.expect("demand")) == [3]
+            assert (await stream.subscribe(resumed=True)).framework_id == "f"
+            assert not (await stream.expect("reconcile")).reconcile.task_ids
+            assert counts(await stream.expect("set_demand")) == [3]
             again = await stream.expect("accept")
-            assert again.accept.tasks.addition == "second"
+            assert again.accept.request_id == "second"
             await stream.reply(again, tasks=1)
 
 
@@ -257,11 +283,11 @@ async def test_a_broken_stream_is_opened_again_with_what_was_wanted_and_unanswer
 async def test_what_was_accepted_for_is_taken_off_before_the_reply_and_given_back_if_it_is_refused() -> None:
     async with connected() as (master, framework, stream):
         offers = await demand_and_offer(framework, stream, count=5)
-        tasks = [Task("a", ["x"]), Task("b", ["x"])]
+        tasks = [TaskSpec("a", ["x"]), TaskSpec("b", ["x"])]
         accepting = asyncio.ensure_future(framework.accept(offers, tasks))
         await stream.expect("accept")
         stream = await break_off(master, stream)
-        assert counts(await stream.expect("demand")) == [3]
+        assert counts(await stream.expect("set_demand")) == [3]
         again = await stream.expect("accept")
         await stream.offer(2, count=1)
         async with meanwhile(refused(framework.accept(await anext(framework.offers()), tasks[:1]))):
@@ -269,15 +295,15 @@ async def test_what_was_accepted_for_is_taken_off_before_the_reply_and_given_bac
             await stream.reply(again, problem=("gone", "offers", "the offers are void"))
             await refused(accepting)
             # This demand still lacks the slice of the second accept, which is unanswered.
-            assert counts(await stream.expect("demand")) == [4]
+            assert counts(await stream.expect("set_demand")) == [4]
             await stream.reply(later, problem=("gone", "offers", "the offers are void"))
-        assert counts(await stream.expect("demand")) == [5]
+        assert counts(await stream.expect("set_demand")) == [5]
         async with meanwhile(refused(framework.accept(offers, tasks))):
             await stream.reply(await stream.expect("accept"), problem=("gone", "offers", "the offers are void"))
         # The demand isn't sent again, because it wasn't repeated after this accept.
         await stream.hears_nothing(0.1)
         stream = await break_off(master, stream)
-        assert counts(await stream.expect("demand")) == [5]
+        assert counts(await stream.expect("set_demand")) == [5]
 
 
 @story
@@ -286,24 +312,24 @@ async def test_an_accept_that_is_given_up_is_demanded_again() -> None:
         offers = await demand_and_offer(framework, stream, count=3)
         stream.end()
         with pytest.raises(TimeoutError):
-            await asyncio.wait_for(framework.accept(offers, [Task("a", ["x"])]), 0.01)
+            await asyncio.wait_for(framework.accept(offers, [TaskSpec("a", ["x"])]), 0.01)
         stream = await master.stream()
         await stream.subscribe()
-        assert counts(await stream.expect("demand")) == [3]
+        assert counts(await stream.expect("set_demand")) == [3]
 
 
 @story
 async def test_nothing_is_taken_off_a_demand_that_is_newer_than_the_accept() -> None:
     async with connected() as (master, framework, stream):
         offers = await demand_and_offer(framework, stream, count=2)
-        async with meanwhile(framework.accept(offers, [Task("a", ["x"]), Task("b", ["x"])])):
+        async with meanwhile(framework.accept(offers, [TaskSpec("a", ["x"]), TaskSpec("b", ["x"])])):
             accept = await stream.expect("accept")
             async with meanwhile(framework.demand([Demand(Resources(), 3)])):
-                demand = await stream.expect("demand")
+                demand = await stream.expect("set_demand")
                 await stream.reply(accept, tasks=2)
                 await stream.reply(demand)
         stream = await break_off(master, stream)
-        assert counts(await stream.expect("demand")) == [3]
+        assert counts(await stream.expect("set_demand")) == [3]
 
 
 @story
@@ -311,14 +337,14 @@ async def test_a_refused_demand_leaves_the_one_before_it() -> None:
     async with connected() as (master, framework, stream):
         offers = await demand_and_offer(framework, stream, count=5)
         async with meanwhile(refused(framework.demand([Demand(Resources(), 9)]))):
-            demand = await stream.expect("demand")
+            demand = await stream.expect("set_demand")
             # The accepted slices are subtracted from both demands, because the master may keep either one.
-            async with meanwhile(framework.accept(offers, [Task("a", ["x"]), Task("b", ["x"])])):
+            async with meanwhile(framework.accept(offers, [TaskSpec("a", ["x"]), TaskSpec("b", ["x"])])):
                 accept = await stream.expect("accept")
                 await stream.reply(demand, problem=("exceeds-largest-node", "demand", "too many"))
                 await stream.reply(accept, tasks=2)
         stream = await break_off(master, stream)
-        assert counts(await stream.expect("demand")) == [3]
+        assert counts(await stream.expect("set_demand")) == [3]
         await stream.hears_nothing(0.1)
 
 
@@ -327,14 +353,14 @@ async def test_a_demand_without_a_reply_is_said_again_after_the_one_before_it() 
     async with connected() as (master, framework, stream):
         await demand_and_offer(framework, stream, count=5)
         async with meanwhile(refused(framework.demand([Demand(Resources(), 9)]))):
-            await stream.expect("demand")
+            await stream.expect("set_demand")
             stream = await break_off(master, stream)
-            assert counts(await stream.expect("demand")) == [5]
-            again = await stream.expect("demand")
+            assert counts(await stream.expect("set_demand")) == [5]
+            again = await stream.expect("set_demand")
             assert counts(again) == [9]
             await stream.reply(again, problem=("exceeds-largest-node", "demand", "too many"))
         stream = await break_off(master, stream)
-        assert counts(await stream.expect("demand")) == [5]
+        assert counts(await stream.expect("set_demand")) == [5]
         await stream.hears_nothing(0.1)
 
 
@@ -346,10 +372,10 @@ def test_of_several_demands_the_last_that_was_not_refused_stands(refusals: set[i
             saying = [asyncio.ensure_future(framework.demand([Demand(Resources(), count)])) for count in (5, 9, 4)]
             for each in (5, 9, 4):
                 problem = ("exceeds-largest-node", "demand", "too many") if each in refusals else None
-                await stream.reply(await stream.expect("demand"), problem=problem)
+                await stream.reply(await stream.expect("set_demand"), problem=problem)
             await asyncio.gather(*saying, return_exceptions=True)
             stream = await break_off(master, stream)
-            assert counts(await stream.expect("demand")) == [count]
+            assert counts(await stream.expect("set_demand")) == [count]
             await stream.hears_nothing(0.1)
 
     run()
@@ -417,11 +443,11 @@ async def test_heartbeats_are_sent_when_there_is_nothing_to_say() -> None:
 @pytest.mark.parametrize(
     "nonsense",
     [
-        {"updates": {"ids": [1, 2], "states": [1]}},
-        {"updates": {"ids": [1], "names": {"data": b"\xff", "ends": [1]}, "states": [1]}},
-        {"reply": {"serial": 99, "tasks": 3}},
-        {"rescind": {"offers": [99]}},
-        {"offers": {"offers": [{"id": 1}]}},
+        {"offers": {"offers": [{"resources": {"cpus": float("nan")}}]}},
+        {"offers": {"offers": [{"resources": {"memory_bytes": -1}}]}},
+        {"reply": {"serial": 99, "count": 3}},
+        {"rescinded": {"offer_ids": [99]}},
+        {"offers": {"offers": [{"offer_id": 1}]}},
         {},
     ],
 )
@@ -431,10 +457,10 @@ def test_nonsense_from_the_master_ends_at_most_the_stream(nonsense: dict[str, An
         async with connected() as (master, framework, stream):
             await stream.say(**nonsense)
             following = asyncio.ensure_future(anext(framework.updates()))
-            if "updates" in nonsense:
+            if "resources" in str(nonsense):
                 stream = await master.stream()
                 await stream.subscribe()
-            await stream.update((1, "a", State.SUCCEEDED))
+            await stream.update((1, "a", TaskState.COMPLETED))
             assert (await following).task == "a"
 
     run()
@@ -486,12 +512,12 @@ async def break_off(master: FakeMaster, stream: MasterStream) -> MasterStream:
     return stream
 
 
-def counts(message: pb.FrameworkUp) -> list[int]:
-    return [shape.count for shape in message.demand.shapes]
+def counts(message: pb.OpenSessionRequest) -> list[int]:
+    return [shape.count for shape in message.set_demand.demands]
 
 
 async def demand_and_offer(framework: Framework, stream: MasterStream, count: int = 3) -> list[Offer]:
     async with meanwhile(framework.demand([Demand(Resources(), count)])):
-        await stream.reply(await stream.expect("demand"))
+        await stream.reply(await stream.expect("set_demand"))
     await stream.offer(1, count=count)
     return await anext(framework.offers())

@@ -10,6 +10,7 @@ from fake_login import login_socket, login_text, write_private
 from fake_master import TOKEN, FakeMaster, MasterStream, fake_master
 
 from reeve_scheduler import Cluster, Framework, ReeveError, SessionEnded
+from reeve_scheduler.configuration import configured_variables
 
 
 def test_each_source_of_credentials_takes_precedence_over_the_later_ones(
@@ -94,9 +95,48 @@ clusters:
     assert Cluster.find({**environment, "REEVE_CLUSTER": "lab", "REEVE_ADDRESS": "b:1"}).addresses == ["b:1"]
     (tmp_path / ".config/reeve/login").symlink_to("clusters/lab")
     assert Cluster.find(environment).addresses == ["lab:1"]
-    for name, problem in (("typo", "line 10"), ("empty", "either tokenFile or data"), ("data", "not found")):
+    for name, problem in (
+        ("typo", 'line 10: unknown key "adress"'),
+        ("empty", "either tokenFile or data"),
+        ("data", "not found"),
+    ):
         with pytest.raises(ReeveError, match=problem):
             Cluster.find(environment, name=name)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        '{"clusters": {"no": {"address": "10:30", "data": "\\u002fa #b"}}}',
+        "clusters: {no: &self {<<: [{data: '/a #b'}, {data: /c, address: b}, *self], address: 10:30}}",
+        "%YAML 1.1\n---\nclusters:\n  first: &shared {address: 10:30, data: '/a #b'}\n  no: *shared\n...\n",
+        "\ufeffclusters:\r\n  'no':\r\n    address:\r\n      !!str 10:30\r\n    data: >-\r\n      /a\r\n      #b\r\n",
+    ],
+)
+def test_the_configuration_file_can_have_any_style(tmp_path: Path, text: str) -> None:
+    (path := tmp_path / "config.yaml").write_bytes(text.encode())
+    assert configured_variables("no", path, "") == {"REEVE_ADDRESS": "10:30", "REEVE_DATA": "/a #b"}
+
+
+@pytest.mark.parametrize(
+    ("text", "problem"),
+    [
+        (b"clusters:\n  a: {data: /a]", "line 2: invalid YAML"),
+        (b"clusters: {a: {data: /a}}\n---\nclusters:", "line 2: invalid YAML"),
+        (b"\xff", "invalid YAML"),
+        (b"default: a", 'unknown key "default"'),
+        (b"clusters: [a]", "expected KEY: VALUE"),
+        (b"clusters: {[a]: b}", "expected KEY: VALUE"),
+        (b"clusters: {a: {data: /a}, a: {data: /b}}", 'repeated key "a"'),
+        (b"clusters: {a: {data: /a, address: null}}", "address needs a text"),
+        (b"clusters: {a: &a {data: *a}}", "data needs a text"),
+        (b"clusters: {a: {data: here}}", 'invalid path "here"'),
+    ],
+)
+def test_mistakes_in_the_configuration_file_are_named(tmp_path: Path, text: bytes, problem: str) -> None:
+    (path := tmp_path / "config.yaml").write_bytes(text)
+    with pytest.raises(ReeveError, match=problem):
+        configured_variables("a", path, "")
 
 
 def test_the_certificate_is_next_to_the_token_after_resolving_links(tmp_path: Path) -> None:
@@ -162,7 +202,7 @@ def test_each_connection_gets_a_new_token_and_outlasts_the_socket(tmp_path: Path
                 framework = Framework(cluster=Cluster.find({"REEVE_LOGIN_SOCKET": str(path)}))
                 entering = asyncio.create_task(framework.__aenter__())
                 stream = await next_stream(master, "task.sock-2")
-                assert (await stream.subscribe()).user == ""
+                await stream.subscribe()
                 await entering
                 stream.end(grpc.StatusCode.UNAUTHENTICATED, "The token has expired.")
                 stream = await next_stream(master, "task.sock-3")

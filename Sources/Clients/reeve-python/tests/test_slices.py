@@ -71,11 +71,13 @@ def offer(kind: Kind, key: int) -> Offer:
 def test_tasks_take_slices(slices: list[Kind], tasks: list[Kind], used: list[int]) -> None:
     offers = [offer(kind, key) for key, kind in enumerate(slices)]
     for kinds in (tasks, tasks[::-1]):
-        sizes = [size for cores, gib, count in kinds for size in [Resources(cores, gib << 30)] * count]
+        sizes = sum(
+            (Counter({Resources(cores, gib << 30): count}) for cores, gib, count in kinds), Counter[Resources]()
+        )
         assert slices_taken(offers, sizes) == Counter(dict(enumerate(used)))
 
 
 def test_offers_of_one_key_are_counted_together() -> None:
     offers = [offer((1, 1, 2), 7), offer((2, 2, 2), 9), offer((1, 1, 2), 7)]
-    assert slices_taken(offers, [Resources(1, "1GiB")] * 3 + [Resources(1, "2GiB")]) == {7: 3, 9: 1}
-    assert slices_taken([], [Resources()]) == {}
+    assert slices_taken(offers, Counter({Resources(1, "1GiB"): 3, Resources(1, "2GiB"): 1})) == {7: 3, 9: 1}
+    assert slices_taken([], Counter([Resources()])) == {}

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from reeve_scheduler import task
-from reeve_scheduler._internal import task_pb2
+from reeve_scheduler._node import task_pb2
 
 
 class Node:

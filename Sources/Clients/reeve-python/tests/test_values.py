@@ -126,8 +126,8 @@ def test_a_token_is_its_owners_alone(tmp_path: Path, mode: int, text: str, messa
 
 def test_a_demand_says_what_nodes_must_be() -> None:
     constraints = [Constraint("zone", ["a", "b"]), Constraint("disk", ["hdd"], excluded=True)]
-    told = wire.demand([Demand(Resources(1), 3, constraints=constraints)]).shapes[0].constraints
-    assert [(each.attribute, list(each.values), getattr(each, "not")) for each in told] == [
+    told = wire.demand([Demand(Resources(1), 3, constraints=constraints)]).demands[0].constraints
+    assert [(each.attribute, list(each.values), each.negated) for each in told] == [
         ("zone", ["a", "b"], False),
         ("disk", ["hdd"], True),
     ]

@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from .errors import FrameworkGone, ReeveError, SessionEnded, WorkerLost
     from .executor import ReeveExecutor, ReeveFuture
     from .framework import Framework
-    from .model import Constraint, Demand, Offer, Resources, State, Task, Update
+    from .model import Constraint, Demand, Offer, Resources, Update
 
 _MODULES = {
     "After": "client.spec",
@@ -55,8 +55,6 @@ _MODULES = {
     "SessionEnded": "errors",
     "Settings": "client.spec",
     "Signal": "client.spec",
-    "State": "model",
-    "Task": "model",
     "TaskCounts": "client.status",
     "TaskDetails": "client.status",
     "TaskSpec": "client.spec",
@@ -91,8 +89,6 @@ __all__ = [
     "SessionEnded",
     "Settings",
     "Signal",
-    "State",
-    "Task",
     "TaskCounts",
     "TaskDetails",
     "TaskSpec",

@@ -3,7 +3,8 @@
 from collections import OrderedDict
 from collections.abc import Iterable
 
-from .model import State, Update
+from .client.status import TaskState
+from .model import Update
 
 # The number of acknowledged final updates that are recognised if they arrive again.
 _ENDS_KEPT = 65_536
@@ -14,11 +15,11 @@ class Acknowledgements:
 
     def __init__(self) -> None:
         self._ids: list[int] = []
-        self._ends: OrderedDict[str, tuple[int, State]] = OrderedDict()
+        self._ends: OrderedDict[str, tuple[str, TaskState | None]] = OrderedDict()
 
     def add(self, update: Update) -> bool:
         """Acknowledges an update. Returns whether it is the first unsent acknowledgement."""
-        if update.state.ended:
+        if update.ended:
             self._ends[update.task] = (update.attempt, update.state)
             self._ends.move_to_end(update.task)
             if len(self._ends) > _ENDS_KEPT:

@@ -1,12 +1,14 @@
 """The clusters that a user has named in `~/.config/reeve/config.yaml`."""
 
-import re
+from collections.abc import Collection
 from pathlib import Path
+
+import yaml
 
 from .errors import ReeveError
 
 _VARIABLES = {"address": "REEVE_ADDRESS", "tokenFile": "REEVE_TOKEN_FILE", "data": "REEVE_DATA"}
-_LINE = re.compile(r"""( *)([^\s:]+):\s*(["']?)(.*?)\3\s*""")
+_NULL = "tag:yaml.org,2002:null"
 _HINT = "run `reeve clusters` to check the file"
 
 
@@ -16,35 +18,63 @@ def configured_variables(name: str, path: Path, home: str) -> dict[str, str] | N
     Raises `ReeveError` (`invalid`) if the file can't be read, or if the entry of this cluster is wrong.
     """
     try:
-        lines = path.read_text(errors="replace").splitlines()
+        # Nodes keep their lines and their text. Loading would turn the name `no` into `False`.
+        root = yaml.compose(path.read_bytes(), yaml.SafeLoader)
     except (FileNotFoundError, NotADirectoryError):
         return None
     except OSError as error:
         raise ReeveError("invalid", f'cannot read "{path}" ({error.strerror})', hint=_HINT) from None
-    found: dict[str, str] | None = None
-    name_depth = 0
-    for number, whole in enumerate(lines, 1):
-        line = whole.partition(" #")[0]
-        if line.startswith("#") or not line.strip():
-            continue
-        wrong = ReeveError("invalid", f'{path}, line {number}: unexpected line "{line.strip()}"', hint=_HINT)
-        if not (match := _LINE.fullmatch(line)):
-            raise wrong
-        depth, key, value = len(match[1]), match[2], match[4]
-        name_depth = name_depth or depth
-        if depth <= name_depth:
-            if found is not None:
-                break
-            if value or (depth == 0 and key != "clusters"):
-                raise wrong
-            found = {} if depth > 0 and key == name else None
-        elif found is not None:
-            value = home + value[1:] if value.startswith("~/") else value
-            if key not in _VARIABLES or _VARIABLES[key] in found or not (key == "address" or value.startswith("/")):
-                raise wrong
-            found[_VARIABLES[key]] = value
-    if found is None:
+    except yaml.MarkedYAMLError as error:
+        line = error.problem_mark.line + 1 if error.problem_mark else 1
+        raise ReeveError("invalid", f"{path}, line {line}: invalid YAML ({error.problem})", hint=_HINT) from None
+    except (yaml.YAMLError, RecursionError) as error:
+        raise ReeveError("invalid", f"{path}: invalid YAML ({str(error).splitlines()[0]})", hint=_HINT) from None
+    clusters = _entries(_entries(root, path, ["clusters"]).get("clusters"), path)
+    if name not in clusters:
         return None
+    found = {}
+    for key, node in _entries(clusters[name], path, _VARIABLES).items():
+        if not isinstance(node, yaml.ScalarNode) or node.tag == _NULL or not node.value or "\0" in node.value:
+            raise _mistake(path, node, f"{key} needs a text")
+        value = home + node.value[1:] if node.value.startswith("~/") else node.value
+        if key != "address" and not value.startswith("/"):
+            raise _mistake(path, node, f'invalid path "{value}"', "start it with / or ~/")
+        found[_VARIABLES[key]] = value
     if ("REEVE_TOKEN_FILE" in found) == ("REEVE_DATA" in found):
         raise ReeveError("invalid", f'{path}: cluster "{name}" needs either tokenFile or data', hint=_HINT)
     return {"REEVE_DATA": str(Path(found.get("REEVE_TOKEN_FILE", "")).parent), **found}
+
+
+def _entries(node: yaml.Node | None, path: Path, keys: Collection[str] = ()) -> dict[str, yaml.Node]:
+    """Returns the entries of a mapping, and of those that it merges with `<<`. Without `keys`, all keys are allowed."""
+    entries: dict[str, yaml.Node] = {}
+    pending, visited = [node], set()
+    while pending:
+        # An alias can form a cycle.
+        if (mapping := pending.pop()) not in visited:
+            visited.add(mapping)
+            entries = _written_entries(mapping, path, keys) | entries
+            merged = entries.pop("<<", None)
+            pending += reversed(merged.value) if isinstance(merged, yaml.SequenceNode) else [merged]
+    return entries
+
+
+def _written_entries(node: yaml.Node | None, path: Path, keys: Collection[str]) -> dict[str, yaml.Node]:
+    if node is None or node.tag == _NULL:
+        return {}
+    if not isinstance(node, yaml.MappingNode):
+        raise _mistake(path, node, "expected KEY: VALUE")
+    entries = {}
+    for key, value in node.value:
+        if not isinstance(key, yaml.ScalarNode):
+            raise _mistake(path, key, "expected KEY: VALUE")
+        if keys and key.value not in (*keys, "<<"):
+            raise _mistake(path, key, f'unknown key "{key.value}"', f"use one of: {', '.join(keys)}")
+        if key.value in entries:
+            raise _mistake(path, key, f'repeated key "{key.value}"', "set it once")
+        entries[key.value] = value
+    return entries
+
+
+def _mistake(path: Path, node: yaml.Node, problem: str, hint: str = _HINT) -> ReeveError:
+    return ReeveError("invalid", f"{path}, line {node.start_mark.line + 1}: {problem}", hint=hint)

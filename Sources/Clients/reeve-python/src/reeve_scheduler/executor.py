@@ -58,6 +58,7 @@ class ReeveExecutor(Executor):
 
     Args:
         max_workers: The limit on workers. Each is a task with `cpus`, `memory` and `disk`.
+            A worker that uses more memory is killed.
         name, role, id: The framework's values in `reeve frameworks`. You can't reuse an ID after `shutdown`.
         state: A directory for results. If your program restarts with it, calls with the same function and
             arguments aren't run again. Failed calls run again after `shutdown`, or once `failover` has passed.

@@ -13,20 +13,19 @@ from dataclasses import replace
 from types import TracebackType
 from typing import NoReturn, Self
 
-from . import quantity, wire
-from ._internal import framework_session_pb2 as pb
+from . import wire
+from ._api import framework_service_pb2 as pb
 from .acknowledgements import Acknowledgements
+from .client.spec import TaskSpec, duration, encode_framework_task
 from .cluster import Cluster
 from .errors import FrameworkGone, ReeveError, SessionEnded
 from .mailbox import Mailbox
-from .model import Demand, Offer, Task, Update
+from .model import Demand, Offer, Update
 from .slices import slices_taken
 from .stream import Stream
 
 log = logging.getLogger("reeve")
 
-_PROTOCOL = 3
-_CAPABILITIES = ("messages", "pinned")
 # Acknowledgements are collected for this many seconds.
 _ACKNOWLEDGE_DELAY = 0.02
 # Seconds between connections. A stream that outlasts the longest pause resets the back-off.
@@ -41,11 +40,10 @@ class Framework:
         async with Framework(name="render", failover="1m") as framework:
             await framework.demand([Demand(Resources(cpus=1, memory="512MiB"), count=10)])
             async for offers in framework.offers():
-                await framework.accept(offers, [Task("frame-1", ["render", "1"])])
+                await framework.accept(offers, [TaskSpec("frame-1", ["render", "1"], memory="512MiB")])
 
     Args:
         id: A process that subscribes with the same ID takes over the tasks (default: random).
-        user: Leave it empty. Tasks belong to the user of the login, and the master rejects any other name.
         failover: The time for which tasks continue without a connection: seconds, or a text such as "1m".
         cluster: A `Cluster`, or the name of one (default: the one that the command line uses).
         connect_timeout: The seconds to wait for the first connection.
@@ -60,29 +58,20 @@ class Framework:
         *,
         name: str = "",
         role: str = "",
-        user: str = "",
         failover: float | str = 0,
         cluster: Cluster | str | None = None,
         connect_timeout: float = 30,
     ) -> None:
         self.id = id or f"framework-{secrets.token_hex(5)}"
-        self.job = ""
-        """The ID of the job that holds the framework's tasks."""
-        self.term = 0
-        """The term of the leader. 0: not connected."""
+        """The ID of the framework, and of the job that holds its tasks."""
+        self.connected = False
+        """Whether the framework is subscribed at a master now."""
         self.resumed = False
         """Whether this ID has subscribed before."""
-        self.capabilities: frozenset[str] = frozenset()
         self._cluster = cluster if isinstance(cluster, Cluster) else Cluster.find(name=cluster)
         self._connect_timeout = connect_timeout
         self._subscribe = pb.Subscribe(
-            protocol=_PROTOCOL,
-            framework=self.id,
-            name=name,
-            role=role,
-            user=user,
-            failover_micros=quantity.micros(failover, "failover"),
-            capabilities=_CAPABILITIES,
+            framework_id=self.id, display_name=name, role=role, failover_timeout=duration(failover, "failover")
         )
         self._stream = Stream()
         self._subscribed = asyncio.Event()
@@ -95,7 +84,7 @@ class Framework:
         """The last accepted demand and all later ones, by serial, minus the slices accepted since."""
         self._said_again = 0
         """The serial at which the demands were last repeated."""
-        self._unanswered: dict[int, tuple[pb.FrameworkUp, asyncio.Future[pb.FrameworkReply]]] = {}
+        self._unanswered: dict[int, tuple[pb.OpenSessionRequest, asyncio.Future[pb.SessionReply]]] = {}
         self._offers: Mailbox[int, Offer] = Mailbox()
         self._updates: Mailbox[str, tuple[Update, Stream]] = Mailbox()
         self._acknowledgements = Acknowledgements()
@@ -134,7 +123,7 @@ class Framework:
         message = wire.demand(demands)
         serial = next(self._serials)
         self._demands[serial] = demands
-        await self._request(pb.FrameworkUp(demand=message), serial)
+        await self._request(pb.OpenSessionRequest(set_demand=message), serial)
 
     async def offers(self) -> AsyncIterator[list[Offer]]:
         """Yields the offers that have arrived since the last step and are still valid.
@@ -146,36 +135,43 @@ class Framework:
             if offers := [offer for offer in self._offers.take() if offer.expires > now]:
                 yield offers
 
-    async def accept(self, offers: Iterable[Offer], tasks: Sequence[Task], *, addition: str | None = None) -> int:
+    async def accept(self, offers: Iterable[Offer], tasks: Sequence[TaskSpec], *, request_id: str | None = None) -> int:
         """Starts tasks in the slices of offers of one rack, and returns their number. This uses up the offers.
 
-        `addition` identifies the request (default: random). A repeat with the same name gets the first answer, also with
-        other offers. If you must not lose tasks, store the name and the tasks before you accept.
+        Unlike with `Client`, the tasks inherit nothing from this process: by default, they run in their sandboxes. They start
+        at once, so they can't have dependencies, a begin time, GPUs, custom resources or rules for their placement.
+
+        `request_id` identifies the request (default: random). A repeat with the same ID gets the first answer, also with
+        other offers. If you must not lose tasks, store the ID and the tasks before you accept.
 
         If this raises `ReeveError`, no task was created and valid offers stay open.
         """
         offers = list(offers)
-        message = wire.accept(self.id, offers, tasks, addition or secrets.token_hex(8))
-        taken = slices_taken(offers, (task.resources for task in tasks))
+        message = pb.AcceptOffers(
+            offer_ids=[offer.id for offer in offers],
+            tasks=[encode_framework_task(task) for task in tasks],
+            request_id=request_id or secrets.token_hex(8),
+        )
+        taken = slices_taken(offers, wire.task_sizes(message.tasks))
         serial = next(self._serials)
         self._take_off(taken, serial)
         try:
-            reply = await self._request(pb.FrameworkUp(accept=message), serial)
+            reply = await self._request(pb.OpenSessionRequest(accept=message), serial)
         except (ReeveError, asyncio.CancelledError):
             self._give_back(taken, serial)
             raise
-        return reply.tasks
+        return reply.count
 
     async def decline(self, offers: Iterable[Offer]) -> None:
         """Returns offers. Each decline delays the next offers of these shapes more, until you change the demand."""
-        await self._request(pb.FrameworkUp(decline=pb.Decline(offers=[offer.id for offer in offers])))
+        await self._request(pb.OpenSessionRequest(decline=pb.DeclineOffers(offer_ids=[offer.id for offer in offers])))
 
     async def kill(self, tasks: Iterable[str]) -> int:
         """Kills tasks, and returns how many it affected. For each of the others you get an update."""
         tasks = list(tasks)
         self._acknowledgements.forget(tasks)
-        reply = await self._request(pb.FrameworkUp(kill=pb.KillTasks(tasks=tasks)))
-        return reply.tasks
+        reply = await self._request(pb.OpenSessionRequest(kill=pb.KillTasks(task_ids=tasks)))
+        return reply.count
 
     async def updates(self) -> AsyncIterator[Update]:
         """Yields the changes of tasks, at least once each. If a task changes quickly, you may get only its latest state.
@@ -196,7 +192,7 @@ class Framework:
         """
         tasks = list(tasks)
         self._acknowledgements.forget(tasks)
-        await self._request(pb.FrameworkUp(reconcile=pb.Reconcile(tasks=tasks)))
+        await self._request(pb.OpenSessionRequest(reconcile=pb.ReconcileTasks(task_ids=tasks)))
 
     async def send(self, task: str, data: bytes) -> None:
         """Sends a message to a task, which reads it as a line of the file `REEVE_MESSAGES`.
@@ -204,14 +200,14 @@ class Framework:
         A message has at most 64 KiB and no newline. It is lost if the task has ended or its node is unreachable.
         If the connection breaks, it may arrive twice.
         """
-        await self._request(pb.FrameworkUp(task_message=pb.TaskMessage(task=task, data=data)))
+        await self._request(pb.OpenSessionRequest(send_message=pb.SendTaskMessage(task_id=task, line=data)))
 
     async def tear_down(self) -> None:
         """Removes the framework and kills its tasks. You can't use its ID again."""
         self._tearing_down = True
         # The master may end the stream in place of a reply.
         with contextlib.suppress(SessionEnded):
-            await self._request(pb.FrameworkUp(tear_down=pb.TearDown()))
+            await self._request(pb.OpenSessionRequest(tear_down=pb.TearDown()))
         self._end(None)
         await self._stop()
 
@@ -229,7 +225,7 @@ class Framework:
                 if isinstance(error, SessionEnded):
                     return self._end(None if self._tearing_down else error)
                 # Warn once per outage, because the next tries fail for the same reason.
-                level = logging.WARNING if self.term else logging.INFO
+                level = logging.WARNING if self.connected else logging.INFO
                 log.log(level, "connection failed address=%s error=%r", address, error.message)
                 self._last_error = ReeveError(error.code, f"{address}: {error.message}", error.field, error.hint)
             except Exception as error:
@@ -243,47 +239,40 @@ class Framework:
 
     async def _connect(self, address: str) -> NoReturn:
         self._stream = Stream()
-        self._stream.send(pb.FrameworkUp(subscribe=self._subscribe))
-        try:
-            await self._stream.run(self._cluster, address, self._receive)
-        except ValueError as error:
-            # For example columns of different lengths, invalid UTF-8 or an unknown state.
-            raise ReeveError("invalid", f"invalid message from the master: {error}") from error
+        self._stream.send(pb.OpenSessionRequest(subscribe=self._subscribe))
+        await self._stream.run(self._cluster, address, self._receive)
 
-    def _receive(self, message: pb.FrameworkDown) -> None:
-        match message.WhichOneof("message"):
+    def _receive(self, message: pb.OpenSessionResponse) -> None:
+        match message.WhichOneof("event"):
             case "subscribed":
                 self._begin(message.subscribed)
             case "offers":
-                for offer in wire.offers(message.offers):
+                for offer in map(wire.offer, message.offers.offers):
                     self._offers.put(offer.id, offer)
-            case "rescind":
-                for id in message.rescind.offers:
+            case "rescinded":
+                for id in message.rescinded.offer_ids:
                     self._offers.remove(id)
             case "updates":
-                for update in wire.updates(message.updates):
+                for update in map(wire.update, message.updates.updates):
                     self._take_in(update)
             case "reply":
                 self._answer(message.reply)
 
     def _begin(self, subscribed: pb.Subscribed) -> None:
-        self.job, self.term = subscribed.job, subscribed.term
-        self.capabilities = frozenset(subscribed.capabilities)
-        if subscribed.heartbeat_micros:
-            self._stream.heartbeat = subscribed.heartbeat_micros / 1e6
+        self.connected = True
         if not self._subscribed.is_set():
             self.resumed = subscribed.resumed
         if subscribed.resumed:
-            self._stream.send(pb.FrameworkUp(reconcile=pb.Reconcile()))
+            self._stream.send(pb.OpenSessionRequest(reconcile=pb.ReconcileTasks()))
         self._say_demands()
         for request, _ in self._unanswered.values():
-            if not request.HasField("demand"):
+            if not request.HasField("set_demand"):
                 self._stream.send(request)
         self._subscribed.set()
 
     def _lapse(self) -> None:
         """Drops the offers and acknowledgements of a broken stream. The master repeats the updates."""
-        self.term = 0
+        self.connected = False
         self._offers.take()
         self._acknowledgements.take()
 
@@ -304,30 +293,30 @@ class Framework:
 
     # Requests and their replies.
 
-    async def _request(self, request: pb.FrameworkUp, serial: int | None = None) -> pb.FrameworkReply:
+    async def _request(self, request: pb.OpenSessionRequest, serial: int | None = None) -> pb.SessionReply:
         if self._ended:
             raise self._ended
         request.serial = serial or next(self._serials)
-        answer: asyncio.Future[pb.FrameworkReply] = asyncio.get_running_loop().create_future()
+        answer: asyncio.Future[pb.SessionReply] = asyncio.get_running_loop().create_future()
         self._unanswered[request.serial] = (request, answer)
-        if self.term:
+        if self.connected:
             self._stream.send(request)
         try:
             reply = await answer
         finally:
             del self._unanswered[request.serial]
-        if reply.HasField("problem"):
-            raise ReeveError(reply.problem.code, reply.problem.message, reply.problem.field, reply.problem.hint)
+        if reply.HasField("error"):
+            raise ReeveError(reply.error.code, reply.error.message, reply.error.field, reply.error.hint)
         return reply
 
-    def _answer(self, reply: pb.FrameworkReply) -> None:
-        self._settle_demand(reply.serial, reply.HasField("problem"))
+    def _answer(self, reply: pb.SessionReply) -> None:
+        self._settle_demand(reply.serial, reply.HasField("error"))
         if reply.serial in self._unanswered:
             _, answer = self._unanswered[reply.serial]
             if not answer.done():
                 answer.set_result(reply)
-        elif reply.HasField("problem"):
-            log.warning("request rejected field=%s error=%r", reply.problem.field, reply.problem.message)
+        elif reply.HasField("error"):
+            log.warning("request rejected field=%s error=%r", reply.error.field, reply.error.message)
 
     # Demand.
 
@@ -336,7 +325,7 @@ class Framework:
         for serial, demands in self._demands.items():
             left = [demand for demand in demands if demand.count > 0]
             serial = serial if serial in self._unanswered else 0
-            self._stream.send(pb.FrameworkUp(serial=serial, demand=wire.demand(left)))
+            self._stream.send(pb.OpenSessionRequest(serial=serial, set_demand=wire.demand(left)))
         self._said_again = next(self._serials)
 
     def _settle_demand(self, serial: int, is_refused: bool) -> None:
@@ -361,7 +350,7 @@ class Framework:
         """Restores the demand after a rejected accept."""
         is_more = self._take_off(Counter({key: -count for key, count in taken.items()}), accept)
         # Resend only if the demands were repeated after this accept. Otherwise the master never saw the subtraction.
-        if is_more and accept < self._said_again and self.term:
+        if is_more and accept < self._said_again and self.connected:
             self._say_demands()
 
     # Updates and their acknowledgement.
@@ -381,5 +370,5 @@ class Framework:
 
     def _flush_acknowledgements(self) -> None:
         ids = self._acknowledgements.take()
-        if ids and self.term:
-            self._stream.send(pb.FrameworkUp(acknowledge=pb.AcknowledgeUpdates(ids=ids)))
+        if ids and self.connected:
+            self._stream.send(pb.OpenSessionRequest(acknowledge=pb.AcknowledgeUpdates(update_ids=ids)))

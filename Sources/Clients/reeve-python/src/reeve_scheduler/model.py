@@ -1,11 +1,10 @@
 """The values that frameworks send and receive."""
 
-import enum
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
-from typing import Literal
+from collections.abc import Sequence
+from dataclasses import dataclass
 
 from . import quantity
+from .client.status import ENDED_STATES, FailureReason, TaskState
 
 
 @dataclass(frozen=True, slots=True, init=False)
@@ -72,60 +71,25 @@ class Offer:
 
 
 @dataclass(frozen=True, slots=True)
-class Task:
-    """A command that a framework runs in a slice. `Client` uses `TaskSpec` instead.
-
-    A framework can use each `id` only once. Shared settings are sent once, so give similar tasks the same `command`
-    and different `arguments`. Times are seconds or texts such as "10m".
-    """
-
-    id: str
-    command: Sequence[str]
-    arguments: Sequence[str] = ()
-    resources: Resources = field(default_factory=Resources)
-    environment: Mapping[str, str] = field(default_factory=dict)
-    directory: str = ""
-    """The working directory. Empty: the task's sandbox."""
-    time_limit: float | str = 0
-    """The time limit of one attempt. 0: no limit."""
-    grace: float | str = 5
-    """The time between SIGTERM and SIGKILL."""
-    priority: int = 0
-    on_node_loss: Literal["requeue", "wait", "fail"] = "requeue"
-    labels: Mapping[str, str] = field(default_factory=dict)
-
-
-class State(enum.Enum):
-    """The state of a framework's task."""
-
-    UNKNOWN = 0
-    """The framework has no such task."""
-    QUEUED = 1
-    """The task was accepted or requeued, and waits for a node."""
-    ASSIGNED = 2
-    RUNNING = 3
-    SUCCEEDED = 4
-    FAILED = 5
-    CANCELLED = 6
-
-    @property
-    def ended(self) -> bool:
-        """Whether the state is final."""
-        return self.value >= State.SUCCEEDED.value
-
-
-@dataclass(frozen=True, slots=True)
 class Update:
     """The latest state of a task."""
 
     task: str
-    state: State
-    reason: str
-    """A code such as `out-of-memory`. Empty: there is no problem."""
-    status: int
-    """The exit code, or the negative number of the signal."""
+    state: TaskState | None
+    """`None`: you named the task in `kill` or `reconcile`, but the framework has no such task."""
+    reason: FailureReason | None
+    """The reason why the task or its last attempt failed."""
+    exit_code: int | None
+    """`None`: the command hasn't exited by itself."""
+    signal: int | None
     node: str
     """The node of the latest attempt. Empty: none."""
-    attempt: int
+    attempt: str
+    """The ID of the latest attempt, such as "1.17". Empty: the task waits for its next attempt, or had none."""
     id: int
     """The number that acknowledges this update. 0: it needs no acknowledgement."""
+
+    @property
+    def ended(self) -> bool:
+        """Whether the task is completed, failed or cancelled."""
+        return self.state in ENDED_STATES

@@ -2,7 +2,7 @@
 
 import itertools
 from collections import Counter
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from .model import Offer, Resources
@@ -11,12 +11,12 @@ from .model import Offer, Resources
 _Size = tuple[int, int, int]
 
 
-def slices_taken(offers: Sequence[Offer], tasks: Iterable[Resources]) -> Counter[int]:
+def slices_taken(offers: Sequence[Offer], tasks: Counter[Resources]) -> Counter[int]:
     """Counts the slices that the tasks use, by demand key. A slice holds one task or several."""
     offered: Counter[_Size] = Counter()
     for offer in offers:
         offered[_size(offer.shape)] += offer.count
-    used = _used(offered, Counter(map(_size, tasks)))
+    used = _used(offered, Counter({_size(size): count for size, count in tasks.items()}))
     taken: Counter[int] = Counter()
     for offer in offers:
         count = min(offer.count, used[_size(offer.shape)])

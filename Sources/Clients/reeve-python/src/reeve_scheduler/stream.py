@@ -9,13 +9,12 @@ from typing import Any, NoReturn
 
 import grpc
 
-from ._internal import framework_session_pb2 as pb
-from ._internal import rack_session_pb2
+from ._api import framework_service_pb2 as pb
 from .cluster import Cluster
 from .errors import ReeveError, from_status
 from .login import Login
 
-_METHOD = "/reeve.internal.v1.FrameworkSession/Open"
+_METHOD = "/reeve.api.v1.FrameworkService/OpenSession"
 _MESSAGE_BYTES_MAX = 64 << 20
 _OPTIONS = [
     # Only certificates of masters have this name. It is the same at every address.
@@ -26,10 +25,10 @@ _OPTIONS = [
     ("grpc.use_local_subchannel_pool", 1),
     ("grpc.enable_http_proxy", 0),
 ]
-# These values apply until the master sends its heartbeat interval, for at most 15 s.
-# The first interval is short, because the master's may be just as short.
-_FIRST_HEARTBEAT = 0.2
-_FIRST_SILENT_BEATS_MAX = 75
+# Each side sends a message at least this often.
+_HEARTBEAT_SECONDS = 1.5
+# The answer to the subscription may take longer, because the master waits for its journal.
+_SUBSCRIBE_SECONDS_MAX = 15
 _SILENT_BEATS_MAX = 3
 # The time limit for renewing a token. It is short, because the old token may still work.
 _RENEWAL_SECONDS_MAX = 3
@@ -48,13 +47,11 @@ class Stream:
     """
 
     def __init__(self) -> None:
-        self.heartbeat = _FIRST_HEARTBEAT
-        """Each side sends a message at least this often, in seconds."""
-        self._outbox: queue.SimpleQueue[pb.FrameworkUp | None] = queue.SimpleQueue()
+        self._outbox: queue.SimpleQueue[pb.OpenSessionRequest | None] = queue.SimpleQueue()
         self._said = False
-        self._silent_beats: float = _SILENT_BEATS_MAX - _FIRST_SILENT_BEATS_MAX
+        self._silent_beats: float = _SILENT_BEATS_MAX - _SUBSCRIBE_SECONDS_MAX / _HEARTBEAT_SECONDS
 
-    def send(self, message: pb.FrameworkUp) -> None:
+    def send(self, message: pb.OpenSessionRequest) -> None:
         """Queues a message. It is lost if the stream breaks."""
         self._outbox.put(message)
         self._said = True
@@ -63,12 +60,12 @@ class Stream:
         """Closes the stream after all queued messages. The master then closes its side."""
         self._outbox.put(None)
 
-    async def run(self, cluster: Cluster, address: str, receive: Callable[[pb.FrameworkDown], None]) -> NoReturn:
+    async def run(self, cluster: Cluster, address: str, receive: Callable[[pb.OpenSessionResponse], None]) -> NoReturn:
         """Runs until it is cancelled. Raises `ReeveError` if the stream ends, or the exception of `receive`."""
         loop = asyncio.get_running_loop()
         ended: asyncio.Future[NoReturn] = loop.create_future()
 
-        def take_in(message: pb.FrameworkDown) -> None:
+        def take_in(message: pb.OpenSessionResponse) -> None:
             self._silent_beats = 0
             if not ended.done():
                 try:
@@ -87,7 +84,7 @@ class Stream:
                     note_end, _converse(channel, cluster, iter(self._outbox.get, None), hand_over)
                 )
 
-        def hand_over(message: pb.FrameworkDown) -> None:
+        def hand_over(message: pb.OpenSessionResponse) -> None:
             loop.call_soon_threadsafe(take_in, message)
 
         channel = open_channel(cluster, address)
@@ -106,18 +103,18 @@ class Stream:
     async def _beat(self) -> NoReturn:
         # Beats are counted instead of time, so that a pause of this process isn't blamed on the master.
         while self._silent_beats < _SILENT_BEATS_MAX:
-            await asyncio.sleep(self.heartbeat / 2)
+            await asyncio.sleep(_HEARTBEAT_SECONDS / 2)
             self._silent_beats += 0.5
             if not self._said:
-                self.send(pb.FrameworkUp(heartbeat=rack_session_pb2.Heartbeat()))
+                self.send(pb.OpenSessionRequest(heartbeat=pb.Heartbeat()))
             self._said = False
         raise ReeveError(
-            "unavailable", f"the master was silent for {_SILENT_BEATS_MAX} heartbeats of {self.heartbeat}s"
+            "unavailable", f"the master was silent for {_SILENT_BEATS_MAX} heartbeats of {_HEARTBEAT_SECONDS}s"
         )
 
 
 def _converse(
-    channel: grpc.Channel, cluster: Cluster, messages: Iterator[Any], receive: Callable[[pb.FrameworkDown], None]
+    channel: grpc.Channel, cluster: Cluster, messages: Iterator[Any], receive: Callable[[pb.OpenSessionResponse], None]
 ) -> ReeveError:
     """Logs in, and blocks until the stream ends. Returns the reason for its end."""
     token, login_failure, was_accepted = cluster.token, None, False
@@ -141,11 +138,11 @@ def _converse(
     return ReeveError("unavailable", "the master closed the stream")
 
 
-def _open(channel: grpc.Channel, token: str, messages: Iterator[Any]) -> Iterator[pb.FrameworkDown]:
+def _open(channel: grpc.Channel, token: str, messages: Iterator[Any]) -> Iterator[pb.OpenSessionResponse]:
     # The method is called directly, so that the package needs no gRPC plugin for protoc.
-    method: grpc.StreamStreamMultiCallable[Any, pb.FrameworkDown] = channel.stream_stream(
+    method: grpc.StreamStreamMultiCallable[Any, pb.OpenSessionResponse] = channel.stream_stream(
         _METHOD,
-        request_serializer=pb.FrameworkUp.SerializeToString,
-        response_deserializer=pb.FrameworkDown.FromString,
+        request_serializer=pb.OpenSessionRequest.SerializeToString,
+        response_deserializer=pb.OpenSessionResponse.FromString,
     )
     return method(messages, metadata=(("authorization", f"Bearer {token}"),))

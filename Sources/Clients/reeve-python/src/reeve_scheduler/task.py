@@ -19,7 +19,7 @@ from dataclasses import dataclass
 from datetime import timedelta
 
 from . import quantity, unix_socket
-from ._internal import job_pb2, task_pb2
+from ._node import task_pb2
 
 
 class TaskError(Exception):
@@ -42,7 +42,7 @@ def progress(fraction: float, message: str = "") -> None:
 def output(values: Mapping[str, object] | None = None, /, **more: object) -> None:
     """Sets values that other tasks get when this one succeeds: `output(rows=1042)` or `output({"best-score": 0.93})`."""
     pairs = {**(values or {}), **more}
-    variables = [job_pb2.Variable(name=key, value=str(value)) for key, value in pairs.items()]
+    variables = [task_pb2.Variable(name=key, value=str(value)) for key, value in pairs.items()]
     _ask(task_pb2.TaskRequest(outputs=task_pb2.TaskOutputs(values=variables)))
 
 
@@ -61,7 +61,7 @@ def resize(*, cpus: float | str | None = None, memory: int | str | None = None, 
 
     Raises `TaskError` if the node doesn't have enough free resources.
     """
-    change = job_pb2.ResourceChange(
+    change = task_pb2.ResourceChange(
         cpu_millis=_amount(cpus, quantity.cpu_millis, "cpus"),
         memory=_amount(memory, quantity.size, "memory"),
         disk=_amount(disk, quantity.size, "disk"),
@@ -69,13 +69,13 @@ def resize(*, cpus: float | str | None = None, memory: int | str | None = None, 
     _ask(task_pb2.TaskRequest(resize=change))
 
 
-def _amount(value: float | str | None, read: Callable[..., int], field: str) -> job_pb2.AmountChange | None:
+def _amount(value: float | str | None, read: Callable[..., int], field: str) -> task_pb2.AmountChange | None:
     if value is None:
         return None
     if isinstance(value, str) and value[:1] in ("+", "-"):
         amount = read(value[1:], field)
-        return job_pb2.AmountChange(amount=-amount if value[0] == "-" else amount, relative=True)
-    return job_pb2.AmountChange(amount=read(value, field))
+        return task_pb2.AmountChange(amount=-amount if value[0] == "-" else amount, relative=True)
+    return task_pb2.AmountChange(amount=read(value, field))
 
 
 def warning() -> Warning | None:

@@ -1,157 +1,80 @@
-"""Converts between the values of `model` and the messages of the internal protocol."""
+"""Converts between the values of `model` and the messages of `FrameworkService`."""
 
+import re
 import time
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from itertools import pairwise
-from typing import TypeVar
+from collections import Counter
+from collections.abc import Iterable
 
-from . import quantity
-from ._internal import framework_session_pb2 as pb
-from ._internal import job_pb2
-from .model import Demand, Offer, Resources, State, Task, Update
+from ._api import common_pb2, job_pb2, task_pb2
+from ._api import framework_service_pb2 as pb
+from .client.spec import duration, encode_constraints
+from .client.status import FailureReason, TaskState, decode_word
+from .model import Demand, Offer, Resources, Update
 
-T = TypeVar("T")
-
-_ON_NODE_LOSS = ("requeue", "wait", "fail")
+_INDEX_RANGE = re.compile(r"([0-9]+)(?: *- *([0-9]+)(?: *: *([0-9]+))?)?")
 
 
-def demand(demands: Iterable[Demand]) -> pb.Demand:
+def demand(demands: Iterable[Demand]) -> pb.SetDemand:
     """Encodes demands. Raises `ReeveError` for an invalid amount."""
-    return pb.Demand(
-        shapes=[
-            pb.ShapeDemand(
+    return pb.SetDemand(
+        demands=[
+            pb.Demand(
                 key=demand.key,
-                shape=_resources(demand.shape),
+                resources=common_pb2.Resources(
+                    cpus=demand.shape.cpu_millis / 1_000, memory_bytes=demand.shape.memory, disk_bytes=demand.shape.disk
+                ),
                 count=demand.count,
-                racks=demand.racks,
-                wait_micros=quantity.micros(demand.wait, f"demands[{place}].wait"),
-                kind=pb.SLICE_KIND_PINNED if demand.pinned else pb.SLICE_KIND_POOLED,
-                constraints=[
-                    job_pb2.AttributeConstraint(
-                        attribute=constraint.attribute,
-                        values=constraint.values,
-                        **{"not": constraint.excluded},  # a keyword of Python
-                    )
-                    for constraint in demand.constraints
-                ],
+                constraints=encode_constraints(demand.constraints),
+                preferred_racks=demand.racks,
+                preference_timeout=duration(demand.wait, f"demands[{index}].wait"),
+                pinned=demand.pinned,
             )
-            for place, demand in enumerate(demands)
+            for index, demand in enumerate(demands)
         ]
     )
 
 
-def offers(message: pb.Offers) -> list[Offer]:
-    """Decodes offers. Their lifetime starts now."""
-    now = time.monotonic()
-    return [
-        Offer(
-            id=offer.id,
-            key=offer.key,
-            shape=_read_resources(offer.shape),
-            count=offer.count,
-            rack=offer.rack,
-            pinned=offer.kind == pb.SLICE_KIND_PINNED,
-            node=offer.node,
-            expires=now + offer.expires_micros / 1e6,
-        )
-        for offer in message.offers
-    ]
-
-
-def updates(message: pb.TaskUpdates) -> Iterator[Update]:
-    """Decodes updates. A column is empty if all its values are zero."""
-    tasks = unpack(message.names)
-
-    def column(values: Sequence[T], zero: T) -> Sequence[T]:
-        return values or [zero] * len(tasks)
-
-    columns = zip(
-        column(message.ids, 0),
-        tasks,
-        column(message.states, 0),
-        column(unpack(message.reasons), ""),
-        column(message.statuses, 0),
-        column(unpack(message.nodes), ""),
-        column(message.attempts, 0),
-        strict=True,
-    )
-    for id, task, state, reason, status, node, attempt in columns:
-        yield Update(task, State(state), reason, status, node, attempt, id)
-
-
-def accept(framework: str, offers: Iterable[Offer], tasks: Sequence[Task], addition: str) -> pb.Accept:
-    """Encodes tasks as columns, with each template once. Raises `ReeveError` for an invalid amount."""
-    places: dict[bytes, int] = {}
-    templates: list[job_pb2.TaskTemplate] = []
-    columns: list[int] = []
-    for place, task in enumerate(tasks):
-        template = _template(task, f"tasks[{place}]")
-        key = template.SerializeToString(deterministic=True)
-        if key not in places:
-            places[key] = len(templates)
-            templates.append(template)
-        columns.append(places[key])
-    return pb.Accept(
-        offers=[offer.id for offer in offers],
-        tasks=job_pb2.JobSpec(
-            id=framework,
-            addition=addition,
-            templates=templates,
-            tasks=job_pb2.TaskColumns(
-                names=pack(task.id for task in tasks),
-                templates=columns,
-                arguments=_pack_lists(task.arguments for task in tasks),
-                dependency_ends=[0] * len(tasks),
-            ),
-        ),
+def offer(message: pb.Offer) -> Offer:
+    """Decodes an offer. Its lifetime starts now. Raises `ReeveError` for an invalid amount."""
+    return Offer(
+        id=message.offer_id,
+        key=message.demand_key,
+        shape=Resources(message.resources.cpus, message.resources.memory_bytes, message.resources.disk_bytes),
+        count=message.count,
+        rack=message.rack,
+        pinned=message.node != "",
+        node=message.node,
+        expires=time.monotonic() + message.ttl.seconds + message.ttl.nanos / 1e9,
     )
 
 
-def pack(strings: Iterable[str]) -> job_pb2.PackedStrings:
-    """Encodes strings as two columns: their bytes and their end offsets."""
-    data = bytearray()
-    ends = []
-    for string in strings:
-        data += string.encode()
-        ends.append(len(data))
-    return job_pb2.PackedStrings(data=bytes(data), ends=ends)
-
-
-def unpack(packed: job_pb2.PackedStrings) -> list[str]:
-    """Decodes the result of `pack`."""
-    return [packed.data[start:end].decode() for start, end in pairwise([0, *packed.ends])]
-
-
-def _pack_lists(lists: Iterable[Sequence[str]]) -> job_pb2.PackedLists:
-    strings: list[str] = []
-    ends = []
-    for each in lists:
-        strings += each
-        ends.append(len(strings))
-    return job_pb2.PackedLists(strings=pack(strings), ends=ends)
-
-
-def _template(task: Task, field: str) -> job_pb2.TaskTemplate:
-    return job_pb2.TaskTemplate(
-        command=task.command,
-        environment=_variables(task.environment),
-        resources=_resources(task.resources),
-        time_limit_micros=quantity.micros(task.time_limit, f"{field}.time_limit"),
-        grace_micros=quantity.micros(task.grace, f"{field}.grace"),
-        priority=task.priority,
-        directory=task.directory,
-        on_node_loss=_ON_NODE_LOSS.index(task.on_node_loss),
-        labels=_variables(task.labels),
+def update(message: pb.TaskUpdate) -> Update:
+    """Decodes an update."""
+    return Update(
+        task=message.task_id,
+        state=decode_word(task_pb2.TaskState, TaskState, message.state) if message.state else None,
+        reason=decode_word(common_pb2.FailureReason, FailureReason, message.reason) if message.reason else None,
+        exit_code=message.exit_code if message.HasField("exit_code") else None,
+        signal=message.signal if message.HasField("signal") else None,
+        node=message.node,
+        attempt=message.attempt_id,
+        id=message.update_id,
     )
 
 
-def _variables(values: Mapping[str, str]) -> list[job_pb2.Variable]:
-    return [job_pb2.Variable(name=name, value=values[name]) for name in sorted(values)]
+def task_sizes(tasks: Iterable[job_pb2.TaskSpec]) -> Counter[Resources]:
+    """Counts the tasks of each size, with the master's defaults. Each task of an array counts."""
+    default = Resources()
+    counts: Counter[tuple[float, int, int]] = Counter()
+    for task in tasks:
+        cpus = task.cpus if task.HasField("cpus") else default.cpu_millis / 1_000
+        memory = task.memory_bytes if task.HasField("memory_bytes") else default.memory
+        counts[cpus, memory, task.disk_bytes] += _array_length(task.array) if task.HasField("array") else 1
+    return Counter({Resources(*size): count for size, count in counts.items()})
 
 
-def _resources(resources: Resources) -> job_pb2.Resources:
-    return job_pb2.Resources(cpu_millis=resources.cpu_millis, memory=resources.memory, disk=resources.disk)
-
-
-def _read_resources(message: job_pb2.Resources) -> Resources:
-    return Resources(f"{message.cpu_millis}m", message.memory, message.disk)
+def _array_length(array: job_pb2.ArraySpec) -> int:
+    # The result for invalid indices doesn't matter, because the master rejects the accept.
+    ranges = _INDEX_RANGE.findall(array.indices)
+    listed = sum((int(last or first) - int(first)) // max(int(step or 1), 1) + 1 for first, last, step in ranges)
+    return max(array.count, len(array.values), listed)

@@ -163,7 +163,7 @@ class JobSettings(Settings, total=False):
 
 
 class TaskSpec:
-    """One task or array of a graph.
+    """One task or array, for a job of `Client` or for `Framework.accept`.
 
         TaskSpec("render", ["./render", "%{index}"], array=100, after="fetch", memory="2GiB")
 
@@ -266,6 +266,15 @@ def encode_tasks(
     return shared, messages
 
 
+def encode_framework_task(task: TaskSpec) -> job_pb2.TaskSpec:
+    """Returns the message of a task that inherits nothing, so that a restarted framework repeats the same accept."""
+    if not (directory := _directory(task._settings, {"sandbox": True})):
+        return task._message
+    message = job_pb2.TaskSpec(directory=directory)
+    message.MergeFrom(task._message)
+    return message
+
+
 def _inherited_directory(own: Mapping[str, Any], defaults: Mapping[str, Any]) -> str:
     """The value of PWD that tells the node that the working directory of an image takes precedence. Empty: none."""
     is_named = "directory" in own or ("directory" in defaults and "sandbox" not in own)
@@ -316,7 +325,8 @@ def _texts(values: str | Iterable[object]) -> list[str]:
     return [values] if isinstance(values, str) else [_text(value) for value in values]
 
 
-def _duration(time: Time, field: str) -> Duration:
+def duration(time: Time, field: str) -> Duration:
+    """Converts a time span. Raises `ReeveError` with `field` if it is invalid."""
     seconds, micros = divmod(quantity.micros(time, field), 10**6)
     return Duration(seconds=seconds, nanos=micros * 1_000)
 
@@ -327,23 +337,24 @@ def timestamp(time: datetime) -> Timestamp:
 
 
 def _signal(signal: Signal, field: str) -> job_pb2.SignalWarning:
-    return job_pb2.SignalWarning(signal=signal.name, lead_time=_duration(signal.before, field))
+    return job_pb2.SignalWarning(signal=signal.name, lead_time=duration(signal.before, field))
 
 
 def _retry(retry: int | Retry, field: str) -> job_pb2.RetryPolicy:
     if not isinstance(retry, Retry):
         return job_pb2.RetryPolicy(limit=retry)
     reasons = encode_words(common_pb2.FailureReason, retry.reasons, field)
-    delay = _duration(retry.delay, field)
+    delay = duration(retry.delay, field)
     return job_pb2.RetryPolicy(limit=retry.limit, delay=delay, exit_codes=retry.exit_codes, reasons=reasons)
 
 
 def _checkpoint(rule: Checkpoint, field: str) -> job_pb2.CheckpointPolicy:
     warning = _signal(rule.warning, field) if rule.warning else None
-    return job_pb2.CheckpointPolicy(directory=rule.directory, interval=_duration(rule.interval, field), warning=warning)
+    return job_pb2.CheckpointPolicy(directory=rule.directory, interval=duration(rule.interval, field), warning=warning)
 
 
-def _constraints(constraints: Iterable[Constraint], _: str) -> list[common_pb2.Constraint]:
+def encode_constraints(constraints: Iterable[Constraint]) -> list[common_pb2.Constraint]:
+    """Converts the constraints of a task or a demand."""
     return [
         common_pb2.Constraint(attribute=each.attribute, values=_texts(each.values), negated=each.excluded)
         for each in constraints
@@ -383,10 +394,10 @@ _FIELDS: dict[str, tuple[str, Callable[[Any, str], Any]]] = {
     "disk": ("disk_bytes", quantity.size),
     "gpus": ("gpus", _same),
     "resources": ("custom_resources", _same),
-    "time_limit": ("time_limit", _duration),
+    "time_limit": ("time_limit", duration),
     "warning": ("warning", _signal),
-    "grace_period": ("grace_period", _duration),
-    "deadline": ("deadline", _duration),
+    "grace_period": ("grace_period", duration),
+    "deadline": ("deadline", duration),
     "begin_time": ("begin_time", lambda time, _: timestamp(time)),
     "priority": ("priority", _same),
     "retries": ("retry", _retry),
@@ -400,7 +411,7 @@ _FIELDS: dict[str, tuple[str, Callable[[Any, str], Any]]] = {
     "outputs": ("outputs", lambda paths, _: _texts(paths)),
     "checkpoint": ("checkpoint", _checkpoint),
     "labels": ("labels", _same),
-    "constraints": ("constraints", _constraints),
+    "constraints": ("constraints", lambda constraints, _: encode_constraints(constraints)),
     "placement": ("placement", lambda word, field: encode_word(common_pb2.PlacementRule, word, field)),
     "exclusive": ("exclusive", _same),
     "apart": ("apart", _same),

@@ -75,7 +75,7 @@ class NodeState(enum.StrEnum):
     UNKNOWN = "unknown"
 
 
-_ENDED = ("completed", "failed", "cancelled")
+ENDED_STATES = ("completed", "failed", "cancelled")
 
 
 @dataclass(frozen=True, slots=True)
@@ -113,7 +113,7 @@ class Job:
     @property
     def ended(self) -> bool:
         """Whether the job is completed, failed or cancelled."""
-        return self.state in _ENDED
+        return self.state in ENDED_STATES
 
     def __str__(self) -> str:
         return self.id
@@ -171,7 +171,7 @@ class TaskStatus:
     @property
     def ended(self) -> bool:
         """Whether the task is completed, failed or cancelled."""
-        return self.state in _ENDED
+        return self.state in ENDED_STATES
 
     def __str__(self) -> str:
         return f"{self.job_id}/{self.id}"
@@ -223,7 +223,8 @@ def _members(wire: Any, kind: type[enum.StrEnum]) -> dict[int, Any]:
     return {words[member]: member for member in kind if member in words}
 
 
-def _decode(wire: Any, kind: type[E], number: int) -> E:
+def decode_word(wire: Any, kind: type[E], number: int) -> E:
+    """Returns the member of `kind` for a value of the protobuf enum `wire`."""
     member: E = _members(wire, kind).get(number) or kind("unknown")
     return member
 
@@ -239,7 +240,7 @@ def decode_job(job: job_pb2.Job) -> Job:
         id=job.job_id,
         name=job.name,
         user=job.user,
-        state=_decode(job_pb2.JobState, JobState, job.state),
+        state=decode_word(job_pb2.JobState, JobState, job.state),
         counts=TaskCounts(
             counts.total, counts.pending, counts.running, counts.completed, counts.failed, counts.cancelled
         ),
@@ -257,9 +258,9 @@ def decode_task(task: task_pb2.Task) -> TaskStatus:
         job_id=task.job_id,
         id=task.task_id,
         index=task.array_index if has("array_index") else None,
-        state=_decode(task_pb2.TaskState, TaskState, task.state),
+        state=decode_word(task_pb2.TaskState, TaskState, task.state),
         held=task.held,
-        reason=_decode(common_pb2.FailureReason, FailureReason, task.reason) if task.reason else None,
+        reason=decode_word(common_pb2.FailureReason, FailureReason, task.reason) if task.reason else None,
         exit_code=task.exit_code if has("exit_code") else None,
         signal=task.signal if has("signal") else None,
         node=task.node,
@@ -294,7 +295,7 @@ def decode_node(node: node_service_pb2.Node) -> Node:
     return Node(
         name=node.name,
         rack=node.rack,
-        state=_decode(node_service_pb2.NodeState, NodeState, node.state),
+        state=decode_word(node_service_pb2.NodeState, NodeState, node.state),
         problem=node.problem,
         running_tasks=node.running_task_count,
         cpus=node.total.cpus,

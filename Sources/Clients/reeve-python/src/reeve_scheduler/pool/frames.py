@@ -19,12 +19,18 @@ _LENGTH = struct.Struct("!Q")
 _NONCE_BYTES = 32
 
 
+def attempt_number(text: str) -> int:
+    """Converts the attempt ID `TERM.NUMBER` to an integer that is larger for later attempts."""
+    term, _, number = text.partition(".")
+    return int(term) << 40 | int(number)
+
+
 class Hello(NamedTuple):
     """A worker's first frame, with all its calls. Calls that it doesn't list were lost."""
 
     task: str
     attempt: int
-    """The attempt's number, as in task updates."""
+    """The result of `attempt_number`."""
     held: list[bytes]
     """Keys of calls that wait or run."""
     results: list[Result]

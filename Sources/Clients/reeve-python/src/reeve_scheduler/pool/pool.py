@@ -12,9 +12,11 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from ..client.spec import TaskSpec
+from ..client.status import TaskState
 from ..errors import ReeveError, SessionEnded
 from ..framework import Framework
-from ..model import Demand, Offer, Resources, State, Task, Update
+from ..model import Demand, Offer, Resources, Update
 from . import frames
 from .calls import Call, settle
 from .dispatcher import Dispatcher, Worker
@@ -194,10 +196,13 @@ class Pool:
         if self._record:
             self._record.add_workers(names)
         try:
-            await self._framework.accept([offer], [self._task(name) for name in names], addition=names[0])
+            await self._framework.accept([offer], [self._task(name) for name in names], request_id=names[0])
         except SessionEnded:
             raise
         except ReeveError as error:
+            if error.code == "invalid":
+                # The settings of the workers are wrong, so the next offer wouldn't help.
+                raise
             log.info("accept rejected error=%r", error.message)
             self._forget(names)
             await self._decline(offer)
@@ -211,14 +216,17 @@ class Pool:
             # The offer has become invalid meanwhile.
             log.debug("decline rejected error=%r", error.message)
 
-    def _task(self, name: str) -> Task:
+    def _task(self, name: str) -> TaskSpec:
         package_parent = Path(__file__).parents[2]
-        return Task(
+        shape = self._settings.shape
+        return TaskSpec(
             id=name,
             command=[self._settings.python, "-m", "reeve_scheduler.pool.worker"],
-            resources=self._settings.shape,
-            directory=self._settings.directory,
-            environment={
+            cpus=shape.cpu_millis / 1_000,
+            memory=shape.memory,
+            disk=shape.disk,
+            directory=self._settings.directory or None,
+            env={
                 "PYTHONPATH": str(package_parent),
                 "PYTHONUNBUFFERED": "1",  # so that output reaches the task's log at once
                 **self._settings.environment,
@@ -256,14 +264,14 @@ class Pool:
 
     def _take_in(self, update: Update) -> None:
         task = update.task
-        if update.state.ended or update.state is State.UNKNOWN:
-            is_failed_start = update.state is State.FAILED and task in self._silent
+        if update.ended or update.state is None:
+            is_failed_start = update.state is TaskState.FAILED and task in self._silent
             self._forget([task])
             self._dispatcher.lose(task, time.monotonic())
             self._failed_starts += is_failed_start
             if is_failed_start and self._failed_starts >= _FAILED_STARTS_MAX:
                 self._break(
-                    f"workers don't start: {_describe(update)}\nhint: run `reeve logs {self._framework.job}/{task}`"
+                    f"workers don't start: {_describe(update)}\nhint: run `reeve logs {self._framework.id}/{task}`"
                 )
         elif self._is_over(update):
             # The connection may still look open. The next attempt opens a new one.
@@ -274,8 +282,8 @@ class Pool:
 
     def _is_over(self, update: Update) -> bool:
         """Whether the connected or expected attempt has been replaced."""
-        is_queued = update.state is State.QUEUED
-        least = max(update.attempt + is_queued, self._attempts.get(update.task, 0))
+        is_queued = update.state is TaskState.PENDING and not update.attempt
+        least = max(frames.attempt_number(update.attempt) if update.attempt else 0, self._attempts.get(update.task, 0))
         self._attempts[update.task] = least
         worker = self._dispatcher.workers.get(update.task)
         return (worker is not None and worker.attempt < least) or (is_queued and not self._reception.has(update.task))
@@ -358,5 +366,9 @@ class Pool:
 
 
 def _describe(update: Update) -> str:
-    ended = f"signal {-update.status}" if update.status < 0 else f"exit code {update.status}"
-    return f"{update.task} ended with {update.reason} ({ended}) on node {update.node or '?'}"
+    cause = str(update.reason)
+    if update.signal is not None:
+        cause += f" (signal {update.signal})"
+    elif update.exit_code is not None:
+        cause += f" (exit code {update.exit_code})"
+    return f"{update.task} ended with {cause} on node {update.node or '?'}"

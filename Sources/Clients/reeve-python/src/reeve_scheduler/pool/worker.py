@@ -147,7 +147,7 @@ class Worker:
             self._send(
                 frames.Hello(
                     task=os.environ["REEVE_TASK_ID"],
-                    attempt=_attempt(os.environ["REEVE_ATTEMPT"]),
+                    attempt=frames.attempt_number(os.environ["REEVE_ATTEMPT"]),
                     held=list(self._held),
                     results=list(self._unkept.values()),
                 )
@@ -186,12 +186,6 @@ class Worker:
             for key in keys:
                 del self._held[key]
             self._send(frames.GivenBack(keys))
-
-
-def _attempt(text: str) -> int:
-    """Converts the attempt ID `TERM.NUMBER` to one integer."""
-    term, _, number = text.partition(".")
-    return int(term) << 40 | int(number)
 
 
 def _dumps(value: object) -> bytes:

@@ -1,10 +1,17 @@
-from reeve_scheduler._internal import job_pb2 as _job_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
 from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
 
 DESCRIPTOR: _descriptor.FileDescriptor
+
+class AmountChange(_message.Message):
+    __slots__ = ["amount", "relative"]
+    AMOUNT_FIELD_NUMBER: _ClassVar[int]
+    RELATIVE_FIELD_NUMBER: _ClassVar[int]
+    amount: int
+    relative: bool
+    def __init__(self, amount: _Optional[int] = ..., relative: bool = ...) -> None: ...
 
 class AwaitWarning(_message.Message):
     __slots__ = []
@@ -16,6 +23,26 @@ class PublishFiles(_message.Message):
     paths: _containers.RepeatedScalarFieldContainer[str]
     def __init__(self, paths: _Optional[_Iterable[str]] = ...) -> None: ...
 
+class ResourceChange(_message.Message):
+    __slots__ = ["cpu_millis", "disk", "memory"]
+    CPU_MILLIS_FIELD_NUMBER: _ClassVar[int]
+    DISK_FIELD_NUMBER: _ClassVar[int]
+    MEMORY_FIELD_NUMBER: _ClassVar[int]
+    cpu_millis: AmountChange
+    disk: AmountChange
+    memory: AmountChange
+    def __init__(self, cpu_millis: _Optional[_Union[AmountChange, _Mapping]] = ..., memory: _Optional[_Union[AmountChange, _Mapping]] = ..., disk: _Optional[_Union[AmountChange, _Mapping]] = ...) -> None: ...
+
+class Resources(_message.Message):
+    __slots__ = ["cpu_millis", "disk", "memory"]
+    CPU_MILLIS_FIELD_NUMBER: _ClassVar[int]
+    DISK_FIELD_NUMBER: _ClassVar[int]
+    MEMORY_FIELD_NUMBER: _ClassVar[int]
+    cpu_millis: int
+    disk: int
+    memory: int
+    def __init__(self, cpu_millis: _Optional[int] = ..., memory: _Optional[int] = ..., disk: _Optional[int] = ...) -> None: ...
+
 class SaveCheckpoint(_message.Message):
     __slots__ = []
     def __init__(self) -> None: ...
@@ -23,8 +50,8 @@ class SaveCheckpoint(_message.Message):
 class TaskOutputs(_message.Message):
     __slots__ = ["values"]
     VALUES_FIELD_NUMBER: _ClassVar[int]
-    values: _containers.RepeatedCompositeFieldContainer[_job_pb2.Variable]
-    def __init__(self, values: _Optional[_Iterable[_Union[_job_pb2.Variable, _Mapping]]] = ...) -> None: ...
+    values: _containers.RepeatedCompositeFieldContainer[Variable]
+    def __init__(self, values: _Optional[_Iterable[_Union[Variable, _Mapping]]] = ...) -> None: ...
 
 class TaskProgress(_message.Message):
     __slots__ = ["fraction", "message"]
@@ -40,9 +67,9 @@ class TaskReply(_message.Message):
     RESOURCES_FIELD_NUMBER: _ClassVar[int]
     WARNING_FIELD_NUMBER: _ClassVar[int]
     error: str
-    resources: _job_pb2.Resources
+    resources: Resources
     warning: TaskWarning
-    def __init__(self, error: _Optional[str] = ..., warning: _Optional[_Union[TaskWarning, _Mapping]] = ..., resources: _Optional[_Union[_job_pb2.Resources, _Mapping]] = ...) -> None: ...
+    def __init__(self, error: _Optional[str] = ..., warning: _Optional[_Union[TaskWarning, _Mapping]] = ..., resources: _Optional[_Union[Resources, _Mapping]] = ...) -> None: ...
 
 class TaskRequest(_message.Message):
     __slots__ = ["attempt", "checkpoint", "outputs", "progress", "publish", "resize", "warning"]
@@ -58,9 +85,9 @@ class TaskRequest(_message.Message):
     outputs: TaskOutputs
     progress: TaskProgress
     publish: PublishFiles
-    resize: _job_pb2.ResourceChange
+    resize: ResourceChange
     warning: AwaitWarning
-    def __init__(self, attempt: _Optional[str] = ..., progress: _Optional[_Union[TaskProgress, _Mapping]] = ..., checkpoint: _Optional[_Union[SaveCheckpoint, _Mapping]] = ..., warning: _Optional[_Union[AwaitWarning, _Mapping]] = ..., resize: _Optional[_Union[_job_pb2.ResourceChange, _Mapping]] = ..., outputs: _Optional[_Union[TaskOutputs, _Mapping]] = ..., publish: _Optional[_Union[PublishFiles, _Mapping]] = ...) -> None: ...
+    def __init__(self, attempt: _Optional[str] = ..., progress: _Optional[_Union[TaskProgress, _Mapping]] = ..., checkpoint: _Optional[_Union[SaveCheckpoint, _Mapping]] = ..., warning: _Optional[_Union[AwaitWarning, _Mapping]] = ..., resize: _Optional[_Union[ResourceChange, _Mapping]] = ..., outputs: _Optional[_Union[TaskOutputs, _Mapping]] = ..., publish: _Optional[_Union[PublishFiles, _Mapping]] = ...) -> None: ...
 
 class TaskWarning(_message.Message):
     __slots__ = ["left_millis", "reason"]
@@ -69,3 +96,11 @@ class TaskWarning(_message.Message):
     left_millis: int
     reason: str
     def __init__(self, reason: _Optional[str] = ..., left_millis: _Optional[int] = ...) -> None: ...
+
+class Variable(_message.Message):
+    __slots__ = ["name", "value"]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    VALUE_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    value: str
+    def __init__(self, name: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...

@@ -1,0 +1,35 @@
+"""Tests frameworks with the real cluster that `PythonClientTests.swift` starts."""
+
+import asyncio
+from concurrent.futures import BrokenExecutor
+
+import pytest
+
+from reeve_scheduler import Client, Demand, Framework, ReeveError, ReeveExecutor, Resources, TaskSpec, Update
+
+
+async def launch(framework: Framework, task: TaskSpec) -> Update:
+    """Runs a task, and returns its last update."""
+    await framework.demand([Demand(Resources(), 1)])
+    await framework.accept(await anext(framework.offers()), [task])
+    return await anext(update async for update in framework.updates() if update.ended)
+
+
+def test_tasks_of_a_framework_have_files_and_containers() -> None:
+    async def run() -> None:
+        async with Framework("writer") as framework:
+            assert (await launch(framework, TaskSpec("a", "echo 7 >out", outputs=["out"]))).exit_code == 0
+        async with Framework("reader") as framework:
+            failed = await launch(framework, TaskSpec("b", "exit $(cat out)", inputs=["writer:out"], retries=1))
+            assert (failed.state, failed.reason, failed.exit_code) == ("failed", "exit-code", 7)
+            with pytest.raises(ReeveError, match=r"(?s)tasks\[0\].image: .*into the demand"):
+                await launch(framework, TaskSpec("c", [], image="python:3"))
+
+    asyncio.run(asyncio.wait_for(run(), 120))
+    with Client() as client:
+        assert client.task("reader/b").attempts == 2
+
+
+def test_an_executor_reports_settings_that_the_master_rejects() -> None:
+    with ReeveExecutor(1, environment={"A=B": "c"}) as pool, pytest.raises(BrokenExecutor, match="A=B"):
+        pool.submit(pow, 2, 5).result(timeout=120)
