@@ -10,7 +10,7 @@ all: $(BUILD)/sweep $(BUILD)/logistic
 $(BUILD)/sweep: sweep.c points.c points.h logistic.h $(LIBREEVE_BUILD)/libreeve.a
 	@mkdir -p $(@D)
 	$(CC) -std=c11 $(CFLAGS) $(WARNINGS) -I$(LIBREEVE) -o $@ sweep.c points.c \
-	  $(LIBREEVE_BUILD)/libreeve.a $(shell pkg-config --libs libprotobuf-c) -lgrpc -lgpr -pthread -lm
+	  $(LIBREEVE_BUILD)/libreeve.a $(shell pkg-config --libs libprotobuf-c yaml-0.1) -lgrpc -lgpr -pthread -lm
 
 $(BUILD)/logistic: logistic.c logistic.h
 	@mkdir -p $(@D)

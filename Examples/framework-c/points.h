@@ -14,7 +14,7 @@
 
 struct point {
   enum { UNPLACED, PLACED, DONE } state;
-  uint64_t attempt;  // the attempt in the latest update
+  char attempt[32];  // the attempt in the latest update
   bool came_back;
 };
 

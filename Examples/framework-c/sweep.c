@@ -73,7 +73,7 @@ static void accept_part(struct sweep *sweep, int number, const uint64_t *offer) 
 static void subscribed(reeve *r, const struct reeve_subscription *subscription, void *context) {
   (void)r;
   (void)context;
-  fprintf(stderr, "%s as job %s\n", subscription->resumed ? "subscribed again" : "subscribed", subscription->job);
+  fprintf(stderr, "%s as job %s\n", subscription->resumed ? "subscribed again" : "subscribed", subscription->framework);
 }
 
 static void offered(reeve *r, const struct reeve_offer *offers, size_t count, void *context) {
@@ -121,11 +121,11 @@ static int updated(reeve *r, const struct reeve_update *updates, size_t count, v
   for (size_t i = 0; i < count; i++) {
     int number = point_of_task(sweep, updates[i].task);
     struct point *point = &sweep->points.all[number];
-    if (point->attempt != 0 && updates[i].attempt != point->attempt) points_come_back(&sweep->points, number);
-    if (updates[i].attempt != 0) point->attempt = updates[i].attempt;
-    if (updates[i].state == REEVE_SUCCEEDED) done[done_count++] = number;
-    if (updates[i].state == REEVE_FAILED || updates[i].state == REEVE_CANCELLED) {
-      errx(1, "%s has ended on %s: %s (%d)", updates[i].task, updates[i].node, updates[i].reason, updates[i].status);
+    if (*point->attempt != 0 && strcmp(updates[i].attempt, point->attempt) != 0) points_come_back(&sweep->points, number);
+    if (*updates[i].attempt != 0) snprintf(point->attempt, sizeof point->attempt, "%s", updates[i].attempt);
+    if (updates[i].state == REEVE_PHASE_COMPLETED) done[done_count++] = number;
+    if (updates[i].state == REEVE_PHASE_FAILED || updates[i].state == REEVE_PHASE_CANCELLED) {
+      errx(1, "%s has ended on %s: %s (%d)", updates[i].task, updates[i].node, updates[i].reason, updates[i].exit_code);
     }
   }
   points_finish(&sweep->points, done, done_count);

@@ -6,8 +6,8 @@
 #   make fuzz        FUZZ_SECONDS (20) of libFuzzer over what a master may send
 #   make install     PREFIX (/usr/local), DESTDIR
 #
-# Wants Debian's libgrpc-dev, libprotobuf-dev, libprotobuf-c-dev and protobuf-c-compiler, or as much from elsewhere. The tests also need
-# openssl and libssl-dev.
+# Wants Debian's libgrpc-dev, libprotobuf-dev, libprotobuf-c-dev, libyaml-dev and protobuf-c-compiler, or as much from elsewhere.
+# The tests also need openssl and libssl-dev.
 
 BUILD ?= ../../../.build/libreeve
 PREFIX ?= /usr/local
@@ -18,20 +18,21 @@ MAJOR = 1
 WARNINGS = -Wall -Wextra $(WERROR) -Wconversion -Wshadow -Wstrict-prototypes
 CFLAGS ?= -O2 -g
 COMMON = -std=c11 -fPIC -fvisibility=hidden -I. -I$(GENERATED) -MMD -MP
-LIBRARIES = $(shell pkg-config --libs libprotobuf-c) -lgrpc -lgpr -pthread
+LIBRARIES = $(shell pkg-config --libs libprotobuf-c yaml-0.1) -lgrpc -lgpr -pthread
 
 # Made from ../../../proto at each build: what protoc-c makes goes with the version of protobuf-c that it is compiled against,
 # and refuses others.
 GENERATED = $(BUILD)/generated
 PROTO = ../../../proto
-PROTOS = $(addprefix reeve/internal/v1/,framework_session job pool rack_session columns scheduler task)
+# The protocol between a task and its node.
+PROTOS = $(addprefix reeve/internal/v1/,job task)
 PB_C = $(PROTOS:%=$(GENERATED)/%.pb-c.c)
-API = $(addprefix reeve/api/v1/,common job job_service task task_service)
+API = $(addprefix reeve/api/v1/,common framework_service http job job_service task task_service)
 API_PROTOS = $(API) google/protobuf/duration google/protobuf/timestamp
 API_C = $(API_PROTOS:%=$(GENERATED)/%.pb-c.c)
 PB_H = $(PB_C:.c=.h) $(API_C:.c=.h)
 
-SOURCES = client cluster configuration connection incoming inside job_calls login news offers outbox requests session slices stream tasks unix_socket
+SOURCES = client cluster configuration connection incoming inside job_calls login messages news offers outbox requests session slices stream tasks unix_socket
 
 all: $(BUILD)/libreeve.a $(BUILD)/libreeve.so
 
@@ -56,9 +57,12 @@ $(PB_C) &: $(PROTOS:%=$(BUILD)/proto/%.proto)
 	protoc-c -I $(BUILD)/proto --c_out=$(GENERATED) $^
 
 # protoc-c 1.4 rejects `optional` in proto3. A oneof with one field has the same encoding. The HTTP paths aren't needed.
-$(BUILD)/proto/%.proto: $(PROTO)/%.proto
+# Batches are removed, because the library doesn't request them, and protobuf-c would decode nested ones without a limit.
+# A public import causes no warning if it is unused.
+$(BUILD)/proto/%.proto: $(PROTO)/%.proto Makefile
 	@mkdir -p $(@D)
-	sed -E -e 's/^ *optional ([a-z0-9]+ ([a-z_]+) = [0-9]+;)/oneof has_\2 { \1 }/' -e '/option \(http\)|\/http.proto"/d' $< >$@
+	sed -E -e 's/^ *optional ([a-z0-9]+ ([a-z_]+) = [0-9]+;)/oneof has_\2 { \1 }/' -e '/^extend /,/^}/d' \
+	  -e '/option \(http\)|\/descriptor.proto"|Batch batch = /d' -e 's/^import (.*http.proto)/import public \1/' $< >$@
 
 $(API_C) &: $(API:%=$(BUILD)/proto/%.proto)
 	@mkdir -p $(GENERATED)
@@ -106,16 +110,16 @@ bench: $(BUILD)/bench
 
 # Swift's toolchain brings a clang with libFuzzer, which Debian's gcc lacks.
 CLANG ?= $(shell command -v clang || dirname "$$(readlink -f "$$(command -v swift)")" | sed 's|$$|/clang|')
-FUZZED = $(TESTS)/fuzz.c incoming.c $(PB_C)
+FUZZED = $(TESTS)/fuzz.c incoming.c messages.c $(API_C)
 
-$(BUILD)/fuzz: $(FUZZED) incoming.h reeve.h
+$(BUILD)/fuzz: $(FUZZED) incoming.h messages.h reeve.h
 	$(CLANG) $(COMMON) -O1 -g -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all -fuse-ld=lld -o $@ $(FUZZED) $(LIBRARIES)
 
 # One message of each kind; what is found beside them stays in the build folder.
 SEEDS = $(patsubst $(TESTS)/seeds/%.txt,$(BUILD)/seeds/%,$(wildcard $(TESTS)/seeds/*.txt))
 $(BUILD)/seeds/%: $(TESTS)/seeds/%.txt
 	@mkdir -p $(@D) $(BUILD)/corpus
-	protoc -I $(PROTO) --encode=reeve.internal.v1.FrameworkDown reeve/internal/v1/framework_session.proto <$< >$@
+	protoc -I $(PROTO) --encode=reeve.api.v1.OpenSessionResponse reeve/api/v1/framework_service.proto <$< >$@
 
 fuzz: $(BUILD)/fuzz $(SEEDS)
 	$< -max_total_time=$(FUZZ_SECONDS) -max_len=4096 -timeout=5 -rss_limit_mb=1024 -artifact_prefix=$(BUILD)/ \

@@ -23,8 +23,8 @@
 #define LASTED SECOND
 // The time limit for the answer to a subscription. It is long because the master may wait for its journal.
 #define ANSWER_WITHIN (15 * SECOND)
-#define HEARTBEAT_LEAST (SECOND / 100)
-#define HEARTBEAT_MOST (600 * SECOND)
+// The master sends a message at least this often.
+#define HEARTBEAT (3 * SECOND / 2)
 #define SILENT_BEATS 3
 #define GOODBYE (1 * SECOND)
 // Receiving pauses while the queued news exceed NEWS_BYTES_MAX. Requests are rejected once the outbox has OUTBOX_BYTES_MAX.
@@ -65,9 +65,9 @@ static void pump(struct connection *c) {
 }
 
 static void beat(struct connection *c) {
-  Reeve__Internal__V1__Heartbeat heartbeat = REEVE__INTERNAL__V1__HEARTBEAT__INIT;
-  Reeve__Internal__V1__FrameworkUp up = REEVE__INTERNAL__V1__FRAMEWORK_UP__INIT;
-  up.message_case = REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_HEARTBEAT;
+  Reeve__Api__V1__Heartbeat heartbeat = REEVE__API__V1__HEARTBEAT__INIT;
+  Reeve__Api__V1__OpenSessionRequest up = REEVE__API__V1__OPEN_SESSION_REQUEST__INIT;
+  up.request_case = REQUEST(HEARTBEAT);
   up.heartbeat = &heartbeat;
   outbox_add(&c->outbox, message_pack(&up));
   pump(c);
@@ -91,7 +91,7 @@ enum send_result connection_send(struct connection *c, struct message *message) 
   return result;
 }
 
-enum send_result connection_demand(struct connection *c, Reeve__Internal__V1__Demand *demand, uint64_t serial) {
+enum send_result connection_demand(struct connection *c, Reeve__Api__V1__SetDemand *demand, uint64_t serial) {
   pthread_mutex_lock(&c->lock);
   enum send_result result = c->phase == OVER ? SEND_OVER : SENT;
   if (result == SENT) {
@@ -103,7 +103,7 @@ enum send_result connection_demand(struct connection *c, Reeve__Internal__V1__De
     }
   }
   pthread_mutex_unlock(&c->lock);
-  reeve__internal__v1__demand__free_unpacked(demand, NULL);
+  reeve__api__v1__set_demand__free_unpacked(demand, NULL);
   return result;
 }
 
@@ -122,7 +122,7 @@ static void connect(struct connection *c) {
   if (c->closing) return;
   c->stream_number++;
   stream_open(
-      &c->stream, "/reeve.internal.v1.FrameworkSession/Open", c->cluster.addresses[c->address], c->cluster.authority,
+      &c->stream, "/reeve.api.v1.FrameworkService/OpenSession", c->cluster.addresses[c->address], c->cluster.authority,
       c->cluster.authorization);
   stream_send(&c->stream, c->subscribe->bytes, c->subscribe->length);
   c->answer_by = now_micros() + ANSWER_WITHIN;
@@ -134,10 +134,7 @@ static void leave(struct connection *c, const char *why) {
   ignore_what_comes(c);
 }
 
-static void subscribe(struct connection *c, const Reeve__Internal__V1__Subscribed *subscribed) {
-  int64_t heartbeat = subscribed->heartbeat_micros;
-  if (heartbeat < HEARTBEAT_LEAST) heartbeat = HEARTBEAT_LEAST;
-  c->heartbeat = heartbeat > HEARTBEAT_MOST ? HEARTBEAT_MOST : heartbeat;
+static void subscribe(struct connection *c, const Reeve__Api__V1__Subscribed *subscribed) {
   c->subscribed_at = c->last_sent = now_micros();
   c->told_away = false;
   c->phase = SUBSCRIBED;
@@ -146,8 +143,8 @@ static void subscribe(struct connection *c, const Reeve__Internal__V1__Subscribe
 }
 
 /// Handles a message from the master. Returns whether to pass it on to the caller.
-static bool take_in(struct connection *c, const Reeve__Internal__V1__FrameworkDown *down) {
-  bool is_subscribed = down->message_case == REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_SUBSCRIBED;
+static bool take_in(struct connection *c, const Reeve__Api__V1__OpenSessionResponse *down) {
+  bool is_subscribed = down->event_case == EVENT(SUBSCRIBED);
   switch (c->phase) {
     case CALLING:
       if (is_subscribed) {
@@ -161,11 +158,11 @@ static bool take_in(struct connection *c, const Reeve__Internal__V1__FrameworkDo
         leave(c, "the master has answered the subscription twice");
         return false;
       }
-      if (down->message_case == REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_REPLY) {
+      if (down->event_case == EVENT(REPLY)) {
         if (outbox_take_reply(&c->outbox, down->reply)) c->is_torn_down = true;
         pump(c);
       }
-      return down->message_case != REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_HEARTBEAT;
+      return down->event_case != EVENT(HEARTBEAT);
     default:
       // The master sent this message before it learned that the stream is closing.
       return false;
@@ -173,13 +170,13 @@ static bool take_in(struct connection *c, const Reeve__Internal__V1__FrameworkDo
 }
 
 /// Takes the message that was received, and decodes it without the lock.
-static Reeve__Internal__V1__FrameworkDown *decode(struct connection *c, size_t *length, char *why, size_t why_size) {
+static Reeve__Api__V1__OpenSessionResponse *decode(struct connection *c, size_t *length, char *why, size_t why_size) {
   grpc_byte_buffer *buffer = c->stream.received;
   c->stream.received = NULL;
   pthread_mutex_unlock(&c->lock);
   grpc_slice bytes = stream_bytes(buffer);
   *length = GRPC_SLICE_LENGTH(bytes);
-  Reeve__Internal__V1__FrameworkDown *down = incoming_decode(GRPC_SLICE_START_PTR(bytes), *length, why, why_size);
+  Reeve__Api__V1__OpenSessionResponse *down = incoming_decode(GRPC_SLICE_START_PTR(bytes), *length, why, why_size);
   grpc_slice_unref(bytes);
   pthread_mutex_lock(&c->lock);
   return down;
@@ -189,7 +186,7 @@ static void receive(struct connection *c) {
   c->last_heard = now_micros();
   char why[256], sentence[320];
   size_t length;
-  Reeve__Internal__V1__FrameworkDown *down = decode(c, &length, why, sizeof why);
+  Reeve__Api__V1__OpenSessionResponse *down = decode(c, &length, why, sizeof why);
   if (down == NULL) {
     snprintf(sentence, sizeof sentence, "the master has sent nonsense: %s", why);
     if (c->phase == CALLING || c->phase == SUBSCRIBED) leave(c, sentence);
@@ -327,7 +324,7 @@ static void *run(void *argument) {
 // MARK: Starting and stopping
 
 void connection_start(struct connection *c, struct cluster cluster, struct message *subscribe, int wake) {
-  *c = (struct connection){.cluster = cluster, .subscribe = subscribe, .wake = wake, .phase = WAITING};
+  *c = (struct connection){.cluster = cluster, .subscribe = subscribe, .wake = wake, .phase = WAITING, .heartbeat = HEARTBEAT};
   if (getrandom(&c->seed, sizeof c->seed, 0) < 0) c->seed = (unsigned)getpid();
   pthread_mutex_init(&c->lock, NULL);
   pthread_condattr_t monotonic;

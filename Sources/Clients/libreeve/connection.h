@@ -10,9 +10,9 @@
 #include <stdint.h>
 
 #include "cluster.h"
+#include "messages.h"
 #include "news.h"
 #include "outbox.h"
-#include "reeve/internal/v1/framework_session.pb-c.h"
 #include "stream.h"
 
 struct connection {
@@ -55,7 +55,7 @@ enum send_result { SENT, SEND_FULL, SEND_OVER };
 /// Queues a message and takes ownership of it. The slices of an accept are subtracted from the demand.
 enum send_result connection_send(struct connection *, struct message *);
 /// Replaces the demand and takes ownership of it. Each of its shapes needs a unique key.
-enum send_result connection_demand(struct connection *, Reeve__Internal__V1__Demand *, uint64_t serial);
+enum send_result connection_demand(struct connection *, Reeve__Api__V1__SetDemand *, uint64_t serial);
 
 /// Takes all queued news as a linked list, oldest first. The caller frees each item with `news_free`.
 struct news *connection_take(struct connection *);

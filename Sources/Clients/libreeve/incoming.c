@@ -10,9 +10,11 @@
 // MARK: Decoding
 
 // Limits the memory for decoding, because an empty offer takes two bytes on the wire and a hundred times that in memory.
-// A valid message of packed columns needs at most eight times its size, so no message of a master is rejected.
+// An update takes about 170 bytes. On the wire it has at least 12, except for the 10,000 that can report unknown tasks.
 #define MEMORY_A_BYTE 16
-#define MEMORY_AT_LEAST (1 << 20)
+#define MEMORY_AT_LEAST (2 << 20)
+// An offer with more CPUs or seconds is invalid. The bound prevents an overflow in thousandths and microseconds.
+#define AMOUNT_MAX INT32_MAX
 
 struct budget {
   size_t left;
@@ -43,71 +45,41 @@ static bool wrong(char *why, size_t size, const char *format, ...) {
   return false;
 }
 
-/// Whether a column holds `count` valid strings without NUL bytes. An `optional` column may also be empty.
-static bool check_strings(
-    const Reeve__Internal__V1__PackedStrings *strings, const char *column, size_t count, bool optional, char *why, size_t size) {
-  size_t ends = strings == NULL ? 0 : strings->n_ends;
-  if (ends == 0 && optional) return true;
-  if (ends != count) return wrong(why, size, "updates: %zu %s for %zu tasks", ends, column, count);
-  if (count == 0) return true;
-  uint32_t before = 0;
-  for (size_t i = 0; i < count; i++) {
-    if (strings->ends[i] < before) return wrong(why, size, "updates: the ends of the %s go back at %zu", column, i);
-    before = strings->ends[i];
-  }
-  if (before != strings->data.len) {
-    return wrong(why, size, "updates: the %s end at %" PRIu32 " of %zu bytes", column, before, strings->data.len);
-  }
-  if (before > 0 && memchr(strings->data.data, 0, before) != NULL) {
-    return wrong(why, size, "updates: there is a NUL byte in the %s", column);
+static bool check_updates(const Reeve__Api__V1__TaskUpdates *updates, char *why, size_t size) {
+  for (size_t i = 0; i < updates->n_updates; i++) {
+    unsigned state = updates->updates[i]->state;
+    // Don't map an unrecognized state to REEVE_PHASE_UNKNOWN, because the framework would run the task again.
+    if (state > REEVE_PHASE_CANCELLED) return wrong(why, size, "updates: state %u at %zu; 0 to 5 are known", state, i);
+    if (*updates->updates[i]->task_id == 0) return wrong(why, size, "updates: no task at %zu", i);
   }
   return true;
 }
 
-static bool check_updates(const Reeve__Internal__V1__TaskUpdates *updates, char *why, size_t size) {
-  size_t count = updates->n_ids;
-  if (updates->n_states != count) {
-    return wrong(why, size, "updates: %zu states for %zu tasks", updates->n_states, count);
-  }
-  if (updates->n_statuses != 0 && updates->n_statuses != count) {
-    return wrong(why, size, "updates: %zu statuses for %zu tasks", updates->n_statuses, count);
-  }
-  if (updates->n_attempts != 0 && updates->n_attempts != count) {
-    return wrong(why, size, "updates: %zu attempts for %zu tasks", updates->n_attempts, count);
-  }
-  for (size_t i = 0; i < count; i++) {
-    // Don't map an unrecognized state to REEVE_UNKNOWN, because the framework would run the task again.
-    if (updates->states[i] > REEVE_CANCELLED) {
-      return wrong(why, size, "updates: state %" PRIu32 " at %zu; 0 to 6 are known", updates->states[i], i);
-    }
-  }
-  return check_strings(updates->names, "names", count, false, why, size)
-         && check_strings(updates->reasons, "reasons", count, true, why, size)
-         && check_strings(updates->nodes, "nodes", count, true, why, size);
-}
-
-static bool check_offers(const Reeve__Internal__V1__Offers *offers, char *why, size_t size) {
+static bool check_offers(const Reeve__Api__V1__Offers *offers, char *why, size_t size) {
   for (size_t i = 0; i < offers->n_offers; i++) {
-    const Reeve__Internal__V1__Offer *offer = offers->offers[i];
-    if (offer->shape == NULL) return wrong(why, size, "offer %" PRIu64 " has no shape", offer->id);
-    if (offer->count == 0) return wrong(why, size, "offer %" PRIu64 " is of nothing", offer->id);
+    const Reeve__Api__V1__Offer *offer = offers->offers[i];
+    if (offer->resources == NULL) return wrong(why, size, "offer %" PRIu64 " has no shape", offer->offer_id);
+    if (offer->count <= 0) return wrong(why, size, "offer %" PRIu64 " is of nothing", offer->offer_id);
+    bool has_cpus = offer->resources->cpus >= 0 && offer->resources->cpus <= AMOUNT_MAX;
+    bool has_ttl = offer->ttl != NULL && offer->ttl->seconds >= -AMOUNT_MAX && offer->ttl->seconds <= AMOUNT_MAX;
+    if (!has_cpus || !has_ttl) return wrong(why, size, "offer %" PRIu64 " has invalid cpus or ttl", offer->offer_id);
   }
   return true;
 }
 
-static bool check(const Reeve__Internal__V1__FrameworkDown *down, char *why, size_t size) {
-  switch (down->message_case) {
-    case REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_UPDATES: return check_updates(down->updates, why, size);
-    case REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_OFFERS: return check_offers(down->offers, why, size);
+static bool check(const Reeve__Api__V1__OpenSessionResponse *down, char *why, size_t size) {
+  switch (down->event_case) {
+    case EVENT(UPDATES): return check_updates(down->updates, why, size);
+    case EVENT(OFFERS): return check_offers(down->offers, why, size);
     // The other kinds of message are valid with any content. Unknown kinds are ignored.
     default: return true;
   }
 }
 
-Reeve__Internal__V1__FrameworkDown *incoming_decode(const uint8_t *bytes, size_t length, char *why, size_t why_size) {
+Reeve__Api__V1__OpenSessionResponse *incoming_decode(const uint8_t *bytes, size_t length, char *why, size_t why_size) {
   struct budget budget = {.left = MEMORY_AT_LEAST + MEMORY_A_BYTE * length};
   ProtobufCAllocator allocator = {.alloc = budget_allocate, .free = budget_free, .allocator_data = &budget};
-  Reeve__Internal__V1__FrameworkDown *down = reeve__internal__v1__framework_down__unpack(&allocator, length, bytes);
+  Reeve__Api__V1__OpenSessionResponse *down = reeve__api__v1__open_session_response__unpack(&allocator, length, bytes);
   if (down == NULL) {
     wrong(why, why_size, budget.exceeded ? "it is blown up: %zu bytes" : "it cannot be decoded: %zu bytes", length);
     return NULL;
@@ -117,80 +89,80 @@ Reeve__Internal__V1__FrameworkDown *incoming_decode(const uint8_t *bytes, size_t
   return NULL;
 }
 
-void incoming_free(Reeve__Internal__V1__FrameworkDown *down) { reeve__internal__v1__framework_down__free_unpacked(down, NULL); }
+void incoming_free(Reeve__Api__V1__OpenSessionResponse *down) { reeve__api__v1__open_session_response__free_unpacked(down, NULL); }
 
 // MARK: Callbacks
 
-/// Converts a column into an array of C strings in one allocation, for `gpr_free`. NULL: the column is empty.
-static const char **unpack_strings(const Reeve__Internal__V1__PackedStrings *strings) {
-  if (strings == NULL || strings->n_ends == 0) return NULL;
-  const char **result = gpr_malloc(strings->n_ends * (sizeof *result + 1) + strings->data.len);
-  char *text = (char *)(result + strings->n_ends);
-  uint32_t begin = 0;
-  for (size_t i = 0; i < strings->n_ends; i++) {
-    size_t length = strings->ends[i] - begin;
-    result[i] = text;
-    if (length > 0) memcpy(text, strings->data.data + begin, length);
-    text[length] = 0;
-    text += length + 1;
-    begin = strings->ends[i];
-  }
-  return result;
+/// A value of an enum as the command line writes it, such as `out-of-memory`.
+struct word {
+  char text[32];
+};
+
+static struct word enum_word(const ProtobufCEnumDescriptor *type, int number) {
+  struct word word = {""};
+  if (number == 0) return word;
+  const ProtobufCEnumValue *value = protobuf_c_enum_descriptor_get_value(type, number);
+  size_t prefix = strlen(type->values[0].name) - strlen("UNSPECIFIED");
+  snprintf(word.text, sizeof word.text, "%s", value == NULL ? "unknown" : value->name + prefix);
+  // `tolower` would depend on the program's locale.
+  for (char *letter = word.text; *letter != 0; letter++) *letter = *letter == '_' ? '-' : (char)(*letter | 0x20);
+  return word;
 }
 
-static void acknowledge(struct acknowledgements *acknowledgements, const Reeve__Internal__V1__TaskUpdates *updates) {
-  size_t wanted = acknowledgements->count + updates->n_ids;
+static void acknowledge(struct acknowledgements *acknowledgements, const Reeve__Api__V1__TaskUpdates *updates) {
+  size_t wanted = acknowledgements->count + updates->n_updates;
   if (wanted > acknowledgements->capacity) {
     acknowledgements->capacity = 2 * wanted;
     acknowledgements->ids =
         gpr_realloc(acknowledgements->ids, acknowledgements->capacity * sizeof *acknowledgements->ids);
   }
-  for (size_t i = 0; i < updates->n_ids; i++) {
-    if (updates->ids[i] != 0) acknowledgements->ids[acknowledgements->count++] = updates->ids[i];
+  for (size_t i = 0; i < updates->n_updates; i++) {
+    uint64_t id = updates->updates[i]->update_id;
+    if (id != 0) acknowledgements->ids[acknowledgements->count++] = id;
   }
 }
 
 static void tell_updates(
-    reeve *r, const struct reeve_callbacks *callbacks, void *context, const Reeve__Internal__V1__TaskUpdates *told,
+    reeve *r, const struct reeve_callbacks *callbacks, void *context, const Reeve__Api__V1__TaskUpdates *told,
     struct acknowledgements *acknowledgements) {
-  size_t count = told->n_ids;
+  size_t count = told->n_updates;
   // Without a callback, the updates aren't handled and so aren't acknowledged.
   if (count == 0 || callbacks->updates == NULL) return;
-  const char **names = unpack_strings(told->names), **reasons = unpack_strings(told->reasons),
-             **nodes = unpack_strings(told->nodes);
+  struct word *reasons = gpr_malloc(count * sizeof *reasons);
   struct reeve_update *updates = gpr_malloc(count * sizeof *updates);
   for (size_t i = 0; i < count; i++) {
+    const Reeve__Api__V1__TaskUpdate *update = told->updates[i];
+    reasons[i] = enum_word(&reeve__api__v1__failure_reason__descriptor, (int)update->reason);
     updates[i] = (struct reeve_update){
-        .task = names[i],
-        .state = (enum reeve_state)told->states[i],
-        .reason = reasons == NULL ? "" : reasons[i],
-        .status = told->n_statuses == 0 ? 0 : told->statuses[i],
-        .node = nodes == NULL ? "" : nodes[i],
-        .attempt = told->n_attempts == 0 ? 0 : told->attempts[i],
+        .task = update->task_id,
+        .state = (enum reeve_phase)update->state,
+        .reason = reasons[i].text,
+        .exit_code = update->has_exit_code_case ? update->exit_code : -1,
+        .signal = update->has_signal_case ? update->signal : 0,
+        .node = update->node,
+        .attempt = update->attempt_id,
     };
   }
   if (callbacks->updates(r, updates, count, context) == 0) acknowledge(acknowledgements, told);
   gpr_free(updates);
-  gpr_free(names);
   gpr_free(reasons);
-  gpr_free(nodes);
 }
 
 static void tell_offers(
-    reeve *r, const struct reeve_callbacks *callbacks, void *context, const Reeve__Internal__V1__Offers *told) {
+    reeve *r, const struct reeve_callbacks *callbacks, void *context, const Reeve__Api__V1__Offers *told) {
   if (told->n_offers == 0 || callbacks->offers == NULL) return;
   struct reeve_offer *offers = gpr_malloc(told->n_offers * sizeof *offers);
   for (size_t i = 0; i < told->n_offers; i++) {
-    const Reeve__Internal__V1__Offer *offer = told->offers[i];
+    const Reeve__Api__V1__Offer *offer = told->offers[i];
     offers[i] = (struct reeve_offer){
-        .id = offer->id,
-        .key = offer->key,
-        .shape = {offer->shape->cpu_millis, offer->shape->memory, offer->shape->disk},
-        .count = offer->count,
+        .id = offer->offer_id,
+        .key = offer->demand_key,
+        .shape = offer_shape(offer),
+        .count = (uint32_t)offer->count,
         .rack = offer->rack,
-        .kind = offer->kind == REEVE__INTERNAL__V1__SLICE_KIND__SLICE_KIND_PINNED ? REEVE_PINNED : REEVE_POOLED,
+        .kind = *offer->node != 0 ? REEVE_PINNED : REEVE_POOLED,
         .node = offer->node,
-        .expires_micros = offer->expires_micros,
+        .expires_micros = offer->ttl->seconds * 1000000 + offer->ttl->nanos / 1000,
     };
   }
   callbacks->offers(r, offers, told->n_offers, context);
@@ -198,53 +170,44 @@ static void tell_offers(
 }
 
 static void tell_subscribed(
-    reeve *r, const struct reeve_callbacks *callbacks, void *context, const Reeve__Internal__V1__Subscribed *told) {
+    reeve *r, const struct reeve_callbacks *callbacks, void *context, const Reeve__Api__V1__Subscribed *told) {
   if (callbacks->subscribed == NULL) return;
-  const char **capabilities = gpr_malloc((told->n_capabilities + 1) * sizeof *capabilities);
-  for (size_t i = 0; i < told->n_capabilities; i++) capabilities[i] = told->capabilities[i];
-  capabilities[told->n_capabilities] = NULL;
-  struct reeve_subscription subscription = {
-      .framework = told->framework,
-      .job = told->job,
-      .term = told->term,
-      .resumed = told->resumed,
-      .capabilities = capabilities,
-  };
+  struct reeve_subscription subscription = {.framework = told->framework_id, .resumed = told->resumed};
   callbacks->subscribed(r, &subscription, context);
-  gpr_free(capabilities);
 }
 
 static void tell_reply(
-    reeve *r, const struct reeve_callbacks *callbacks, void *context, const Reeve__Internal__V1__FrameworkReply *told) {
+    reeve *r, const struct reeve_callbacks *callbacks, void *context, const Reeve__Api__V1__SessionReply *told) {
   if (callbacks->reply == NULL) return;
-  const Reeve__Internal__V1__Problem *problem = told->problem;
+  const Reeve__Api__V1__ApiError *problem = told->error;
   struct reeve_reply reply = {
       .serial = told->serial,
       .code = problem == NULL ? NULL : problem->code,
       .field = problem == NULL ? "" : problem->field,
       .message = problem == NULL ? "" : problem->message,
-      .tasks = told->tasks,
+      .tasks = (uint64_t)told->count,
       .hint = problem == NULL ? "" : problem->hint,
   };
   callbacks->reply(r, &reply, context);
 }
 
 void incoming_tell(
-    reeve *r, const struct reeve_callbacks *callbacks, void *context, const Reeve__Internal__V1__FrameworkDown *down,
+    reeve *r, const struct reeve_callbacks *callbacks, void *context, const Reeve__Api__V1__OpenSessionResponse *down,
     struct acknowledgements *acknowledgements) {
-  switch (down->message_case) {
-    case REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_SUBSCRIBED:
+  switch (down->event_case) {
+    case EVENT(SUBSCRIBED):
       tell_subscribed(r, callbacks, context, down->subscribed);
       break;
-    case REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_OFFERS: tell_offers(r, callbacks, context, down->offers); break;
-    case REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_RESCIND:
-      if (callbacks->rescinded == NULL || down->rescind->n_offers == 0) break;
-      callbacks->rescinded(r, down->rescind->offers, down->rescind->n_offers, down->rescind->reason, context);
+    case EVENT(OFFERS): tell_offers(r, callbacks, context, down->offers); break;
+    case EVENT(RESCINDED):
+      if (callbacks->rescinded == NULL || down->rescinded->n_offer_ids == 0) break;
+      struct word reason = enum_word(&reeve__api__v1__rescind_reason__descriptor, (int)down->rescinded->reason);
+      callbacks->rescinded(r, down->rescinded->offer_ids, down->rescinded->n_offer_ids, reason.text, context);
       break;
-    case REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_UPDATES:
+    case EVENT(UPDATES):
       tell_updates(r, callbacks, context, down->updates, acknowledgements);
       break;
-    case REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_REPLY: tell_reply(r, callbacks, context, down->reply); break;
+    case EVENT(REPLY): tell_reply(r, callbacks, context, down->reply); break;
     default: break;
   }
 }

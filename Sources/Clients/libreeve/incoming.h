@@ -4,13 +4,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "messages.h"
 #include "reeve.h"
-#include "reeve/internal/v1/framework_session.pb-c.h"
 
 /// Decodes and validates a whole message. Free the result with `incoming_free`.
 /// NULL: the message is invalid, and `why` has the reason.
-Reeve__Internal__V1__FrameworkDown *incoming_decode(const uint8_t *bytes, size_t length, char *why, size_t why_size);
-void incoming_free(Reeve__Internal__V1__FrameworkDown *);
+Reeve__Api__V1__OpenSessionResponse *incoming_decode(const uint8_t *bytes, size_t length, char *why, size_t why_size);
+void incoming_free(Reeve__Api__V1__OpenSessionResponse *);
 
 /// The IDs of the updates that the callback has handled.
 struct acknowledgements {
@@ -20,4 +20,5 @@ struct acknowledgements {
 
 /// Calls the callback for a decoded message.
 void incoming_tell(
-    reeve *, const struct reeve_callbacks *, void *context, const Reeve__Internal__V1__FrameworkDown *, struct acknowledgements *);
+    reeve *, const struct reeve_callbacks *, void *context, const Reeve__Api__V1__OpenSessionResponse *,
+    struct acknowledgements *);

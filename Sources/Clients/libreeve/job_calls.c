@@ -11,10 +11,9 @@
 #include <unistd.h>
 
 #include "client.h"
+#include "messages.h"
 #include "reeve/api/v1/job_service.pb-c.h"
 #include "reeve/api/v1/task_service.pb-c.h"
-
-static char *text(const char *string) { return (char *)(string == NULL ? protobuf_c_empty_string : string); }
 
 // MARK: Jobs
 
@@ -74,9 +73,6 @@ int reeve_cancel(reeve_client *client, const char *job, struct reeve_job_status 
 
 // MARK: Submitting
 
-/// protobuf-c makes a type for each map. All maps of strings have the same layout and encoding, so one type serves them.
-typedef Reeve__Api__V1__TaskSpec__EnvEntry variable;
-
 static bool is_inherited(const char *entry) {
   static const char *const prefixes[] = {
       "CONDA_PREFIX=", "LANG=", "LANGUAGE=", "LD_LIBRARY_PATH=", "PATH=", "PYTHONPATH=", "VIRTUAL_ENV=", "LC_"};
@@ -84,36 +80,6 @@ static bool is_inherited(const char *entry) {
     if (strncmp(entry, prefixes[i], strlen(prefixes[i])) == 0) return strchr(entry, '=') != NULL;
   }
   return false;
-}
-
-static size_t list_length(const char *const *list) {
-  size_t count = 0;
-  while (list != NULL && list[count] != NULL) count++;
-  return count;
-}
-
-/// Converts the entries `NAME=value` that pass `filter`. NULL: all. Free the result with `free_variables`.
-static void *make_variables(const char *const *entries, bool (*filter)(const char *), size_t *count) {
-  size_t length = list_length(entries);
-  variable **variables = gpr_zalloc((length + 1) * sizeof *variables);
-  *count = 0;
-  for (size_t i = 0; i < length; i++) {
-    if (filter != NULL && !filter(entries[i])) continue;
-    variable *one = variables[(*count)++] = gpr_malloc(sizeof *one);
-    reeve__api__v1__task_spec__env_entry__init(one);
-    one->key = gpr_strdup(entries[i]);
-    one->value = strchr(one->key, '=');
-    *one->value++ = 0;
-  }
-  return variables;
-}
-
-static void free_variables(void *list) {
-  for (variable **one = list; *one != NULL; one++) {
-    gpr_free((*one)->key);
-    gpr_free(*one);
-  }
-  gpr_free(list);
 }
 
 static int create_job(reeve_client *client, Reeve__Api__V1__CreateJobRequest *request, struct reeve_job_status *out) {
@@ -188,9 +154,7 @@ int reeve_submit(reeve_client *client, const struct reeve_job *job, struct reeve
   Reeve__Api__V1__RetryPolicy retry = REEVE__API__V1__RETRY_POLICY__INIT;
   retry.limit = job->retries;
   if (job->retries != 0) task.retry = &retry;
-  Google__Protobuf__Duration limit = GOOGLE__PROTOBUF__DURATION__INIT;
-  limit.seconds = job->time_limit_micros / 1000000;
-  limit.nanos = (int32_t)(job->time_limit_micros % 1000000 * 1000);
+  Google__Protobuf__Duration limit = make_duration(job->time_limit_micros);
   if (job->time_limit_micros != 0) task.time_limit = &limit;
   task.env = make_variables(job->env, NULL, &task.n_env);
   task.inherited_env = make_variables((const char *const *)environ, is_inherited, &task.n_inherited_env);

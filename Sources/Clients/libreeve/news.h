@@ -4,15 +4,15 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "reeve/internal/v1/framework_session.pb-c.h"
+#include "messages.h"
 
 struct news {
   struct news *next;
   enum { NEWS_MESSAGE, NEWS_AWAY, NEWS_FAILED } kind;
-  uint64_t stream;                 // the number of the stream that caused the event
-  Reeve__Internal__V1__FrameworkDown *down;  // only for NEWS_MESSAGE
-  size_t bytes;                    // the size of the message on the wire
-  char *reason;                    // only for NEWS_AWAY and NEWS_FAILED
+  uint64_t stream;                            // the number of the stream that caused the event
+  Reeve__Api__V1__OpenSessionResponse *down;  // only for NEWS_MESSAGE
+  size_t bytes;                               // the size of the message on the wire
+  char *reason;                               // only for NEWS_AWAY and NEWS_FAILED
 };
 
 struct news_queue {

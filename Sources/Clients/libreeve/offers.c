@@ -2,19 +2,19 @@
 
 #include <grpc/support/alloc.h>
 
-void offers_add(struct offer_book *book, const Reeve__Internal__V1__Offers *offers) {
+void offers_add(struct offer_book *book, const Reeve__Api__V1__Offers *offers) {
   size_t wanted = book->count + offers->n_offers;
   if (wanted > book->capacity) {
     book->capacity = 2 * wanted;
     book->offers = gpr_realloc(book->offers, book->capacity * sizeof *book->offers);
   }
   for (size_t i = 0; i < offers->n_offers; i++) {
-    const Reeve__Internal__V1__Offer *offer = offers->offers[i];
+    const Reeve__Api__V1__Offer *offer = offers->offers[i];
     book->offers[book->count++] = (struct offer){
-        .id = offer->id,
-        .key = offer->key,
-        .count = offer->count,
-        .shape = {.cpu_millis = offer->shape->cpu_millis, .memory = offer->shape->memory, .disk = offer->shape->disk},
+        .id = offer->offer_id,
+        .key = offer->demand_key,
+        .count = (uint32_t)offer->count,
+        .shape = offer_shape(offer),
     };
   }
 }

@@ -5,8 +5,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "messages.h"
 #include "reeve.h"
-#include "reeve/internal/v1/framework_session.pb-c.h"
 
 struct offer {
   uint64_t id;
@@ -20,7 +20,7 @@ struct offer_book {
   size_t count, capacity;
 };
 
-void offers_add(struct offer_book *, const Reeve__Internal__V1__Offers *);
+void offers_add(struct offer_book *, const Reeve__Api__V1__Offers *);
 /// Returns an open offer. The pointer is valid until the book changes.
 /// NULL: the offer was used, declined or rescinded, or was never made.
 struct offer *offers_find_open(const struct offer_book *, uint64_t id);

@@ -2,19 +2,19 @@
 
 #include <grpc/support/alloc.h>
 
-struct message *message_pack_accept(const Reeve__Internal__V1__FrameworkUp *up, const struct taken *taken, size_t count) {
-  size_t length = reeve__internal__v1__framework_up__get_packed_size(up);
+struct message *message_pack_accept(const Reeve__Api__V1__OpenSessionRequest *up, const struct taken *taken, size_t count) {
+  size_t length = reeve__api__v1__open_session_request__get_packed_size(up);
   struct message *message = gpr_zalloc(sizeof *message + count * sizeof *taken + length);
   message->serial = up->serial;
-  message->kind = up->message_case;
+  message->kind = up->request_case;
   message->taken_count = count;
   for (size_t i = 0; i < count; i++) message->taken[i] = taken[i];
   message->bytes = (uint8_t *)(message->taken + count);
-  message->length = reeve__internal__v1__framework_up__pack(up, message->bytes);
+  message->length = reeve__api__v1__open_session_request__pack(up, message->bytes);
   return message;
 }
 
-struct message *message_pack(const Reeve__Internal__V1__FrameworkUp *up) { return message_pack_accept(up, NULL, 0); }
+struct message *message_pack(const Reeve__Api__V1__OpenSessionRequest *up) { return message_pack_accept(up, NULL, 0); }
 
 // MARK: Queues
 
@@ -68,8 +68,8 @@ size_t outbox_bytes(const struct outbox *outbox) { return outbox->waiting.bytes 
 // MARK: Demand
 
 static int64_t *find_left(struct demand *demand, uint32_t key) {
-  for (size_t i = 0; i < demand->wanted->n_shapes; i++) {
-    if (demand->wanted->shapes[i]->key == key) return &demand->left[i];
+  for (size_t i = 0; i < demand->wanted->n_demands; i++) {
+    if (demand->wanted->demands[i]->key == key) return &demand->left[i];
   }
   return NULL;
 }
@@ -92,12 +92,12 @@ static bool take_off(struct outbox *outbox, const struct message *accept, int si
 }
 
 static void say(struct outbox *outbox, struct demand *demand, uint64_t serial) {
-  for (size_t i = 0; i < demand->wanted->n_shapes; i++) {
-    demand->wanted->shapes[i]->count = demand->left[i] < 0 ? 0 : (uint32_t)demand->left[i];
+  for (size_t i = 0; i < demand->wanted->n_demands; i++) {
+    demand->wanted->demands[i]->count = demand->left[i] < 0 ? 0 : (int32_t)demand->left[i];
   }
-  Reeve__Internal__V1__FrameworkUp up = REEVE__INTERNAL__V1__FRAMEWORK_UP__INIT;
-  up.message_case = REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_DEMAND;
-  up.demand = demand->wanted;
+  Reeve__Api__V1__OpenSessionRequest up = REEVE__API__V1__OPEN_SESSION_REQUEST__INIT;
+  up.request_case = REQUEST(SET_DEMAND);
+  up.set_demand = demand->wanted;
   up.serial = serial;
   append(&outbox->waiting, message_pack(&up));
   demand->is_said = true;
@@ -121,19 +121,19 @@ void outbox_add(struct outbox *outbox, struct message *message) {
 static void drop(struct demand **demands) {
   struct demand *demand = *demands;
   *demands = demand->next;
-  reeve__internal__v1__demand__free_unpacked(demand->wanted, NULL);
+  reeve__api__v1__set_demand__free_unpacked(demand->wanted, NULL);
   gpr_free(demand);
 }
 
-void outbox_set_demand(struct outbox *outbox, Reeve__Internal__V1__Demand *wanted, uint64_t serial) {
+void outbox_set_demand(struct outbox *outbox, Reeve__Api__V1__SetDemand *wanted, uint64_t serial) {
   struct demand **end = &outbox->demands;
   while (*end != NULL && (*end)->is_said) end = &(*end)->next;
   // Drop a demand that wasn't queued yet, because the new one replaces it.
   if (*end != NULL) drop(end);
-  struct demand *demand = *end = gpr_zalloc(sizeof *demand + wanted->n_shapes * sizeof *demand->left);
+  struct demand *demand = *end = gpr_zalloc(sizeof *demand + wanted->n_demands * sizeof *demand->left);
   demand->number = demand->serial = outbox->last_serial = serial;
   demand->wanted = wanted;
-  for (size_t i = 0; i < wanted->n_shapes; i++) demand->left[i] = wanted->shapes[i]->count;
+  for (size_t i = 0; i < wanted->n_demands; i++) demand->left[i] = wanted->demands[i]->count;
 }
 
 void outbox_add_demand(struct outbox *outbox) {
@@ -158,21 +158,21 @@ static void settle_demand(struct outbox *outbox, uint64_t serial, bool is_refuse
 
 // MARK: Streams
 
-bool outbox_take_reply(struct outbox *outbox, const Reeve__Internal__V1__FrameworkReply *reply) {
+bool outbox_take_reply(struct outbox *outbox, const Reeve__Api__V1__SessionReply *reply) {
   if (reply->serial == 0) return false;
-  settle_demand(outbox, reply->serial, reply->problem != NULL);
+  settle_demand(outbox, reply->serial, reply->error != NULL);
   struct message *message = take_answered(&outbox->unanswered, reply->serial);
   if (message == NULL) return false;
-  if (reply->problem != NULL) give_back(outbox, message);
-  bool is_torn_down = reply->problem == NULL && message->kind == REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_TEAR_DOWN;
+  if (reply->error != NULL) give_back(outbox, message);
+  bool is_torn_down = reply->error == NULL && message->kind == REQUEST(TEAR_DOWN);
   gpr_free(message);
   return is_torn_down;
 }
 
 static void add_reconcile_all(struct outbox *outbox) {
-  Reeve__Internal__V1__Reconcile reconcile = REEVE__INTERNAL__V1__RECONCILE__INIT;
-  Reeve__Internal__V1__FrameworkUp up = REEVE__INTERNAL__V1__FRAMEWORK_UP__INIT;
-  up.message_case = REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_RECONCILE;
+  Reeve__Api__V1__ReconcileTasks reconcile = REEVE__API__V1__RECONCILE_TASKS__INIT;
+  Reeve__Api__V1__OpenSessionRequest up = REEVE__API__V1__OPEN_SESSION_REQUEST__INIT;
+  up.request_case = REQUEST(RECONCILE);
   up.reconcile = &reconcile;
   append(&outbox->waiting, message_pack(&up));
 }
@@ -186,7 +186,7 @@ void outbox_begin(struct outbox *outbox, bool is_resumed) {
   for (size_t i = 0; i < 2; i++) {
     while (old[i].first != NULL) {
       struct message *message = take_first(&old[i]);
-      if (message->serial == 0 || message->kind == REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_DEMAND) {
+      if (message->serial == 0 || message->kind == REQUEST(SET_DEMAND)) {
         gpr_free(message);
       } else {
         append(&outbox->waiting, message);

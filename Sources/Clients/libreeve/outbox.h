@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "reeve/internal/v1/framework_session.pb-c.h"
+#include "messages.h"
 
 /// The number of slices that an accept subtracts from the demand for a key.
 struct taken {
@@ -17,16 +17,16 @@ struct message {
   struct message *next;
   uint64_t serial;  // 0: the message expects no reply, and is dropped when its stream ends
   uint64_t stream;  // the number of that stream, if `serial` is 0
-  Reeve__Internal__V1__FrameworkUp__MessageCase kind;
+  Reeve__Api__V1__OpenSessionRequest__RequestCase kind;
   size_t length;
   uint8_t *bytes;  // points into the same allocation, after `taken`
   size_t taken_count;
   struct taken taken[];  // only for an accept
 };
 
-struct message *message_pack(const Reeve__Internal__V1__FrameworkUp *);
+struct message *message_pack(const Reeve__Api__V1__OpenSessionRequest *);
 /// Encodes an accept that subtracts the given slices from the demand.
-struct message *message_pack_accept(const Reeve__Internal__V1__FrameworkUp *, const struct taken *, size_t count);
+struct message *message_pack_accept(const Reeve__Api__V1__OpenSessionRequest *, const struct taken *, size_t count);
 
 struct queue {
   struct message *first, *last;
@@ -39,7 +39,7 @@ struct demand {
   uint64_t number;  // the serial of its request. An accept is subtracted only from demands with a lower number
   uint64_t serial;  // 0: the reply has arrived
   bool is_said;
-  Reeve__Internal__V1__Demand *wanted;
+  Reeve__Api__V1__SetDemand *wanted;
   int64_t left[];  // the remaining slices of each shape. Negative: more were accepted than demanded
 };
 
@@ -60,12 +60,12 @@ void outbox_sent(struct outbox *);
 size_t outbox_bytes(const struct outbox *);
 
 /// Replaces the demand and takes ownership of it. If the master rejects it, the previous demand applies again.
-void outbox_set_demand(struct outbox *, Reeve__Internal__V1__Demand *, uint64_t serial);
+void outbox_set_demand(struct outbox *, Reeve__Api__V1__SetDemand *, uint64_t serial);
 /// Queues the demand, unless it was queued before.
 void outbox_add_demand(struct outbox *);
 
 /// Handles a reply. Returns whether it confirms the teardown of the framework.
-bool outbox_take_reply(struct outbox *, const Reeve__Internal__V1__FrameworkReply *);
+bool outbox_take_reply(struct outbox *, const Reeve__Api__V1__SessionReply *);
 
 /// Refills the queue for a new stream. The demand comes first. If `is_resumed`, a reconciliation of all tasks follows.
 /// The unanswered and unsent requests come last.

@@ -13,7 +13,7 @@
 /// resends unanswered requests on the next connection.
 ///
 /// *Failover.* A framework keeps its tasks if it subscribes again with the same ID within `failover_micros`. It then gets
-/// the state of each task that hasn't ended, or whose end it hasn't acknowledged. The `addition` of an accept is its
+/// the state of each task that hasn't ended, or whose end it hasn't acknowledged. The `request_id` of an accept is its
 /// idempotency key. A repeated accept with the same key gets the same reply as the first. A restarted process can
 /// therefore repeat an accept whose outcome it doesn't know.
 ///
@@ -68,11 +68,8 @@ struct reeve_resources {
 // MARK: Events
 
 struct reeve_subscription {
-  const char *framework;
-  const char *job;  ///< the job that contains the framework's tasks, for `reeve ps`
-  uint32_t term;    ///< the master's term. It increases with each new leader
-  bool resumed;     ///< the framework has subscribed before, and keeps its tasks
-  const char *const *capabilities;  ///< the master's capabilities, then NULL
+  const char *framework;  ///< also the ID of the job that contains its tasks, for `reeve ps`
+  bool resumed;           ///< the framework has subscribed before, and keeps its tasks
 };
 
 enum reeve_slice_kind {
@@ -92,24 +89,26 @@ struct reeve_offer {
   int64_t expires_micros;  ///< the lifetime of the offer, counted from when the master sent it
 };
 
-enum reeve_state {
-  REEVE_UNKNOWN = 0,   ///< the framework has no such task
-  REEVE_QUEUED = 1,    ///< accepted, or requeued to be placed again without an offer
-  REEVE_ASSIGNED = 2,  ///< assigned to a rack, and not started yet
-  REEVE_RUNNING = 3,
-  REEVE_SUCCEEDED = 4,  ///< this state and those below are final, unless a user runs `reeve retry`
-  REEVE_FAILED = 5,
-  REEVE_CANCELLED = 6,
+/// The state of a job or task.
+enum reeve_phase {
+  REEVE_PHASE_ANY = 0,      ///< in a filter: all states
+  REEVE_PHASE_UNKNOWN = 0,  ///< in an update: the framework has no such task
+  REEVE_PHASE_PENDING = 1,  ///< not started yet, or requeued
+  REEVE_PHASE_RUNNING = 2,
+  REEVE_PHASE_COMPLETED = 3,  ///< this state and those below are final, unless a user runs `reeve retry`
+  REEVE_PHASE_FAILED = 4,
+  REEVE_PHASE_CANCELLED = 5,
 };
 
 /// The latest state of a task. Intermediate states may be skipped.
 struct reeve_update {
   const char *task;
-  enum reeve_state state;
-  const char *reason;  ///< a code such as `out-of-memory`. Empty: no problem
-  int32_t status;      ///< the exit code, or the negated signal number
-  const char *node;    ///< the node on which the task runs or ran. Empty: none
-  uint64_t attempt;    ///< identifies one start of the task. 0: none
+  enum reeve_phase state;
+  const char *reason;   ///< a code such as `out-of-memory`, or `unknown` from a newer cluster. Empty: no problem
+  int32_t exit_code;    ///< -1: the task hasn't exited
+  int32_t signal;       ///< the signal that killed the task. 0: none
+  const char *node;     ///< the node on which the task runs or ran. Empty: none
+  const char *attempt;  ///< identifies one start of the task, such as "1.17". Empty: none
 };
 
 /// The reply to one request. A rejected request changes nothing. Replies may arrive in a different order than the requests.
@@ -153,7 +152,6 @@ struct reeve_options {
   const char *framework;   ///< the framework's ID: 1 to 64 letters, digits, `-`, `_`, `.`
   const char *name;        ///< the display name. NULL: the ID
   const char *role;        ///< the role whose share of the cluster the framework uses. NULL: `default`
-  const char *user;        ///< NULL: the user of the login. The master rejects any other name
   int64_t failover_micros;  ///< how long tasks keep running after the stream has ended. 0: they are killed at once
   /// HOST:PORT of the masters, comma-separated. The library tries them in turn.
   /// NULL: `REEVE_ADDRESS`, or else the addresses of the login, or else the file `address` in the data directory. The
@@ -227,27 +225,33 @@ enum reeve_node_loss {
 struct reeve_task {
   size_t size;                    ///< `sizeof (struct reeve_task)`, the same in each element
   const char *id;                 ///< unique within the framework for its whole lifetime
-  const char *const *argv;        ///< the program and its arguments; ends with NULL
-  const char *const *env;         ///< `NAME=value`, then NULL. Set in addition to the standard variables. NULL: none
+  const char *const *argv;        ///< the program and its arguments, then NULL. NULL: the image's own command
+  const char *const *env;         ///< `NAME=value`, then NULL. The last value of a name wins. NULL: none
+  /// The task fails if it uses more memory or disk space. 0 bytes: no reservation and no limit.
   struct reeve_resources resources;
   int64_t time_limit_micros;  ///< the limit for one attempt. 0: unlimited
   int64_t grace_micros;       ///< the grace period between SIGTERM and SIGKILL. 0: 5 s. Negative: none
-  uint32_t retries;           ///< automatic retries after failures that another attempt may fix
+  int32_t retries;            ///< automatic retries after a failure
   int32_t priority;
   const char *directory;  ///< an absolute path. NULL: the task's own sandbox
   enum reeve_node_loss on_node_loss;
+  /// Files that Reeve copies into the sandbox, such as "JOB:PATH" or "s3://BUCKET/KEY", then NULL. NULL: none.
+  const char *const *inputs;
+  const char *const *outputs;  ///< files that the task leaves in its sandbox for other tasks, then NULL. NULL: none
+  /// The container image, such as "python:3.13". The demand needs a constraint for nodes that can run it. NULL: none.
+  const char *image;
+  const char *driver;  ///< the driver that runs the container, such as "docker". NULL: any that takes the image
 };
 
 /// Runs tasks in the slices of offers from one rack. Each slice holds one or several tasks. The accept uses up the
 /// offers, and unused resources return to the cluster. If the master rejects the accept, the offers are open again.
-/// Adjacent tasks that differ only in `id` and `argv` share a template, so each costs little more than those two fields.
 ///
-/// `addition` names this accept, and must be unique for the lifetime of the framework. NULL: a random name.
+/// `request_id` names this accept, and must be unique for the lifetime of the framework. NULL: a random name.
 /// To recover from a crash, store the name before the call. If you don't know the outcome after a restart, accept the
 /// same tasks under the same name, with no offers. The reply then gives the number of tasks, or reports that there was no
 /// such accept.
 REEVE_API int reeve_accept(
-    reeve *, const uint64_t *offers, size_t offer_count, const char *addition, const struct reeve_task *, size_t count,
+    reeve *, const uint64_t *offers, size_t offer_count, const char *request_id, const struct reeve_task *, size_t count,
     uint64_t *serial);
 
 /// Declines offers. The master offers their shapes again after a delay that grows with each decline. A new demand ends

@@ -53,16 +53,6 @@ struct reeve_job {
   const char *directory;             ///< an absolute path. NULL: your current directory. "": an empty sandbox
 };
 
-/// The state of a job or task.
-enum reeve_phase {
-  REEVE_PHASE_ANY = 0,  ///< in a filter: all states
-  REEVE_PHASE_PENDING = 1,
-  REEVE_PHASE_RUNNING = 2,
-  REEVE_PHASE_COMPLETED = 3,
-  REEVE_PHASE_FAILED = 4,
-  REEVE_PHASE_CANCELLED = 5,
-};
-
 struct reeve_job_status {
   size_t size;  ///< set it to `sizeof (struct reeve_job_status)`
   char id[128];

@@ -13,7 +13,6 @@
 
 #include "incoming.h"
 
-#define PROTOCOL 3
 #define FRAMEWORK_BYTES_MAX 64
 
 int fail(reeve *r, int status, const char *format, ...) {
@@ -55,21 +54,15 @@ static int check_options(reeve *r, const struct reeve_options *options) {
   return 0;
 }
 
-static struct message *pack_subscribe(const reeve *r, const struct reeve_options *options) {
-  char empty[] = "";
-  // The master's capabilities that this library can use.
-  char *capabilities[] = {(char[]){"messages"}, (char[]){"pinned"}};
-  Reeve__Internal__V1__Subscribe subscribe = REEVE__INTERNAL__V1__SUBSCRIBE__INIT;
-  subscribe.protocol = PROTOCOL;
-  subscribe.framework = (char *)options->framework;
-  subscribe.name = options->name == NULL ? empty : (char *)options->name;
-  subscribe.role = options->role == NULL ? empty : (char *)options->role;
-  subscribe.user = r->user;
-  subscribe.failover_micros = options->failover_micros;
-  subscribe.capabilities = capabilities;
-  subscribe.n_capabilities = sizeof capabilities / sizeof *capabilities;
-  Reeve__Internal__V1__FrameworkUp up = REEVE__INTERNAL__V1__FRAMEWORK_UP__INIT;
-  up.message_case = REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE;
+static struct message *pack_subscribe(const struct reeve_options *options) {
+  Reeve__Api__V1__Subscribe subscribe = REEVE__API__V1__SUBSCRIBE__INIT;
+  Google__Protobuf__Duration failover = make_duration(options->failover_micros);
+  subscribe.framework_id = text(options->framework);
+  subscribe.display_name = text(options->name);
+  subscribe.role = text(options->role);
+  subscribe.failover_timeout = &failover;
+  Reeve__Api__V1__OpenSessionRequest up = REEVE__API__V1__OPEN_SESSION_REQUEST__INIT;
+  up.request_case = REQUEST(SUBSCRIBE);
   up.subscribe = &subscribe;
   return message_pack(&up);
 }
@@ -89,9 +82,7 @@ int reeve_open(const struct reeve_options *options, reeve **out) {
   }
   r->callbacks = *options->callbacks;
   r->context = options->context;
-  r->framework = gpr_strdup(options->framework);
-  r->user = gpr_strdup(options->user == NULL ? "" : options->user);
-  connection_start(&r->connection, cluster, pack_subscribe(r, options), wake);
+  connection_start(&r->connection, cluster, pack_subscribe(options), wake);
   r->is_connected = true;
   return 0;
 }
@@ -102,8 +93,6 @@ void reeve_close(reeve *r) {
   if (r->is_connected) connection_stop(&r->connection);
   gpr_free(r->offers.offers);
   gpr_free(r->failure);
-  gpr_free(r->framework);
-  gpr_free(r->user);
   gpr_free(r);
 }
 
@@ -111,14 +100,14 @@ int reeve_fd(const reeve *r) { return r->is_connected ? r->connection.wake : -1;
 
 // MARK: Dispatching
 
-static void note_offers(reeve *r, const Reeve__Internal__V1__FrameworkDown *down) {
-  switch (down->message_case) {
-    case REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_OFFERS: offers_add(&r->offers, down->offers); break;
-    case REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_RESCIND:
-      for (size_t i = 0; i < down->rescind->n_offers; i++) offers_remove(&r->offers, down->rescind->offers[i]);
+static void note_offers(reeve *r, const Reeve__Api__V1__OpenSessionResponse *down) {
+  switch (down->event_case) {
+    case EVENT(OFFERS): offers_add(&r->offers, down->offers); break;
+    case EVENT(RESCINDED):
+      for (size_t i = 0; i < down->rescinded->n_offer_ids; i++) offers_remove(&r->offers, down->rescinded->offer_ids[i]);
       break;
-    case REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_REPLY:
-      if (down->reply->serial != 0) offers_settle(&r->offers, down->reply->serial, down->reply->problem != NULL);
+    case EVENT(REPLY):
+      if (down->reply->serial != 0) offers_settle(&r->offers, down->reply->serial, down->reply->error != NULL);
       break;
     default: break;
   }
@@ -147,11 +136,11 @@ static void tell(reeve *r, const struct news *news, struct acknowledgements *ack
 
 static void acknowledge(reeve *r, const struct acknowledgements *acknowledgements) {
   if (acknowledgements->count == 0) return;
-  Reeve__Internal__V1__AcknowledgeUpdates acknowledge = REEVE__INTERNAL__V1__ACKNOWLEDGE_UPDATES__INIT;
-  acknowledge.ids = acknowledgements->ids;
-  acknowledge.n_ids = acknowledgements->count;
-  Reeve__Internal__V1__FrameworkUp up = REEVE__INTERNAL__V1__FRAMEWORK_UP__INIT;
-  up.message_case = REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_ACKNOWLEDGE;
+  Reeve__Api__V1__AcknowledgeUpdates acknowledge = REEVE__API__V1__ACKNOWLEDGE_UPDATES__INIT;
+  acknowledge.update_ids = acknowledgements->ids;
+  acknowledge.n_update_ids = acknowledgements->count;
+  Reeve__Api__V1__OpenSessionRequest up = REEVE__API__V1__OPEN_SESSION_REQUEST__INIT;
+  up.request_case = REQUEST(ACKNOWLEDGE);
   up.acknowledge = &acknowledge;
   struct message *message = message_pack(&up);
   message->stream = r->stream;

@@ -10,7 +10,6 @@ struct reeve {
   bool is_connected;  // the connection was started
   struct reeve_callbacks callbacks;
   void *context;
-  char *framework, *user;
   struct offer_book offers;
   uint64_t serial;  // the serial of the latest request
   uint64_t stream;  // the stream number of the last dispatched event

@@ -1,18 +1,13 @@
-// Converts the caller's tasks into the templates and columns of a job.
+// Converts the caller's tasks into the messages of an accept.
 #pragma once
 
+#include "messages.h"
 #include "reeve.h"
-#include "reeve/internal/v1/job.pb-c.h"
 
-/// A job spec that points into the caller's tasks. `tasks_free` frees the parts that it owns.
-struct task_spec {
-  Reeve__Internal__V1__JobSpec job;
-  Reeve__Internal__V1__TaskColumns columns;
-  Reeve__Internal__V1__PackedStrings names, words;
-  Reeve__Internal__V1__PackedLists arguments;
-};
+/// Returns task `i`. The first task's `size` is the stride, because a later version of the struct may be larger.
+const struct reeve_task *task_at(const struct reeve_task *, size_t i);
 
-/// Fills in the templates and the columns. Returns 0 or a negative `enum reeve_status`.
+/// Sets the tasks of an accept, which then point into the caller's. Returns 0 or a negative `enum reeve_status`.
 /// After a failure, there is nothing to free.
-int tasks_pack(reeve *, struct task_spec *, const struct reeve_task *, size_t count);
-void tasks_free(struct task_spec *);
+int tasks_convert(reeve *, Reeve__Api__V1__AcceptOffers *, const struct reeve_task *, size_t count);
+void tasks_free(Reeve__Api__V1__AcceptOffers *);

@@ -51,7 +51,7 @@ static void measure(const char *name, void (*offers)(reeve *, const struct reeve
   for (uint64_t round = 0; round < ROUNDS; round++) {
     for (uint64_t i = 0; i < OFFERS; i++) say_offer(&s, round * OFFERS + i + 1, 7, 1);
     for (uint64_t i = 0; i < OFFERS; i++) {
-      Reeve__Internal__V1__FrameworkUp *up = master_hear(&s.master);
+      Reeve__Api__V1__OpenSessionRequest *up = master_hear(&s.master);
       CHECK(up != NULL);
       uint64_t serial = up->serial;
       heard_free(up);

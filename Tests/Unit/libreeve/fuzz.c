@@ -12,8 +12,6 @@ static void subscribed(reeve *r, const struct reeve_subscription *told, void *co
   (void)r;
   (void)context;
   read_text(told->framework);
-  read_text(told->job);
-  for (const char *const *capability = told->capabilities; *capability != NULL; capability++) read_text(*capability);
 }
 
 static void offers(reeve *r, const struct reeve_offer *told, size_t count, void *context) {
@@ -40,8 +38,8 @@ static int updates(reeve *r, const struct reeve_update *told, size_t count, void
     read_text(told[i].task);
     read_text(told[i].reason);
     read_text(told[i].node);
-    if (told[i].state > REEVE_CANCELLED) abort();
-    sum += told[i].attempt;
+    if (told[i].state > REEVE_PHASE_CANCELLED) abort();
+    read_text(told[i].attempt);
   }
   return count % 2 == 0 ? 0 : -1;
 }
@@ -65,7 +63,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length) {
       .reply = reply,
   };
   char why[256];
-  Reeve__Internal__V1__FrameworkDown *down = incoming_decode(bytes, length, why, sizeof why);
+  Reeve__Api__V1__OpenSessionResponse *down = incoming_decode(bytes, length, why, sizeof why);
   if (down == NULL) {
     read_text(why);
     return 0;

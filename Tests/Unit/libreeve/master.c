@@ -80,7 +80,7 @@ void master_answer(struct master *m) {
   CHECK(
       grpc_server_request_call(m->server, &m->call, &details, &metadata, m->queue, m->queue, m) == GRPC_CALL_OK);
   CHECK(await(m, m));
-  CHECK(grpc_slice_str_cmp(details.method, "/reeve.internal.v1.FrameworkSession/Open") == 0);
+  CHECK(grpc_slice_str_cmp(details.method, "/reeve.api.v1.FrameworkService/OpenSession") == 0);
   *m->authorization = 0;
   for (size_t i = 0; i < metadata.count; i++) {
     if (grpc_slice_str_cmp(metadata.metadata[i].key, "authorization") != 0) continue;
@@ -94,7 +94,7 @@ void master_answer(struct master *m) {
   CHECK(perform(m, &operation, 1));
 }
 
-Reeve__Internal__V1__FrameworkUp *master_hear_any(struct master *m) {
+Reeve__Api__V1__OpenSessionRequest *master_hear_any(struct master *m) {
   grpc_byte_buffer *buffer = NULL;
   grpc_op operation = {.op = GRPC_OP_RECV_MESSAGE, .data.recv_message.recv_message = &buffer};
   if (!perform(m, &operation, 1) || buffer == NULL) return NULL;
@@ -103,22 +103,22 @@ Reeve__Internal__V1__FrameworkUp *master_hear_any(struct master *m) {
   grpc_slice bytes = grpc_byte_buffer_reader_readall(&reader);
   grpc_byte_buffer_reader_destroy(&reader);
   grpc_byte_buffer_destroy(buffer);
-  Reeve__Internal__V1__FrameworkUp *up =
-      reeve__internal__v1__framework_up__unpack(NULL, GRPC_SLICE_LENGTH(bytes), GRPC_SLICE_START_PTR(bytes));
+  Reeve__Api__V1__OpenSessionRequest *up =
+      reeve__api__v1__open_session_request__unpack(NULL, GRPC_SLICE_LENGTH(bytes), GRPC_SLICE_START_PTR(bytes));
   grpc_slice_unref(bytes);
   CHECK(up != NULL);
   return up;
 }
 
-Reeve__Internal__V1__FrameworkUp *master_hear(struct master *m) {
+Reeve__Api__V1__OpenSessionRequest *master_hear(struct master *m) {
   for (;;) {
-    Reeve__Internal__V1__FrameworkUp *up = master_hear_any(m);
-    if (up == NULL || up->message_case != REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_HEARTBEAT) return up;
+    Reeve__Api__V1__OpenSessionRequest *up = master_hear_any(m);
+    if (up == NULL || up->request_case != REQUEST(HEARTBEAT)) return up;
     heard_free(up);
   }
 }
 
-void heard_free(Reeve__Internal__V1__FrameworkUp *up) { reeve__internal__v1__framework_up__free_unpacked(up, NULL); }
+void heard_free(Reeve__Api__V1__OpenSessionRequest *up) { reeve__api__v1__open_session_request__free_unpacked(up, NULL); }
 
 void master_say_bytes(struct master *m, const void *bytes, size_t length) {
   grpc_slice slice = grpc_slice_from_copied_buffer(bytes, length);
@@ -130,10 +130,10 @@ void master_say_bytes(struct master *m, const void *bytes, size_t length) {
   grpc_slice_unref(slice);
 }
 
-void master_say(struct master *m, const Reeve__Internal__V1__FrameworkDown *down) {
-  size_t length = reeve__internal__v1__framework_down__get_packed_size(down);
+void master_say(struct master *m, const Reeve__Api__V1__OpenSessionResponse *down) {
+  size_t length = reeve__api__v1__open_session_response__get_packed_size(down);
   uint8_t *bytes = malloc(length + 1);
-  reeve__internal__v1__framework_down__pack(down, bytes);
+  reeve__api__v1__open_session_response__pack(down, bytes);
   master_say_bytes(m, bytes, length);
   free(bytes);
 }

@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 #include "certificates.h"
-#include "reeve/internal/v1/framework_session.pb-c.h"
+#include "messages.h"
 
 #define CHECK(condition) check((condition), #condition, __FILE__, __LINE__)
 void check(int holds, const char *what, const char *file, int line);
@@ -32,12 +32,12 @@ void master_stop(struct master *);
 /// Drops the previous call, if any, and waits for a framework to call.
 void master_answer(struct master *);
 /// Returns the next message that isn't a heartbeat, for `heard_free`. NULL: the framework has closed the stream.
-Reeve__Internal__V1__FrameworkUp *master_hear(struct master *);
+Reeve__Api__V1__OpenSessionRequest *master_hear(struct master *);
 /// Like `master_hear`, but also returns heartbeats.
-Reeve__Internal__V1__FrameworkUp *master_hear_any(struct master *);
-void heard_free(Reeve__Internal__V1__FrameworkUp *);
+Reeve__Api__V1__OpenSessionRequest *master_hear_any(struct master *);
+void heard_free(Reeve__Api__V1__OpenSessionRequest *);
 
-void master_say(struct master *, const Reeve__Internal__V1__FrameworkDown *);
+void master_say(struct master *, const Reeve__Api__V1__OpenSessionResponse *);
 void master_say_bytes(struct master *, const void *bytes, size_t length);
 /// Ends the call with a status.
 void master_end(struct master *, grpc_status_code, const char *text);

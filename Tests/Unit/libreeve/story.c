@@ -10,6 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "session.h"
+
 // MARK: Recorded callbacks
 
 static void tell(struct story *s, const char *format, ...) __attribute__((format(printf, 2, 3)));
@@ -27,11 +29,7 @@ static void tell(struct story *s, const char *format, ...) {
 
 static void subscribed(reeve *r, const struct reeve_subscription *subscription, void *context) {
   (void)r;
-  size_t capabilities = 0;
-  while (subscription->capabilities[capabilities] != NULL) capabilities++;
-  tell(
-      context, "subscribed %s%s, term %u, %zu capabilities", subscription->framework, subscription->resumed ? " again" : "",
-      subscription->term, capabilities);
+  tell(context, "subscribed %s%s", subscription->framework, subscription->resumed ? " again" : "");
 }
 
 static void offers(reeve *r, const struct reeve_offer *told, size_t count, void *context) {
@@ -52,8 +50,8 @@ static int updates(reeve *r, const struct reeve_update *told, size_t count, void
   (void)r;
   for (size_t i = 0; i < count; i++) {
     tell(
-        context, "%s is %d %s %d on %s, attempt %" PRIu64, told[i].task, told[i].state, told[i].reason, told[i].status,
-        told[i].node, told[i].attempt);
+        context, "%s is %d %s %d %d on %s, attempt %s", told[i].task, told[i].state, told[i].reason, told[i].exit_code,
+        told[i].signal, told[i].node, told[i].attempt);
   }
   return ((struct story *)context)->updates_result;
 }
@@ -155,7 +153,6 @@ void story_begin(struct story *s) {
   s->options = (struct reeve_options){
       .size = sizeof s->options,
       .framework = "sweep",
-      .user = "ann",
       .addresses = s->master.address,
       .token_file = s->token_file,
       .callbacks = &s->callbacks,
@@ -166,16 +163,16 @@ void story_begin(struct story *s) {
 void story_subscribe(struct story *s) {
   CHECK(reeve_open(&s->options, &s->r) == 0);
   master_answer(&s->master);
-  hear_and_forget(s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
+  hear_and_forget(s, REQUEST(SUBSCRIBE));
   say_subscribed(s, 60000000, false);
-  expect(s, "subscribed sweep, term 3, 1 capabilities");
+  expect(s, "subscribed sweep");
 }
 
 void story_subscribe_again(struct story *s) {
   master_answer(&s->master);
-  hear_and_forget(s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
+  hear_and_forget(s, REQUEST(SUBSCRIBE));
   say_subscribed(s, 60000000, true);
-  expect(s, "subscribed sweep again, term 3, 1 capabilities");
+  expect(s, "subscribed sweep again");
 }
 
 void story_end(struct story *s) {
@@ -189,104 +186,101 @@ void story_end(struct story *s) {
 
 // MARK: Messages to and from the master
 
-Reeve__Internal__V1__FrameworkUp *hear(struct story *s, Reeve__Internal__V1__FrameworkUp__MessageCase kind) {
-  Reeve__Internal__V1__FrameworkUp *up = master_hear(&s->master);
+Reeve__Api__V1__OpenSessionRequest *hear(struct story *s, Reeve__Api__V1__OpenSessionRequest__RequestCase kind) {
+  Reeve__Api__V1__OpenSessionRequest *up = master_hear(&s->master);
   CHECK(up != NULL);
-  if (up->message_case != kind) fprintf(stderr, "heard message %d, not %d\n", up->message_case, kind);
-  CHECK(up->message_case == kind);
+  if (up->request_case != kind) fprintf(stderr, "heard message %d, not %d\n", up->request_case, kind);
+  CHECK(up->request_case == kind);
   return up;
 }
 
-void hear_and_forget(struct story *s, Reeve__Internal__V1__FrameworkUp__MessageCase kind) { heard_free(hear(s, kind)); }
+void hear_and_forget(struct story *s, Reeve__Api__V1__OpenSessionRequest__RequestCase kind) { heard_free(hear(s, kind)); }
 
 void say_subscribed(struct story *s, int64_t heartbeat_micros, bool resumed) {
-  char *capabilities[] = {(char[]){"messages"}};
-  Reeve__Internal__V1__Subscribed subscribed = REEVE__INTERNAL__V1__SUBSCRIBED__INIT;
-  subscribed.framework = subscribed.job = (char[]){"sweep"};
-  subscribed.term = 3;
+  pthread_mutex_lock(&s->r->connection.lock);
+  s->r->connection.heartbeat = heartbeat_micros;
+  pthread_mutex_unlock(&s->r->connection.lock);
+  Reeve__Api__V1__Subscribed subscribed = REEVE__API__V1__SUBSCRIBED__INIT;
+  subscribed.framework_id = (char[]){"sweep"};
   subscribed.resumed = resumed;
-  subscribed.heartbeat_micros = heartbeat_micros;
-  subscribed.capabilities = capabilities;
-  subscribed.n_capabilities = 1;
-  Reeve__Internal__V1__FrameworkDown down = REEVE__INTERNAL__V1__FRAMEWORK_DOWN__INIT;
-  down.message_case = REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_SUBSCRIBED;
+  Reeve__Api__V1__OpenSessionResponse down = REEVE__API__V1__OPEN_SESSION_RESPONSE__INIT;
+  down.event_case = EVENT(SUBSCRIBED);
   down.subscribed = &subscribed;
   master_say(&s->master, &down);
 }
 
 void say_offer(struct story *s, uint64_t id, uint32_t key, uint32_t count) {
-  Reeve__Internal__V1__Resources shape = REEVE__INTERNAL__V1__RESOURCES__INIT;
-  shape.cpu_millis = 1000;
-  shape.memory = 64 << 20;
-  Reeve__Internal__V1__Offer offer = REEVE__INTERNAL__V1__OFFER__INIT, *all = &offer;
-  offer.id = id;
-  offer.key = key;
-  offer.shape = &shape;
-  offer.count = count;
+  Reeve__Api__V1__Resources shape = REEVE__API__V1__RESOURCES__INIT;
+  shape.cpus = 1;
+  shape.memory_bytes = 64 << 20;
+  Reeve__Api__V1__Offer offer = REEVE__API__V1__OFFER__INIT, *all = &offer;
+  offer.offer_id = id;
+  offer.demand_key = key;
+  offer.resources = &shape;
+  offer.count = (int32_t)count;
   offer.rack = (char[]){"west"};
-  offer.expires_micros = 30000000;
-  Reeve__Internal__V1__Offers offers = REEVE__INTERNAL__V1__OFFERS__INIT;
+  Google__Protobuf__Duration ttl = make_duration(30000000);
+  offer.ttl = &ttl;
+  Reeve__Api__V1__Offers offers = REEVE__API__V1__OFFERS__INIT;
   offers.offers = &all;
   offers.n_offers = 1;
-  Reeve__Internal__V1__FrameworkDown down = REEVE__INTERNAL__V1__FRAMEWORK_DOWN__INIT;
-  down.message_case = REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_OFFERS;
+  Reeve__Api__V1__OpenSessionResponse down = REEVE__API__V1__OPEN_SESSION_RESPONSE__INIT;
+  down.event_case = EVENT(OFFERS);
   down.offers = &offers;
   master_say(&s->master, &down);
 }
 
-void say_rescind(struct story *s, uint64_t offer, const char *reason) {
-  Reeve__Internal__V1__Rescind rescind = REEVE__INTERNAL__V1__RESCIND__INIT;
-  rescind.offers = &offer;
-  rescind.n_offers = 1;
-  rescind.reason = (char *)reason;
-  Reeve__Internal__V1__FrameworkDown down = REEVE__INTERNAL__V1__FRAMEWORK_DOWN__INIT;
-  down.message_case = REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_RESCIND;
-  down.rescind = &rescind;
+void say_rescind(struct story *s, uint64_t offer) {
+  Reeve__Api__V1__OffersRescinded rescind = REEVE__API__V1__OFFERS_RESCINDED__INIT;
+  rescind.offer_ids = &offer;
+  rescind.n_offer_ids = 1;
+  rescind.reason = REEVE__API__V1__RESCIND_REASON__RESCIND_REASON_EXPIRED;
+  Reeve__Api__V1__OpenSessionResponse down = REEVE__API__V1__OPEN_SESSION_RESPONSE__INIT;
+  down.event_case = EVENT(RESCINDED);
+  down.rescinded = &rescind;
   master_say(&s->master, &down);
 }
 
 void say_reply(struct story *s, uint64_t serial, const char *code, uint64_t tasks) {
-  Reeve__Internal__V1__Problem problem = REEVE__INTERNAL__V1__PROBLEM__INIT;
+  Reeve__Api__V1__ApiError problem = REEVE__API__V1__API_ERROR__INIT;
   problem.code = (char *)code;
   problem.field = (char[]){"field"};
   problem.message = (char[]){"Not so."};
-  Reeve__Internal__V1__FrameworkReply reply = REEVE__INTERNAL__V1__FRAMEWORK_REPLY__INIT;
+  Reeve__Api__V1__SessionReply reply = REEVE__API__V1__SESSION_REPLY__INIT;
   reply.serial = serial;
-  reply.tasks = tasks;
-  if (code != NULL) reply.problem = &problem;
-  Reeve__Internal__V1__FrameworkDown down = REEVE__INTERNAL__V1__FRAMEWORK_DOWN__INIT;
-  down.message_case = REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_REPLY;
+  reply.count = (int64_t)tasks;
+  if (code != NULL) reply.error = &problem;
+  Reeve__Api__V1__OpenSessionResponse down = REEVE__API__V1__OPEN_SESSION_RESPONSE__INIT;
+  down.event_case = EVENT(REPLY);
   down.reply = &reply;
   master_say(&s->master, &down);
 }
 
-void say_updates(struct story *s, uint64_t first, size_t count, enum reeve_state state) {
-  uint64_t *numbers = calloc(count, sizeof *numbers);
-  uint32_t *states = calloc(count, sizeof *states), *ends = calloc(count, sizeof *ends);
-  char *names = calloc(count, 16);
-  size_t bytes = 0;
-  for (size_t i = 0; i < count; i++) {
-    numbers[i] = first == 0 ? 0 : first + i;
-    states[i] = state;
-    bytes += (size_t)sprintf(names + bytes, "t%zu", i);
-    ends[i] = (uint32_t)bytes;
-  }
-  Reeve__Internal__V1__PackedStrings packed = REEVE__INTERNAL__V1__PACKED_STRINGS__INIT;
-  packed.data = (ProtobufCBinaryData){.len = bytes, .data = (uint8_t *)names};
-  packed.ends = ends;
-  Reeve__Internal__V1__TaskUpdates updates = REEVE__INTERNAL__V1__TASK_UPDATES__INIT;
-  updates.ids = numbers;
-  updates.states = states;
-  updates.names = &packed;
-  updates.n_ids = updates.n_states = packed.n_ends = count;
-  Reeve__Internal__V1__FrameworkDown down = REEVE__INTERNAL__V1__FRAMEWORK_DOWN__INIT;
-  down.message_case = REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_UPDATES;
+static void say_rows(struct story *s, Reeve__Api__V1__TaskUpdate *rows, size_t stride, size_t count) {
+  Reeve__Api__V1__TaskUpdates updates = REEVE__API__V1__TASK_UPDATES__INIT;
+  updates.updates = calloc(count, sizeof *updates.updates);
+  updates.n_updates = count;
+  for (size_t i = 0; i < count; i++) updates.updates[i] = &rows[i * stride];
+  Reeve__Api__V1__OpenSessionResponse down = REEVE__API__V1__OPEN_SESSION_RESPONSE__INIT;
+  down.event_case = EVENT(UPDATES);
   down.updates = &updates;
   master_say(&s->master, &down);
-  free(numbers);
-  free(states);
-  free(ends);
-  free(names);
+  free(updates.updates);
+}
+
+void say_copies(struct story *s, Reeve__Api__V1__TaskUpdate *update, size_t count) { say_rows(s, update, 0, count); }
+
+void say_updates(struct story *s, uint64_t first, size_t count, enum reeve_phase state) {
+  Reeve__Api__V1__TaskUpdate rows[count];
+  char names[count][24];
+  for (size_t i = 0; i < count; i++) {
+    reeve__api__v1__task_update__init(&rows[i]);
+    snprintf(names[i], sizeof names[i], "t%zu", i);
+    rows[i].update_id = first == 0 ? 0 : first + i;
+    rows[i].task_id = names[i];
+    rows[i].state = (Reeve__Api__V1__TaskState)state;
+  }
+  say_rows(s, rows, 1, count);
 }
 
 // MARK: Requests of the framework
@@ -310,8 +304,8 @@ struct reeve_task task_named(const char *id) {
 }
 
 uint32_t hear_demand(struct story *s) {
-  Reeve__Internal__V1__FrameworkUp *up = hear(s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_DEMAND);
-  uint32_t count = up->demand->shapes[0]->count;
+  Reeve__Api__V1__OpenSessionRequest *up = hear(s, REQUEST(SET_DEMAND));
+  uint32_t count = (uint32_t)up->set_demand->demands[0]->count;
   heard_free(up);
   return count;
 }

@@ -37,21 +37,25 @@ void expect_no_more(struct story *);
 void expect_error(struct story *, int result, int status, const char *sentence);
 
 /// Checks that the master's next received message has this kind, and returns it for `heard_free`.
-/// The kinds are `REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_…`.
-Reeve__Internal__V1__FrameworkUp *hear(struct story *, Reeve__Internal__V1__FrameworkUp__MessageCase);
+/// The kinds are `REQUEST(…)`.
+Reeve__Api__V1__OpenSessionRequest *hear(struct story *, Reeve__Api__V1__OpenSessionRequest__RequestCase);
 /// Checks that the next received message is a demand. Returns the slice count of its first shape.
 uint32_t hear_demand(struct story *);
 /// Like `hear`, but discards the message.
-void hear_and_forget(struct story *, Reeve__Internal__V1__FrameworkUp__MessageCase);
+void hear_and_forget(struct story *, Reeve__Api__V1__OpenSessionRequest__RequestCase);
 
+/// Confirms the subscription, and replaces the library's heartbeat interval, because the fake master sends no heartbeats.
 void say_subscribed(struct story *, int64_t heartbeat_micros, bool resumed);
 /// Offers `count` slices of 1 CPU and 64 MiB on rack `west`.
 void say_offer(struct story *, uint64_t id, uint32_t key, uint32_t count);
-void say_rescind(struct story *, uint64_t offer, const char *reason);
+/// Rescinds an offer as expired.
+void say_rescind(struct story *, uint64_t offer);
 void say_reply(struct story *, uint64_t serial, const char *code, uint64_t tasks);
 /// Sends updates that put the tasks `t0`, `t1` … into this state. Update IDs count from `first`.
 /// `first` 0: no update needs an acknowledgement.
-void say_updates(struct story *, uint64_t first, size_t count, enum reeve_state);
+void say_updates(struct story *, uint64_t first, size_t count, enum reeve_phase);
+/// Sends one message that has an update `count` times.
+void say_copies(struct story *, Reeve__Api__V1__TaskUpdate *, size_t count);
 
 /// Returns a demand for `count` slices of 1 CPU and 64 MiB.
 struct reeve_demand demand_for(uint32_t key, uint32_t count);

@@ -6,11 +6,11 @@
 #include "tests.h"
 
 /// Checks that the next received message is a demand for two keys, with these slice counts.
-static void expect_demanded(struct story *s, uint32_t first, uint32_t second) {
-  Reeve__Internal__V1__FrameworkUp *up = hear(s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_DEMAND);
-  CHECK(up->demand->n_shapes == 2);
-  CHECK(up->demand->shapes[0]->count == first);
-  CHECK(up->demand->shapes[1]->count == second);
+static void expect_demanded(struct story *s, int32_t first, int32_t second) {
+  Reeve__Api__V1__OpenSessionRequest *up = hear(s, REQUEST(SET_DEMAND));
+  CHECK(up->set_demand->n_demands == 2);
+  CHECK(up->set_demand->demands[0]->count == first);
+  CHECK(up->set_demand->demands[1]->count == second);
   heard_free(up);
 }
 
@@ -34,7 +34,7 @@ static void a_broken_stream_is_followed_by_another_that_says_again_what_stands(v
   struct reeve_task tasks[] = {task_named("a"), task_named("b")};
   uint64_t offers[] = {17, 18}, serial;
   CHECK(reeve_accept(s.r, offers, 1, "part-1", tasks, 2, &serial) == 0);
-  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_ACCEPT);
+  hear_and_forget(&s, REQUEST(ACCEPT));
   master_cut(&s.master);
   expect_away(&s);
 
@@ -44,11 +44,11 @@ static void a_broken_stream_is_followed_by_another_that_says_again_what_stands(v
   story_subscribe_again(&s);
   // The accepted slices are subtracted from the demand.
   CHECK(hear_demand(&s) == 3);
-  Reeve__Internal__V1__FrameworkUp *up = hear(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_RECONCILE);
-  CHECK(up->serial == 0 && up->reconcile->n_tasks == 0);
+  Reeve__Api__V1__OpenSessionRequest *up = hear(&s, REQUEST(RECONCILE));
+  CHECK(up->serial == 0 && up->reconcile->n_task_ids == 0);
   heard_free(up);
-  up = hear(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_ACCEPT);
-  CHECK(up->serial == serial && strcmp(up->accept->tasks->addition, "part-1") == 0);
+  up = hear(&s, REQUEST(ACCEPT));
+  CHECK(up->serial == serial && strcmp(up->accept->request_id, "part-1") == 0);
   heard_free(up);
   // The master rejects the accept, so its slices are demanded again.
   say_reply(&s, serial, "gone", 0);
@@ -73,13 +73,13 @@ static void what_an_accept_of_several_offers_takes_is_taken_off_the_demand_for_e
   // Each slice holds two tasks, so two slices of the second offer stay unused.
   uint64_t offers[] = {17, 18}, serial;
   CHECK(reeve_accept(s.r, offers, 2, "part-1", tasks, 5, &serial) == 0);
-  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_ACCEPT);
+  hear_and_forget(&s, REQUEST(ACCEPT));
   master_cut(&s.master);
   expect_away(&s);
   story_subscribe_again(&s);
   expect_demanded(&s, 3, 3);
-  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_RECONCILE);
-  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_ACCEPT);
+  hear_and_forget(&s, REQUEST(RECONCILE));
+  hear_and_forget(&s, REQUEST(ACCEPT));
   say_reply(&s, serial, "gone", 0);
   expect(&s, "reply 2: gone field Not so.");
   expect_demanded(&s, 4, 5);
@@ -106,13 +106,13 @@ static void a_refused_demand_leaves_the_one_before_it(void) {
   struct reeve_task tasks[] = {task_named("a"), task_named("b")};
   uint64_t offer = 17;
   CHECK(reeve_accept(s.r, &offer, 1, NULL, tasks, 2, NULL) == 0);
-  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_ACCEPT);
+  hear_and_forget(&s, REQUEST(ACCEPT));
   say_reply(&s, 2, "exceeds-largest-node", 0);
   say_reply(&s, 3, NULL, 2);
   expect(&s, "reply 2: exceeds-largest-node field Not so.");
   expect(&s, "reply 3: 2 tasks");
   expect_said_again(&s, 3);
-  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_RECONCILE);
+  hear_and_forget(&s, REQUEST(RECONCILE));
   story_end(&s);
 }
 
@@ -124,11 +124,11 @@ static void a_demand_without_a_reply_is_said_again_after_the_one_before_it(void)
   CHECK(hear_demand(&s) == 9);
   expect_said_again(&s, 5);
   CHECK(hear_demand(&s) == 9);
-  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_RECONCILE);
+  hear_and_forget(&s, REQUEST(RECONCILE));
   say_reply(&s, 2, "exceeds-largest-node", 0);
   expect(&s, "reply 2: exceeds-largest-node field Not so.");
   expect_said_again(&s, 5);
-  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_RECONCILE);
+  hear_and_forget(&s, REQUEST(RECONCILE));
   story_end(&s);
 }
 
@@ -154,7 +154,7 @@ static void of_several_demands_the_last_that_was_not_refused_stands(void) {
     story_subscribe(&s);
     demand_thrice(&s, problems[i]);
     expect_said_again(&s, counts[i]);
-    hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_RECONCILE);
+    hear_and_forget(&s, REQUEST(RECONCILE));
     story_end(&s);
   }
 }
@@ -168,14 +168,14 @@ static void what_the_demand_said_again_lacks_is_demanded_once_it_is_refused(void
   struct reeve_task tasks[] = {task_named("a"), task_named("b")};
   uint64_t offers[] = {17, 18};
   CHECK(reeve_accept(s.r, offers, 1, NULL, tasks, 1, NULL) == 0);
-  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_ACCEPT);
+  hear_and_forget(&s, REQUEST(ACCEPT));
   expect_said_again(&s, 4);
-  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_RECONCILE);
-  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_ACCEPT);
+  hear_and_forget(&s, REQUEST(RECONCILE));
+  hear_and_forget(&s, REQUEST(ACCEPT));
   say_offer(&s, 18, 7, 2);
   expect(&s, "offer 18 for 7: 2 x 1000 on west");
   CHECK(reeve_accept(s.r, offers + 1, 1, NULL, tasks, 2, NULL) == 0);
-  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_ACCEPT);
+  hear_and_forget(&s, REQUEST(ACCEPT));
   say_reply(&s, 2, "gone", 0);
   expect(&s, "reply 2: gone field Not so.");
   CHECK(hear_demand(&s) == 3);

@@ -9,6 +9,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "configuration.h"
 #include "story.h"
 #include "tests.h"
 
@@ -70,7 +71,7 @@ static void socket_stop(struct fake_socket *f) {
 /// Begins a story whose options name no cluster. Its directory is the current one and the home directory.
 static void begin(struct story *s) {
   story_begin(s);
-  s->options.addresses = s->options.token_file = s->options.user = NULL;
+  s->options.addresses = s->options.token_file = NULL;
   CHECK(chdir(s->directory) == 0);
   setenv("HOME", s->directory, 1);
 }
@@ -160,7 +161,40 @@ static void the_configuration_file_names_clusters(void) {
   end(&s);
 }
 
-static void the_address_variable_replaces_the_addresses_of_a_login_and_the_user_is_empty(void) {
+static void the_configuration_file_can_have_any_style_and_mistakes_are_named(void) {
+  // A file, and the data directory of its cluster `a` or a part of the error.
+  static const char *const cases[][2] = {
+      {"{\"clusters\": {\"a\": {\"data\": \"\\u002fa #b\"}}}", "/a #b"},
+      {"---\nclusters:\n  b: &shared\n    data: >-\n      ~/a\n      b\n  'a': *shared\n...\n", "/home/a b"},
+      {"clusters: {a: &self {<<: [*self, {data: /first}, {data: /second}]}}", "/first"},
+      {"clusters: {a: {<<: {data: /merged}, data: /own}}", "/own"},
+      {"", "not found"},
+      {"clusters:\n  a: {data: /a]", "line 2: invalid YAML"},
+      {"clusters: {a: {data: /a}}\n---\nclusters:", "line 2: second document"},
+      {"default: a", "unknown key \"default\""},
+      {"clusters: [a]", "invalid settings;"},
+      {"clusters: {a: {data: /a}, a: {data: /b}}", "repeated key \"a\""},
+      {"clusters: {a: {data: /a, address: null}}", "invalid address \"null\""},
+      {"clusters: {a: {data: here}}", "invalid path \"here\""},
+  };
+  struct story s;
+  begin(&s);
+  write_login(&s, "login", "named");
+  s.options.token_file = "login";
+  story_subscribe(&s);
+  for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+    write_file(&s, "config.yaml", cases[i][0]);
+    struct configured_cluster found;
+    char why[512] = "";
+    int status = configuration_find(&found, "config.yaml", "a", "/home", why, sizeof why);
+    check(status == 0 ? strcmp(found.data, cases[i][1]) == 0 : *cases[i][1] != '/' && strstr(why, cases[i][1]) != NULL,
+          cases[i][0], __FILE__, __LINE__);
+    configuration_free(&found);
+  }
+  end(&s);
+}
+
+static void the_address_variable_replaces_the_addresses_of_a_login(void) {
   struct story s;
   begin(&s);
   write_login(&s, "login", "named");
@@ -170,9 +204,7 @@ static void the_address_variable_replaces_the_addresses_of_a_login_and_the_user_
   setenv("REEVE_ADDRESS", s.master.address, 1);
   CHECK(reeve_open(&s.options, &s.r) == 0);
   master_answer(&s.master);
-  Reeve__Internal__V1__FrameworkUp *up = hear(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
-  CHECK(*up->subscribe->user == 0);
-  heard_free(up);
+  hear_and_forget(&s, REQUEST(SUBSCRIBE));
   end(&s);
 }
 
@@ -298,7 +330,8 @@ static void a_node_on_the_port_of_the_master_gets_no_token(void) { expect_distru
 void run_login_tests(void) {
   RUN(each_source_of_credentials_takes_precedence_over_the_later_ones);
   RUN(the_configuration_file_names_clusters);
-  RUN(the_address_variable_replaces_the_addresses_of_a_login_and_the_user_is_empty);
+  RUN(the_configuration_file_can_have_any_style_and_mistakes_are_named);
+  RUN(the_address_variable_replaces_the_addresses_of_a_login);
   RUN(each_connection_gets_a_new_token_from_a_socket_with_a_long_path);
   RUN(a_session_outlasts_a_login_socket_that_is_away);
   RUN(a_login_socket_that_says_nothing_is_asked_again);

@@ -16,7 +16,7 @@
 static void expect_left(struct story *s, const char *reason) {
   expect(s, reason);
   story_subscribe_again(s);
-  hear_and_forget(s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_RECONCILE);
+  hear_and_forget(s, REQUEST(RECONCILE));
 }
 
 static void bytes_that_are_no_message_end_the_stream(void) {
@@ -36,77 +36,38 @@ static void bytes_that_are_no_message_end_the_stream(void) {
   // An empty message and a message of an unknown kind are ignored.
   master_say_bytes(&s.master, "", 0);
   master_say_bytes(&s.master, "\xa2\x06\x01x", 4);
-  say_rescind(&s, 4, "expired");
+  // The content of a batch isn't decoded, so nested batches can't overflow the stack.
+  master_say_bytes(&s.master, "\x3a\x01\xff", 3);
+  say_rescind(&s, 4);
   expect(&s, "rescinded 4: expired");
   story_end(&s);
 }
 
-/// Sends updates whose columns are valid until `spoil` changes them.
-static void say_spoilt(struct story *s, void (*spoil)(Reeve__Internal__V1__TaskUpdates *)) {
-  uint64_t numbers[] = {1, 2};
-  uint32_t states[] = {3, 3}, ends[] = {1, 2, 2};
-  Reeve__Internal__V1__PackedStrings names = REEVE__INTERNAL__V1__PACKED_STRINGS__INIT;
-  names.data = (ProtobufCBinaryData){.len = 2, .data = (uint8_t[]){'a', 'b'}};
-  names.ends = ends;
-  Reeve__Internal__V1__TaskUpdates updates = REEVE__INTERNAL__V1__TASK_UPDATES__INIT;
-  updates.ids = numbers;
-  updates.states = states;
-  updates.names = &names;
-  updates.n_ids = updates.n_states = names.n_ends = 2;
-  spoil(&updates);
-  Reeve__Internal__V1__FrameworkDown down = REEVE__INTERNAL__V1__FRAMEWORK_DOWN__INIT;
-  down.message_case = REEVE__INTERNAL__V1__FRAMEWORK_DOWN__MESSAGE_UPDATES;
-  down.updates = &updates;
-  master_say(&s->master, &down);
-}
-
-static void lose_a_state(Reeve__Internal__V1__TaskUpdates *updates) { updates->n_states = 1; }
-static void lose_the_names(Reeve__Internal__V1__TaskUpdates *updates) { updates->names = NULL; }
-static void add_a_name(Reeve__Internal__V1__TaskUpdates *updates) { updates->names->n_ends = 3; }
-static void go_back(Reeve__Internal__V1__TaskUpdates *updates) { updates->names->ends[0] = 9; }
-static void end_early(Reeve__Internal__V1__TaskUpdates *updates) { updates->names->ends[1] = 1; }
-static void end_late(Reeve__Internal__V1__TaskUpdates *updates) { updates->names->ends[1] = 0xffffffff; }
-static void put_a_nul(Reeve__Internal__V1__TaskUpdates *updates) { updates->names->data.data[0] = 0; }
-static void take_an_unknown_state(Reeve__Internal__V1__TaskUpdates *updates) { updates->states[1] = 7; }
-static void add_reasons(Reeve__Internal__V1__TaskUpdates *updates) {
-  static uint32_t ends[3];
-  static Reeve__Internal__V1__PackedStrings reasons = REEVE__INTERNAL__V1__PACKED_STRINGS__INIT;
-  reasons.ends = ends;
-  reasons.n_ends = 3;
-  updates->reasons = &reasons;
-}
-static void lose_a_status(Reeve__Internal__V1__TaskUpdates *updates) {
-  static int32_t status;
-  updates->statuses = &status;
-  updates->n_statuses = 1;
-}
-
-static void columns_that_do_not_fit_together_end_the_stream(void) {
-  static const struct {
-    void (*spoil)(Reeve__Internal__V1__TaskUpdates *);
-    const char *reason;
-  } cases[] = {
-      {lose_a_state, "updates: 1 states for 2 tasks"},
-      {lose_the_names, "updates: 0 names for 2 tasks"},
-      {add_a_name, "updates: 3 names for 2 tasks"},
-      {go_back, "updates: the ends of the names go back at 1"},
-      {end_early, "updates: the names end at 1 of 2 bytes"},
-      {end_late, "updates: the names end at 4294967295 of 2 bytes"},
-      {put_a_nul, "updates: there is a NUL byte in the names"},
-      {take_an_unknown_state, "updates: state 7 at 1; 0 to 6 are known"},
-      {add_reasons, "updates: 3 reasons for 2 tasks"},
-      {lose_a_status, "updates: 1 statuses for 2 tasks"},
-  };
-  for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-    struct story s;
-    story_begin(&s);
-    story_subscribe(&s);
-    say_spoilt(&s, cases[i].spoil);
-    char line[128];
-    snprintf(line, sizeof line, "away: the master has sent nonsense: %s", cases[i].reason);
-    expect_left(&s, line);
-    story_end(&s);
-  }
+static void updates_may_have_unknown_reasons_but_need_a_task_and_a_known_state(void) {
+  struct story s;
+  story_begin(&s);
+  story_subscribe(&s);
+  Reeve__Api__V1__TaskUpdate update;
+  reeve__api__v1__task_update__init(&update);
+  say_copies(&s, &update, 1);
+  expect_left(&s, "away: the master has sent nonsense: updates: no task at 0");
+  update.task_id = text("a");
+  update.node = text("n1");
+  update.attempt_id = text("1.7");
+  update.state = REEVE__API__V1__TASK_STATE__TASK_STATE_FAILED;
+  update.reason = REEVE__API__V1__FAILURE_REASON__FAILURE_REASON_OUT_OF_MEMORY;
+  update.signal = 9;
+  update.has_signal_case = REEVE__API__V1__TASK_UPDATE__HAS_SIGNAL_SIGNAL;
+  say_copies(&s, &update, 1);
+  expect(&s, "a is 4 out-of-memory -1 9 on n1, attempt 1.7");
+  update.reason = 999;
+  update.has_exit_code_case = REEVE__API__V1__TASK_UPDATE__HAS_EXIT_CODE_EXIT_CODE;
+  say_copies(&s, &update, 1);
+  expect(&s, "a is 4 unknown 0 9 on n1, attempt 1.7");
+  update.state = 6;
+  say_copies(&s, &update, 1);
+  expect_left(&s, "away: the master has sent nonsense: updates: state 6 at 0; 0 to 5 are known");
+  story_end(&s);
 }
 
 static void offers_of_nothing_end_the_stream(void) {
@@ -118,6 +79,9 @@ static void offers_of_nothing_end_the_stream(void) {
   // An offer that has only an ID.
   master_say_bytes(&s.master, "\x12\x04\x0a\x02\x08\x11", 6);
   expect_left(&s, "away: the master has sent nonsense: offer 17 has no shape");
+  // One slice of infinitely many CPUs.
+  master_say_bytes(&s.master, "\x12\x11\x0a\x0f\x1a\x09\x09\0\0\0\0\0\0\xf0\x7f\x20\x01\x3a\0", 19);
+  expect_left(&s, "away: the master has sent nonsense: offer 0 has invalid cpus or ttl");
   story_end(&s);
 }
 
@@ -126,7 +90,7 @@ static void a_stream_begins_with_one_answer_to_the_subscription(void) {
   story_begin(&s);
   CHECK(reeve_open(&s.options, &s.r) == 0);
   master_answer(&s.master);
-  say_updates(&s, 1, 1, REEVE_RUNNING);
+  say_updates(&s, 1, 1, REEVE_PHASE_RUNNING);
   expect(&s, "away: the master's first message is not the answer to the subscription");
   story_subscribe_again(&s);
   say_subscribed(&s, 60000000, true);
@@ -143,7 +107,7 @@ static void replies_to_what_was_not_asked_change_nothing(void) {
   expect(&s, "reply 99: gone field Not so.");
   expect(&s, "reply 0: invalid field Not so.");
   CHECK(demand(&s, 2) == 1);
-  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_DEMAND);
+  hear_and_forget(&s, REQUEST(SET_DEMAND));
   story_end(&s);
 }
 
@@ -156,7 +120,7 @@ static void messages_up_to_64_MiB_are_taken(void) {
   // One unknown bytes field fills the whole message.
   memcpy(bytes, "\xa2\x06\xf9\xff\xff\x1f", 6);
   master_say_bytes(&s.master, bytes, length - 2);
-  say_rescind(&s, 4, "expired");
+  say_rescind(&s, 4);
   expect(&s, "rescinded 4: expired");
   master_say_bytes(&s.master, bytes, length);
   free(bytes);
@@ -221,10 +185,10 @@ static void answer_and_expect_away(const void *answer, size_t answer_length) {
   half_answer(listener, answer, answer_length);
   close(listener);
   master_answer(&s.master);
-  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
+  hear_and_forget(&s, REQUEST(SUBSCRIBE));
   say_subscribed(&s, 60000000, false);
   expect_away(&s);
-  expect(&s, "subscribed sweep, term 3, 1 capabilities");
+  expect(&s, "subscribed sweep");
   story_end(&s);
 }
 
@@ -254,7 +218,7 @@ static void what_is_no_HTTP_is_no_master(void) {
 
 void run_nonsense_tests(void) {
   RUN(bytes_that_are_no_message_end_the_stream);
-  RUN(columns_that_do_not_fit_together_end_the_stream);
+  RUN(updates_may_have_unknown_reasons_but_need_a_task_and_a_known_state);
   RUN(offers_of_nothing_end_the_stream);
   RUN(a_stream_begins_with_one_answer_to_the_subscription);
   RUN(replies_to_what_was_not_asked_change_nothing);

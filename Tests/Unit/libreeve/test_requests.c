@@ -16,16 +16,13 @@ static void a_framework_subscribes_with_what_it_was_opened_with(void) {
   CHECK(reeve_open(&s.options, &s.r) == 0);
   master_answer(&s.master);
   CHECK(strcmp(s.master.authorization, "Bearer 0123456789abcdef") == 0);
-  Reeve__Internal__V1__FrameworkUp *up = hear(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
-  CHECK(up->subscribe->protocol == 3);
-  CHECK(strcmp(up->subscribe->framework, "sweep") == 0);
+  Reeve__Api__V1__OpenSessionRequest *up = hear(&s, REQUEST(SUBSCRIBE));
+  CHECK(strcmp(up->subscribe->framework_id, "sweep") == 0);
   CHECK(strcmp(up->subscribe->role, "science") == 0);
-  CHECK(strcmp(up->subscribe->user, "ann") == 0);
-  CHECK(up->subscribe->failover_micros == 5000000);
-  CHECK(up->subscribe->n_capabilities == 2);
+  CHECK(up->subscribe->failover_timeout->seconds == 5);
   heard_free(up);
   say_subscribed(&s, 60000000, false);
-  expect(&s, "subscribed sweep, term 3, 1 capabilities");
+  expect(&s, "subscribed sweep");
   story_end(&s);
 }
 
@@ -49,34 +46,38 @@ static void a_demand_said_before_there_is_a_connection_is_sent_on_it(void) {
   uint64_t serial;
   CHECK(reeve_demand(s.r, &demand, 1, &serial) == 0);
   master_answer(&s.master);
-  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
+  hear_and_forget(&s, REQUEST(SUBSCRIBE));
   say_subscribed(&s, 60000000, false);
-  Reeve__Internal__V1__FrameworkUp *up = hear(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_DEMAND);
+  Reeve__Api__V1__OpenSessionRequest *up = hear(&s, REQUEST(SET_DEMAND));
   CHECK(up->serial == serial);
-  CHECK(up->demand->n_shapes == 1);
-  Reeve__Internal__V1__ShapeDemand *shape = up->demand->shapes[0];
-  CHECK(shape->key == 9 && shape->count == 4 && shape->wait_micros == 77);
-  CHECK(shape->shape->cpu_millis == 500 && shape->shape->memory == 1 << 20 && shape->shape->disk == 5);
-  CHECK(shape->n_racks == 1 && strcmp(shape->racks[0], "west") == 0);
-  CHECK(shape->kind == REEVE__INTERNAL__V1__SLICE_KIND__SLICE_KIND_PINNED);
-  CHECK(shape->n_constraints == 1 && shape->constraints[0]->not_ && shape->constraints[0]->n_values == 2);
+  CHECK(up->set_demand->n_demands == 1);
+  Reeve__Api__V1__Demand *shape = up->set_demand->demands[0];
+  CHECK(shape->key == 9 && shape->count == 4 && shape->preference_timeout->nanos == 77000);
+  CHECK(shape->resources->cpus == 0.5 && shape->resources->memory_bytes == 1 << 20 && shape->resources->disk_bytes == 5);
+  CHECK(shape->n_preferred_racks == 1 && strcmp(shape->preferred_racks[0], "west") == 0);
+  CHECK(shape->pinned);
+  CHECK(shape->n_constraints == 1 && shape->constraints[0]->negated && shape->constraints[0]->n_values == 2);
   CHECK(strcmp(shape->constraints[0]->values[1], "nvme") == 0);
   heard_free(up);
   say_reply(&s, serial, NULL, 0);
-  expect(&s, "subscribed sweep, term 3, 1 capabilities");
+  expect(&s, "subscribed sweep");
   expect(&s, "reply 1: 0 tasks");
   story_end(&s);
 }
 
-static void tasks_are_accepted_in_columns_and_like_ones_share_a_template(void) {
+static void an_accept_has_all_settings_of_its_tasks(void) {
   struct story s;
   story_begin(&s);
   story_subscribe(&s);
   say_offer(&s, 17, 7, 3);
   expect(&s, "offer 17 for 7: 3 x 1000 on west");
-  const char *env[] = {"MODE=fast", "A=b=c", NULL}, *argv[] = {"true", NULL};
+  const char *env[] = {"MODE=fast", "A=b=c", NULL}, *inputs[] = {"set:in", NULL}, *outputs[] = {"out", NULL};
   struct reeve_task tasks[] = {task_named("a"), task_named("b"), task_named("c")};
-  tasks[1].argv = argv;
+  tasks[1].argv = NULL;
+  tasks[1].image = "python:3";
+  tasks[1].driver = "docker";
+  tasks[1].inputs = inputs;
+  tasks[1].outputs = outputs;
   tasks[2].env = env;
   tasks[2].retries = 2;
   tasks[2].time_limit_micros = 9;
@@ -87,27 +88,19 @@ static void tasks_are_accepted_in_columns_and_like_ones_share_a_template(void) {
   uint64_t offer = 17, serial;
   CHECK(reeve_accept(s.r, &offer, 1, "part-1", tasks, 3, &serial) == 0);
 
-  Reeve__Internal__V1__FrameworkUp *up = hear(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_ACCEPT);
-  CHECK(up->serial == serial && up->accept->n_offers == 1 && up->accept->offers[0] == 17);
-  Reeve__Internal__V1__JobSpec *job = up->accept->tasks;
-  CHECK(strcmp(job->id, "sweep") == 0 && strcmp(job->addition, "part-1") == 0 && strcmp(job->user, "ann") == 0);
-  CHECK(job->n_templates == 2);
-  Reeve__Internal__V1__TaskTemplate *like = job->templates[0], *other = job->templates[1];
-  CHECK(like->grace_micros == 5000000 && like->retry == NULL && like->resources->memory == 64 << 20);
-  CHECK(other->retry->limit == 2 && other->time_limit_micros == 9 && other->grace_micros == 0 && other->priority == -4);
-  CHECK(strcmp(other->directory, "/tmp") == 0 && other->on_node_loss == 1);
-  // Variables are sorted by name. Only the first '=' separates a name from its value.
-  CHECK(other->n_environment == 2);
-  CHECK(strcmp(other->environment[0]->name, "A") == 0 && strcmp(other->environment[0]->value, "b=c") == 0);
-  CHECK(strcmp(other->environment[1]->name, "MODE") == 0 && strcmp(other->environment[1]->value, "fast") == 0);
-  Reeve__Internal__V1__TaskColumns *columns = job->tasks;
-  CHECK(columns->n_templates == 3 && columns->templates[1] == 0 && columns->templates[2] == 1);
-  CHECK(columns->names->data.len == 3 && memcmp(columns->names->data.data, "abc", 3) == 0);
-  CHECK(columns->n_dependency_ends == 3 && columns->dependency_ends[2] == 0);
-  Reeve__Internal__V1__PackedLists *arguments = columns->arguments;
-  CHECK(arguments->n_ends == 3 && arguments->ends[0] == 2 && arguments->ends[1] == 3 && arguments->ends[2] == 5);
-  CHECK(memcmp(arguments->strings->data.data, "echohellotrueechohello", 22) == 0);
-  CHECK(arguments->strings->ends[1] == 9);
+  Reeve__Api__V1__OpenSessionRequest *up = hear(&s, REQUEST(ACCEPT));
+  CHECK(up->serial == serial && up->accept->n_offer_ids == 1 && up->accept->offer_ids[0] == 17);
+  CHECK(strcmp(up->accept->request_id, "part-1") == 0 && up->accept->n_tasks == 3);
+  Reeve__Api__V1__TaskSpec *a = up->accept->tasks[0], *b = up->accept->tasks[1], *c = up->accept->tasks[2];
+  CHECK(strcmp(a->task_id, "a") == 0 && a->n_command == 2 && strcmp(a->command[1], "hello") == 0);
+  CHECK(a->cpus == 1 && a->memory_bytes == 64 << 20 && !a->has_directory_case && !a->has_image_case);
+  CHECK(a->grace_period == NULL && a->time_limit == NULL && a->retry == NULL);
+  CHECK(b->n_command == 0 && strcmp(b->image, "python:3") == 0 && strcmp(b->driver, "docker") == 0);
+  CHECK(b->n_inputs == 1 && strcmp(b->inputs[0], "set:in") == 0 && b->n_outputs == 1 && strcmp(b->outputs[0], "out") == 0);
+  CHECK(c->retry->limit == 2 && c->time_limit->nanos == 9000 && c->grace_period->nanos == 0 && c->priority == -4);
+  CHECK(strcmp(c->directory, "/tmp") == 0 && c->on_node_loss == REEVE__API__V1__NODE_LOSS_ACTION__NODE_LOSS_ACTION_WAIT);
+  // Only the first '=' separates a name from its value.
+  CHECK(c->n_env == 2 && strcmp(c->env[1]->key, "A") == 0 && strcmp(c->env[1]->value, "b=c") == 0);
   heard_free(up);
 
   say_reply(&s, serial, NULL, 3);
@@ -128,10 +121,10 @@ static void an_accept_without_a_name_gets_one_of_its_own(void) {
     expect(&s, offer == 1 ? "offer 1 for 7: 1 x 1000 on west" : "offer 2 for 7: 1 x 1000 on west");
     struct reeve_task task = task_named("a");
     CHECK(reeve_accept(s.r, &offer, 1, NULL, &task, 1, NULL) == 0);
-    Reeve__Internal__V1__FrameworkUp *up = hear(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_ACCEPT);
-    CHECK(strlen(up->accept->tasks->addition) == 16);
-    CHECK(strcmp(up->accept->tasks->addition, first) != 0);
-    strcpy(first, up->accept->tasks->addition);
+    Reeve__Api__V1__OpenSessionRequest *up = hear(&s, REQUEST(ACCEPT));
+    CHECK(strlen(up->accept->request_id) == 16);
+    CHECK(strcmp(up->accept->request_id, first) != 0);
+    strcpy(first, up->accept->request_id);
     heard_free(up);
   }
   story_end(&s);
@@ -145,7 +138,7 @@ static void offers_can_be_declined_once_and_not_after_they_are_void(void) {
   say_offer(&s, 2, 7, 1);
   expect(&s, "offer 1 for 7: 1 x 1000 on west");
   expect(&s, "offer 2 for 7: 1 x 1000 on west");
-  say_rescind(&s, 1, "expired");
+  say_rescind(&s, 1);
   expect(&s, "rescinded 1: expired");
   uint64_t offers[] = {1, 2};
   struct reeve_task task = task_named("a");
@@ -153,13 +146,13 @@ static void offers_can_be_declined_once_and_not_after_they_are_void(void) {
       &s, reeve_accept(s.r, offers, 1, NULL, &task, 1, NULL), REEVE_INVALID,
       "offers[0]: 1 cannot be accepted; it was used, declined or rescinded, or never made");
   CHECK(reeve_decline(s.r, offers, 2) == 0);
-  Reeve__Internal__V1__FrameworkUp *up = hear(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_DECLINE);
-  CHECK(up->serial == 0 && up->decline->n_offers == 1 && up->decline->offers[0] == 2);
+  Reeve__Api__V1__OpenSessionRequest *up = hear(&s, REQUEST(DECLINE));
+  CHECK(up->serial == 0 && up->decline->n_offer_ids == 1 && up->decline->offer_ids[0] == 2);
   heard_free(up);
   CHECK(reeve_decline(s.r, offers, 2) == 0);
   // The second decline had no open offers and sent nothing, so the reconciliation is the next message.
   CHECK(reeve_reconcile(s.r, NULL, 0, NULL) == 0);
-  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_RECONCILE);
+  hear_and_forget(&s, REQUEST(RECONCILE));
   story_end(&s);
 }
 
@@ -174,12 +167,12 @@ static void the_offers_of_a_refused_accept_are_open_again(void) {
   expect_error(
       &s, reeve_accept(s.r, offers, 2, NULL, &task, 1, NULL), REEVE_INVALID, "offers[1]: 17 is named twice; name each once");
   CHECK(reeve_accept(s.r, offers, 1, "first", &task, 1, &serial) == 0);
-  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_ACCEPT);
+  hear_and_forget(&s, REQUEST(ACCEPT));
   CHECK(reeve_accept(s.r, offers, 1, "second", &task, 1, NULL) == REEVE_INVALID);
   say_reply(&s, serial, "duplicate", 0);
   expect(&s, "reply 1: duplicate field Not so.");
   CHECK(reeve_accept(s.r, offers, 1, "second", &task, 1, &serial) == 0);
-  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_ACCEPT);
+  hear_and_forget(&s, REQUEST(ACCEPT));
   story_end(&s);
 }
 
@@ -188,20 +181,20 @@ static void updates_are_acknowledged_after_they_were_taken_in(void) {
   story_begin(&s);
   story_subscribe(&s);
   s.updates_result = -1;
-  say_updates(&s, 10, 1, REEVE_RUNNING);
-  expect(&s, "t0 is 3  0 on , attempt 0");
+  say_updates(&s, 10, 1, REEVE_PHASE_RUNNING);
+  expect(&s, "t0 is 2  -1 0 on , attempt ");
   s.updates_result = 0;
-  say_updates(&s, 20, 2, REEVE_SUCCEEDED);
-  expect(&s, "t0 is 4  0 on , attempt 0");
-  expect(&s, "t1 is 4  0 on , attempt 0");
-  Reeve__Internal__V1__FrameworkUp *up = hear(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_ACKNOWLEDGE);
-  CHECK(up->serial == 0 && up->acknowledge->n_ids == 2);
-  CHECK(up->acknowledge->ids[0] == 20 && up->acknowledge->ids[1] == 21);
+  say_updates(&s, 20, 2, REEVE_PHASE_COMPLETED);
+  expect(&s, "t0 is 3  -1 0 on , attempt ");
+  expect(&s, "t1 is 3  -1 0 on , attempt ");
+  Reeve__Api__V1__OpenSessionRequest *up = hear(&s, REQUEST(ACKNOWLEDGE));
+  CHECK(up->serial == 0 && up->acknowledge->n_update_ids == 2);
+  CHECK(up->acknowledge->update_ids[0] == 20 && up->acknowledge->update_ids[1] == 21);
   heard_free(up);
-  say_updates(&s, 0, 1, REEVE_UNKNOWN);
-  expect(&s, "t0 is 0  0 on , attempt 0");
+  say_updates(&s, 0, 1, REEVE_PHASE_UNKNOWN);
+  expect(&s, "t0 is 0  -1 0 on , attempt ");
   CHECK(reeve_reconcile(s.r, NULL, 0, NULL) == 0);
-  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_RECONCILE);
+  hear_and_forget(&s, REQUEST(RECONCILE));
   story_end(&s);
 }
 
@@ -212,16 +205,16 @@ static void tasks_are_killed_written_to_and_asked_about(void) {
   const char *tasks[] = {"a", "b"};
   uint64_t serial;
   CHECK(reeve_kill(s.r, tasks, 2, &serial) == 0);
-  Reeve__Internal__V1__FrameworkUp *up = hear(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_KILL);
-  CHECK(up->serial == serial && up->kill->n_tasks == 2 && strcmp(up->kill->tasks[1], "b") == 0);
+  Reeve__Api__V1__OpenSessionRequest *up = hear(&s, REQUEST(KILL));
+  CHECK(up->serial == serial && up->kill->n_task_ids == 2 && strcmp(up->kill->task_ids[1], "b") == 0);
   heard_free(up);
   CHECK(reeve_message(s.r, "a", "x\0y", 3, &serial) == 0);
-  up = hear(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_TASK_MESSAGE);
-  CHECK(up->serial == serial && up->task_message->data.len == 3 && up->task_message->data.data[2] == 'y');
+  up = hear(&s, REQUEST(SEND_MESSAGE));
+  CHECK(up->serial == serial && up->send_message->line.len == 3 && up->send_message->line.data[2] == 'y');
   heard_free(up);
   CHECK(reeve_reconcile(s.r, tasks, 2, &serial) == 0);
-  up = hear(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_RECONCILE);
-  CHECK(up->serial == serial && up->reconcile->n_tasks == 2);
+  up = hear(&s, REQUEST(RECONCILE));
+  CHECK(up->serial == serial && up->reconcile->n_task_ids == 2);
   heard_free(up);
   say_reply(&s, serial, "invalid", 0);
   expect(&s, "reply 3: invalid field Not so.");
@@ -234,7 +227,7 @@ static void a_framework_that_was_torn_down_is_done(void) {
   story_subscribe(&s);
   uint64_t serial;
   CHECK(reeve_tear_down(s.r, &serial) == 0);
-  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_TEAR_DOWN);
+  hear_and_forget(&s, REQUEST(TEAR_DOWN));
   say_reply(&s, serial, NULL, 0);
   master_end(&s.master, GRPC_STATUS_ABORTED, "gone");
   expect(&s, "reply 1: 0 tasks");
@@ -253,7 +246,7 @@ static void wrong_arguments_are_refused_in_words(void) {
   const char *env[] = {"=x", NULL}, *empty[] = {NULL};
   expect_error(
       &s, reeve_accept(s.r, NULL, 0, NULL, tasks, 1, NULL), REEVE_INVALID,
-      "offers: there is none; accept at least one, or name an earlier accept by its addition");
+      "offers: there is none; accept at least one, or name an earlier accept by its request_id");
   expect_error(
       &s, reeve_accept(s.r, NULL, 0, "x", NULL, 0, NULL), REEVE_INVALID,
       "tasks: there is none; accept with at least one, or decline the offers");
@@ -263,6 +256,8 @@ static void wrong_arguments_are_refused_in_words(void) {
   tasks[0].env = env;
   expect_error(
       &s, reeve_accept(s.r, NULL, 0, "x", tasks, 1, NULL), REEVE_INVALID, "tasks[0].env[0]: \"=x\" is not NAME=value");
+  tasks[0].on_node_loss = 3;
+  CHECK(reeve_accept(s.r, NULL, 0, "x", tasks, 1, NULL) == REEVE_INVALID && strstr(reeve_error(s.r), "on_node_loss") != NULL);
   tasks[0].argv = empty;
   expect_error(
       &s, reeve_accept(s.r, NULL, 0, "x", tasks, 1, NULL), REEVE_INVALID,
@@ -275,6 +270,8 @@ static void wrong_arguments_are_refused_in_words(void) {
   expect_error(
       &s, reeve_demand(s.r, &demand, 1, NULL), REEVE_INVALID,
       "demand[0].shape: it has neither cpu_millis nor memory above 0; say what a task needs");
+  demand = demand_for(7, UINT32_MAX);
+  CHECK(reeve_demand(s.r, &demand, 1, NULL) == REEVE_INVALID && strstr(reeve_error(s.r), "count: 4294967295") != NULL);
   static char big[65 << 20];
   expect_error(
       &s, reeve_message(s.r, "a", big, sizeof big, NULL), REEVE_INVALID,
@@ -292,7 +289,7 @@ static void too_much_that_waits_for_the_master_is_refused(void) {
   expect_error(
       &s, reeve_message(s.r, "a", big, 1, NULL), REEVE_FULL,
       "67108864 bytes or more wait for the master; dispatch, and try again when replies have come");
-  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_TASK_MESSAGE);
+  hear_and_forget(&s, REQUEST(SEND_MESSAGE));
   say_reply(&s, 1, NULL, 0);
   expect(&s, "reply 1: 0 tasks");
   CHECK(reeve_message(s.r, "a", big, 1, NULL) == 0);
@@ -373,7 +370,7 @@ static void a_cluster_of_this_machine_is_found_by_its_data_directory(void) {
 void run_request_tests(void) {
   RUN(a_framework_subscribes_with_what_it_was_opened_with);
   RUN(a_demand_said_before_there_is_a_connection_is_sent_on_it);
-  RUN(tasks_are_accepted_in_columns_and_like_ones_share_a_template);
+  RUN(an_accept_has_all_settings_of_its_tasks);
   RUN(an_accept_without_a_name_gets_one_of_its_own);
   RUN(offers_can_be_declined_once_and_not_after_they_are_void);
   RUN(the_offers_of_a_refused_accept_are_open_again);

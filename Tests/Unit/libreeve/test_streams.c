@@ -27,8 +27,8 @@ static void a_request_made_while_there_is_no_stream_is_sent_on_the_next(void) {
   const char *task = "a";
   CHECK(reeve_kill(s.r, &task, 1, NULL) == 0);
   story_subscribe_again(&s);
-  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_RECONCILE);
-  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_KILL);
+  hear_and_forget(&s, REQUEST(RECONCILE));
+  hear_and_forget(&s, REQUEST(KILL));
   story_end(&s);
 }
 
@@ -36,19 +36,19 @@ static void updates_of_an_earlier_stream_are_not_acknowledged_on_a_later_one(voi
   struct story s;
   story_begin(&s);
   story_subscribe(&s);
-  say_updates(&s, 10, 1, REEVE_SUCCEEDED);
+  say_updates(&s, 10, 1, REEVE_PHASE_COMPLETED);
   master_end(&s.master, GRPC_STATUS_UNAVAILABLE, "moving");
   master_answer(&s.master);
-  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
+  hear_and_forget(&s, REQUEST(SUBSCRIBE));
   say_subscribed(&s, 60000000, true);
-  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_RECONCILE);
-  say_updates(&s, 30, 1, REEVE_SUCCEEDED);
-  expect(&s, "t0 is 4  0 on , attempt 0");
+  hear_and_forget(&s, REQUEST(RECONCILE));
+  say_updates(&s, 30, 1, REEVE_PHASE_COMPLETED);
+  expect(&s, "t0 is 3  -1 0 on , attempt ");
   expect(&s, "away: moving");
-  expect(&s, "subscribed sweep again, term 3, 1 capabilities");
-  expect(&s, "t0 is 4  0 on , attempt 0");
-  Reeve__Internal__V1__FrameworkUp *up = hear(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_ACKNOWLEDGE);
-  CHECK(up->acknowledge->n_ids == 1 && up->acknowledge->ids[0] == 30);
+  expect(&s, "subscribed sweep again");
+  expect(&s, "t0 is 3  -1 0 on , attempt ");
+  Reeve__Api__V1__OpenSessionRequest *up = hear(&s, REQUEST(ACKNOWLEDGE));
+  CHECK(up->acknowledge->n_update_ids == 1 && up->acknowledge->update_ids[0] == 30);
   heard_free(up);
   story_end(&s);
 }
@@ -77,10 +77,10 @@ static void several_masters_are_tried_in_turn(void) {
   s.options.addresses = addresses;
   CHECK(reeve_open(&s.options, &s.r) == 0);
   master_answer(&s.master);
-  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
+  hear_and_forget(&s, REQUEST(SUBSCRIBE));
   say_subscribed(&s, 60000000, false);
   expect_away(&s);
-  expect(&s, "subscribed sweep, term 3, 1 capabilities");
+  expect(&s, "subscribed sweep");
   story_end(&s);
 }
 
@@ -89,7 +89,7 @@ static void a_refused_subscription_is_the_end(void) {
   story_begin(&s);
   CHECK(reeve_open(&s.options, &s.r) == 0);
   master_answer(&s.master);
-  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
+  hear_and_forget(&s, REQUEST(SUBSCRIBE));
   master_end(&s.master, GRPC_STATUS_ABORTED, "Framework sweep was torn down. Choose another id.");
   expect(&s, "failed: Framework sweep was torn down. Choose another id.");
   const char *sentence = "the session is over: Framework sweep was torn down. Choose another id.";
@@ -115,17 +115,17 @@ static void both_ends_beat_and_silence_breaks_the_stream(void) {
   story_begin(&s);
   CHECK(reeve_open(&s.options, &s.r) == 0);
   master_answer(&s.master);
-  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_SUBSCRIBE);
+  hear_and_forget(&s, REQUEST(SUBSCRIBE));
   say_subscribed(&s, 500000, false);
   double before = seconds();
   // Heartbeats are sent although the test doesn't dispatch.
   for (int i = 0; i < 3; i++) {
-    Reeve__Internal__V1__FrameworkUp *up = master_hear_any(&s.master);
-    CHECK(up != NULL && up->message_case == REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_HEARTBEAT);
+    Reeve__Api__V1__OpenSessionRequest *up = master_hear_any(&s.master);
+    CHECK(up != NULL && up->request_case == REQUEST(HEARTBEAT));
     heard_free(up);
   }
   CHECK(seconds() - before < 1.49);
-  expect(&s, "subscribed sweep, term 3, 1 capabilities");
+  expect(&s, "subscribed sweep");
   expect(&s, "away: nothing was heard from the master for 1500 ms");
   CHECK(seconds() - before > 1.49);
   story_subscribe_again(&s);
@@ -139,7 +139,7 @@ static void what_was_said_before_closing_arrives(void) {
   const char *task = "a";
   for (int i = 0; i < 100; i++) CHECK(reeve_kill(s.r, &task, 1, NULL) == 0);
   reeve_close(s.r);
-  for (int i = 0; i < 100; i++) hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_KILL);
+  for (int i = 0; i < 100; i++) hear_and_forget(&s, REQUEST(KILL));
   CHECK(master_hear(&s.master) == NULL);
   // `story_end` needs an open handle.
   CHECK(reeve_open(&s.options, &s.r) == 0);
@@ -147,11 +147,16 @@ static void what_was_said_before_closing_arrives(void) {
 }
 
 // These messages have more bytes than the news queue and the flow control window hold together.
-enum { MESSAGES = 64, TASKS = 50000 };
+enum { MESSAGES = 64, TASKS = 3000 };
 static atomic_int said;
 
 static void *say_much(void *context) {
-  for (said = 0; said < MESSAGES; said++) say_updates(context, 1, TASKS, REEVE_RUNNING);
+  char name[256];
+  snprintf(name, sizeof name, "%0250d", 0);
+  Reeve__Api__V1__TaskUpdate update;
+  reeve__api__v1__task_update__init(&update);
+  update.task_id = name;
+  for (said = 0; said < MESSAGES; said++) say_copies(context, &update, TASKS);
   return NULL;
 }
 
@@ -180,16 +185,35 @@ static void a_master_waits_for_a_framework_that_does_not_dispatch(void) {
   story_end(&s);
 }
 
+static void the_densest_updates_of_a_master_fit_the_memory_for_decoding(void) {
+  struct story s;
+  story_begin(&s);
+  s.callbacks.updates = count_updates;
+  story_subscribe(&s);
+  Reeve__Api__V1__TaskUpdate update;
+  reeve__api__v1__task_update__init(&update);
+  update.task_id = text("a");
+  say_copies(&s, &update, 10000);
+  update.task_id = text("ab");
+  update.update_id = 1 << 14;
+  update.state = REEVE__API__V1__TASK_STATE__TASK_STATE_PENDING;
+  say_copies(&s, &update, 1 << 17);
+  say_rescind(&s, 4);
+  expect(&s, "rescinded 4: expired");
+  CHECK(s.updates_result == 10000 + (1 << 17));
+  story_end(&s);
+}
+
 static void frameworks_of_one_process_have_nothing_in_common(void) {
   struct story s, other;
   story_begin(&s);
   story_begin(&other);
   story_subscribe(&s);
   story_subscribe(&other);
-  say_updates(&s, 0, 1, REEVE_RUNNING);
+  say_updates(&s, 0, 1, REEVE_PHASE_RUNNING);
   master_cut(&other.master);
   expect_away(&other);
-  expect(&s, "t0 is 3  0 on , attempt 0");
+  expect(&s, "t0 is 2  -1 0 on , attempt ");
   story_end(&s);
   story_subscribe_again(&other);
   story_end(&other);
@@ -209,12 +233,12 @@ static void callbacks_ask_but_do_not_dispatch(void) {
   story_begin(&s);
   s.callbacks.updates = dispatch_again;
   story_subscribe(&s);
-  say_updates(&s, 5, 1, REEVE_RUNNING);
+  say_updates(&s, 5, 1, REEVE_PHASE_RUNNING);
   struct pollfd wait = {.fd = reeve_fd(s.r), .events = POLLIN};
   CHECK(poll(&wait, 1, 30000) == 1);
   CHECK(reeve_dispatch(s.r) == 0);
   CHECK(hear_demand(&s) == 1);
-  hear_and_forget(&s, REEVE__INTERNAL__V1__FRAMEWORK_UP__MESSAGE_ACKNOWLEDGE);
+  hear_and_forget(&s, REQUEST(ACKNOWLEDGE));
   story_end(&s);
 }
 
@@ -228,6 +252,7 @@ void run_stream_tests(void) {
   RUN(both_ends_beat_and_silence_breaks_the_stream);
   RUN(what_was_said_before_closing_arrives);
   RUN(a_master_waits_for_a_framework_that_does_not_dispatch);
+  RUN(the_densest_updates_of_a_master_fit_the_memory_for_decoding);
   RUN(frameworks_of_one_process_have_nothing_in_common);
   RUN(callbacks_ask_but_do_not_dispatch);
 }
