@@ -316,9 +316,8 @@ let package = Package(
     .testTarget(
       name: "ReeveGatewayTests",
       dependencies: [
-        "ReeveModel", "ReeveCore", "ReeveOutput", "ReeveRuntime", "ReeveGateway",
-        "ReeveTestSupport",
-        log, metrics, nioCore,
+        "ReeveModel", "ReeveCore", "ReeveAPI", "ReeveRuntime", "ReeveGateway", "ReeveTestSupport",
+        log, metrics, swiftProtobuf,
       ],
       swiftSettings: tests
     ),

@@ -1,4 +1,5 @@
 import GRPCCore
+import ReeveAPI
 package import ReeveModel
 package import ReeveRuntime
 import ReeveWire
@@ -276,18 +277,9 @@ extension ReeveClient {
 
   /// Requests a code with which one browser logs in to the web page as the caller.
   @concurrent package func webLink() async throws -> (address: Address, usesHTTPS: Bool, code: String) {
-    let request = Reeve_V1_WebLinkRequest()
     let reply = try await callOnConnection {
-      let reply = try await $0.masters.webLink(request, options: callOptions)
-      // A master that has just started answers calls before it serves the page. The call is then repeated.
-      guard !reply.address.isEmpty else {
-        throw Refusal(
-          .unavailable,
-          "the master hasn't opened its web page yet",
-          hint: "try again in a moment"
-        )
-      }
-      return reply
+      try await Reeve_Api_V1_ClusterService.Client(wrapping: $0.channel)
+        .createLoginLink(Reeve_Api_V1_CreateLoginLinkRequest(), options: callOptions)
     }
     return (try Address(parsing: reply.address), reply.https, reply.code)
   }

@@ -58,9 +58,9 @@ struct WatchScenario: Scenario {
 
   /// The topic of each client.
   private static func topics(of jobs: [JobSpec]) -> [String] {
-    let many = (0..<900).map { $0 % 2 == 0 ? "cluster=true" : "job=\(jobs[$0 % jobs.count].id)" }
+    let many = (0..<900).map { $0 % 2 == 0 ? "overview=true" : "jobIds=\(jobs[$0 % jobs.count].id)" }
     return many
-      + (0..<100).map { "task=\(jobs[0].id)/\(jobs[0].taskName(at: $0 * 100, TaskLayout(of: jobs[0])))" }
+      + (0..<100).map { "tasks=\(jobs[0].id)/\(jobs[0].taskName(at: $0 * 100, TaskLayout(of: jobs[0])))" }
   }
 
   /// Measures the number of tasks that end per second.
@@ -85,7 +85,8 @@ private final class Audience: Sendable {
     var connections: [any NIOCore.Channel] = []
     for topic in topics {
       let request =
-        "GET /api/v1/events?\(topic) HTTP/1.1\r\nHost: \(address)\r\nAuthorization: Bearer \(token.text)\r\n\r\n"
+        "GET /v1/topics:watch?\(topic) HTTP/1.1\r\nHost: \(address)\r\nAccept: text/event-stream\r\n"
+        + "Authorization: Bearer \(token.text)\r\n\r\n"
       let connection = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
         .channelInitializer { $0.pipeline.addHandler(EventReader(ages)) }
         .connect(host: address.host, port: address.port).get()
@@ -112,19 +113,21 @@ private final class Ages: Sendable {
 private final class EventReader: ChannelInboundHandler, Sendable {
   typealias InboundIn = ByteBuffer
   private let ages: Ages
-  private static let mark = Array(#""at":""#.utf8)
-  /// The time of day within a timestamp such as `2026-12-21T08:52:13.792Z`.
-  private static let time = 11..<23
+  private static let mark = Array(#""eventTime":""#.utf8)
+  /// The length of the date in a timestamp such as `2026-12-21T08:52:13.792Z`, with the `T`.
+  private static let dateLength = 11
 
   init(_ ages: Ages) { self.ages = ages }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     let bytes = unwrapInboundIn(data).readableBytesView
     // The time is the last field of an event.
-    guard let end = bytes.lastIndex(of: UInt8(ascii: "}")), end - bytes.startIndex > 32 else { return }
-    let start = end - 25
-    guard bytes[start - Self.mark.count..<start].elementsEqual(Self.mark) else { return }
-    let digits = bytes[(start + Self.time.lowerBound)..<(start + Self.time.upperBound)].map { Int($0) - 48 }
+    guard let end = bytes.lastIndex(of: UInt8(ascii: "Z")),
+      let quote = bytes[..<end].lastIndex(of: UInt8(ascii: "\"")),
+      bytes[...quote].suffix(Self.mark.count).elementsEqual(Self.mark)
+    else { return }
+    // A whole second has no fraction.
+    let digits = bytes[quote + 1 + Self.dateLength..<end].map { Int($0) - 48 } + [0, 0, 0, 0]
     let hours = digits[0] * 10 + digits[1]
     let minutes = hours * 60 + digits[3] * 10 + digits[4]
     let seconds = minutes * 60 + digits[6] * 10 + digits[7]

@@ -4,13 +4,11 @@ import Crypto
 import HTTPTypes
 import Hummingbird
 import NIOCore
-import ReeveOutput
 
 /// A complete response body, compressed if the client supports that, and omitted if unchanged.
 struct Content: ResponseGenerator {
   let bytes: [UInt8]
   var type = "application/json"
-  var status = HTTPResponse.Status.ok
 
   /// Smaller bodies fit into one or two packets without compression.
   private static let packedFrom = 1_400
@@ -38,7 +36,7 @@ struct Content: ResponseGenerator {
       }
     }
     return Response(
-      status: status,
+      status: .ok,
       headers: headers,
       body: ResponseBody(byteBuffer: body ?? ByteBuffer(bytes: bytes))
     )
@@ -96,21 +94,5 @@ struct Content: ResponseGenerator {
       bytes.withUnsafeBytes { ZSTD_compress(room.baseAddress, room.count, $0.baseAddress, $0.count, 1) }
     }
     return buffer
-  }
-}
-
-extension Content {
-  init(_ value: Value, status: HTTPResponse.Status = .ok) {
-    var bytes: [UInt8] = []
-    JSON.write(value, into: &bytes)
-    self.init(bytes: bytes, status: status)
-  }
-
-  init(_ fields: [Field], status: HTTPResponse.Status = .ok) { self.init(.object(fields), status: status) }
-
-  /// Creates a page of a list. `next` is the cursor of the next page. 0: this is the last page.
-  static func page(_ rows: [some Row], next: UInt64 = 0) -> Content {
-    let items = Value.list(rows.map { .object($0.fields) })
-    return Content([Field("items", items), Field("next", next == 0 ? .null : .text("\(next)"))])
   }
 }

@@ -56,7 +56,6 @@ package struct Gateway: Sendable {
     at address: Address,
     listening: @escaping @Sendable (Address) -> Void
   ) async throws {
-    let history = ClusterUsageHistory()
     let plain = HTTPServerBuilder.http1(
       configuration: HTTP1Channel.Configuration(
         additionalChannelHandlers: [WebConnections.Registrar(connections)],
@@ -64,7 +63,7 @@ package struct Gateway: Sendable {
       )
     )
     let application = Application(
-      router: router(history),
+      router: router(),
       server: try settings.tls.map { try .tls(plain, tlsConfiguration: $0) } ?? plain,
       configuration: ApplicationConfiguration(
         address: .hostname(address.host, port: address.port),
@@ -76,18 +75,11 @@ package struct Gateway: Sendable {
       eventLoopGroupProvider: .shared(Self.eventLoop),
       logger: log
     )
-    try await withThrowingTaskGroup(of: Void.self) { group in
-      group.addTask { await feed.keepAwake() }
-      group.addTask { await keep(history) }
-      group.addTask { try await application.run() }
-      try await group.next()
-      group.cancelAll()
-    }
+    try await application.run()
   }
 
-  private func router(_ history: ClusterUsageHistory) -> Router<WebContext> {
+  private func router() -> Router<WebContext> {
     let router = Router(context: WebContext.self)
-    let routes = Routes(history: history)
     let webGate = WebGate(
       cluster,
       feed: feed,
@@ -95,70 +87,32 @@ package struct Gateway: Sendable {
       authenticator: authenticator,
       connections: connections
     )
-    router.add(middleware: PublicRoutes(handlers: publicAPI, gate: webGate, authenticator: authenticator))
-    router.add(middleware: OriginMiddleware(authenticator: authenticator, routes: routes))
+    router.add(middleware: OriginMiddleware(authenticator: authenticator))
+    router.add(middleware: PublicRoutes(handlers: publicAPI, gate: webGate))
     Login(authenticator: authenticator, gate: gate).add(to: router)
     Pages().add(to: router)
     ClusterMetrics(gate: webGate).add(to: router.group("metrics"))
-    routes.add(to: router.group("api/v1"), behind: webGate)
     return router
-  }
-
-  private func keep(_ history: ClusterUsageHistory) async {
-    repeat {
-      if case .overview(let overview) = await cluster.answer(.overview) { history.note(overview) }
-    } while (try? await Task.sleep(for: .seconds(ClusterUsageHistory.step))) != nil
   }
 }
 
-/// Checks the origin of requests, and turns errors into problem details.
+/// Checks the origin of requests, and turns errors into responses.
 private struct OriginMiddleware: RouterMiddleware {
   let authenticator: RequestAuthenticator
-  let routes: Routes
 
   @concurrent func handle(
     _ request: Request,
     context: WebContext,
     next: @concurrent (Request, WebContext) async throws -> Response
   ) async throws -> Response {
+    var response: Response
     do {
       try authenticator.checkSource(of: request)
-      var response = try await next(request, context)
-      response.headers[.xContentTypeOptions] = "nosniff"
-      return response
-    } catch let error as Refusal {
-      return error.problem.response(from: request, context: context)
-    } catch let error as LoginRequired {
-      return error.response(from: request, context: context)
-    } catch let error as Problem {
-      return error.response(from: request, context: context)
+      response = try await next(request, context)
     } catch let error as HTTPError where error.status == .notFound {
-      return notFound(request)
-    } catch let error as HTTPError {
-      return .problem(error.status, error.body ?? "", code: Refusal.Code.invalid.rawValue)
-    }
-  }
-
-  private func notFound(_ request: Request) -> Response {
-    let path = request.uri.path
-    let methods = routes.methods(at: path)
-    guard methods.isEmpty else {
-      let list = methods.joined(separator: ", ")
-      let detail = "method \(request.method) isn't allowed for \(path.quoted)"
-      var response = Response.problem(
-        .methodNotAllowed,
-        detail,
-        code: Refusal.Code.invalid.rawValue,
-        hint: "use \(list)"
-      )
-      response.headers[.allow] = list
-      return response
-    }
-    return .problem(
-      .notFound,
-      "path \(path.quoted) not found",
-      code: Refusal.Code.notFound.rawValue,
-      hint: "/api/v1/openapi.json lists all paths"
-    )
+      response = APIFailure.unknownPath(of: request).response
+    } catch { response = APIFailure(error).response }
+    response.headers[.xContentTypeOptions] = "nosniff"
+    return response
   }
 }

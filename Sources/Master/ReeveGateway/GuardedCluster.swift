@@ -8,11 +8,13 @@ package import ReeveRuntime
 /// are looked up only for callers below the level `operator`, once per call.
 package struct GuardedCluster: Sendable {
   package let permit: Permit
+  /// The token that came with the request. `nil`: a browser has sent the cookie of its session.
+  package let token: UserToken?
   private let cluster: any ClusterAPI
   private let feed: EventHub
 
-  package init(_ cluster: any ClusterAPI, feed: EventHub, permit: Permit) {
-    (self.cluster, self.feed, self.permit) = (cluster, feed, permit)
+  package init(_ cluster: any ClusterAPI, feed: EventHub, permit: Permit, token: UserToken?) {
+    (self.cluster, self.feed, self.permit, self.token) = (cluster, feed, permit, token)
   }
 
   package var caller: Caller { permit.caller }
@@ -42,10 +44,6 @@ package struct GuardedCluster: Sendable {
     return views
   }
 
-  func submit(_ job: JobSpec) async throws(Refusal) -> Submission {
-    try await cluster.submit(try permit.admit(job), by: permit)
-  }
-
   package func order(_ command: OperatorCommand, _ selectors: [TaskSelector]) async throws(Refusal) -> Int {
     let (verb, object) = command.audited(selectors)
     return try await permit.audited(verb, object: object) { () async throws(Refusal) in
@@ -62,39 +60,19 @@ package struct GuardedCluster: Sendable {
     }
   }
 
-  func readLog(_ wanted: LogRange) async throws(Refusal) -> LogPiece {
-    var wanted = wanted
-    wanted.task = try await authorize(.readJob, on: wanted.task)
-    return try await cluster.readLog(wanted)
-  }
-
-  /// Authorizes the caller at once, so that a rejection can precede the stream.
-  /// - Returns: a function that reports the output until the task has ended.
-  func logFollower(
-    _ wanted: LogFollow
-  ) async throws(Refusal)
-    -> @Sendable (@escaping @Sendable (LogNews) async throws -> Void) async throws -> Void
-  {
-    var own = wanted
-    own.task = try await authorize(.readJob, on: wanted.task)
-    return { [cluster, own] in try await cluster.followLog(own, told: $0) }
-  }
-
-  /// Subscribes to topics until `leave`. Events up to the given ID are skipped.
-  package func listen(to topics: Set<EventHub.Topic>, afterEvent id: String? = nil) -> EventSubscriber {
-    feed.listen(to: topics, after: feed.serial(ofEvent: id))
-  }
+  /// Subscribes to topics until `leave`.
+  package func listen(to topics: Set<EventHub.Topic>) -> EventSubscriber { feed.listen(to: topics) }
 
   package func leave(_ listener: EventSubscriber) { feed.leave(listener) }
 
-  /// Waits for a subscriber's next events. An empty list only means that the connection should get a pulse.
+  /// Waits for a subscriber's next events. The list can be empty if the task is cancelled.
   package func events(for listener: EventSubscriber) async -> [EventHub.TopicEvent] {
     let events = await listener.next()
     guard !caller.ownsAllJobs else { return events }
     let owners = await owners(of: Set(events.compactMap(\.task?.job)))
     return events.map { event in
       guard let task = event.task, !caller.may(.readJob, owner: owners[task.job] ?? "") else { return event }
-      return event.redacted
+      return feed.redacted(event)
     }
   }
 

@@ -5,7 +5,6 @@ import Hummingbird
 extension HTTPField.Name {
   static let secFetchSite = literal("Sec-Fetch-Site")
   static let secFetchMode = literal("Sec-Fetch-Mode")
-  static let lastEventID = literal("Last-Event-ID")
   static let accelBuffering = literal("X-Accel-Buffering")
   static let referrerPolicy = literal("Referrer-Policy")
   static let pageKey = literal("Reeve-Page-Key")

@@ -27,7 +27,7 @@ struct Login: Sendable {
       }
       return response
     }
-    router.post("api/v1/login") { request, context in
+    router.post("login") { request, context in
       let body = try await readBody(of: request, upTo: Self.bodyMax, within: Self.bodyTime)
       guard let given = try? JSONDecoder().decode(LoginBody.self, from: Data(body)) else {
         throw Refusal(.invalid, field: "token", "the request has no token", hint: "send {\"token\": \"…\"}")
@@ -35,12 +35,12 @@ struct Login: Sendable {
       let user: UserToken
       do throws(Refusal) { user = try authenticator.verifier.verify(given.token) } catch {
         gate.recordRejection(of: request.uri.path, from: context.peer)
-        throw LoginRequired(refusal: error)
+        throw APIFailure.loginRequired(error)
       }
       let (cookie, key) = try await logIn(user, context)
       return Response(status: .noContent, headers: [.setCookie: cookie, .pageKey: key])
     }
-    router.post("api/v1/logout") { request, context in
+    router.post("logout") { request, context in
       for secret in authenticator.secrets(in: request.headers) {
         if let user = authenticator.sessions.user(ofSession: secret) { try record("logout", user, context) }
         await onThread { authenticator.sessions.end(secret) }

@@ -29,12 +29,8 @@ struct Pages: Sendable {
     }
     for path in ["", "**"] {
       router.get(RouterPath(path)) { request, context in
-        // All pages use the same file, which displays the content for its path. Unknown API paths return an
-        // error.
-        let path = request.uri.path
-        guard !path.hasPrefix("/api/"), let file = WebFiles.all["index.html"] else {
-          throw HTTPError(.notFound)
-        }
+        // All pages use the same file, which displays the content for its path.
+        guard let file = WebFiles.all["index.html"] else { throw HTTPError(.notFound) }
         return Self.send(file, "index.html", request, context)
       }
     }

@@ -26,7 +26,7 @@ struct RequestAuthenticator: Sendable {
   }
 
   /// - Throws: if another site has caused the request.
-  func checkSource(of request: Request) throws(Problem) {
+  func checkSource(of request: Request) throws(Refusal) {
     // Pages of other sites don't know a token, so the request can't come from them.
     if let header = request.headers[.authorization], (try? verifier.verify(header: header)) != nil { return }
     let host = request.head.authority ?? ""
@@ -36,26 +36,23 @@ struct RequestAuthenticator: Sendable {
         field: "Host",
         "unknown host name \(host.quoted)",
         hint: "use the address of this machine, or add the name with --http-name"
-      ).problem
+      )
     }
     if let origin = request.headers[.origin], origin != "http://\(host)", origin != "https://\(host)" {
-      throw Refusal(.denied, field: "Origin", "cross-site requests from \(origin) aren't allowed").problem
+      throw Refusal(.denied, field: "Origin", "cross-site requests from \(origin) aren't allowed")
     }
     // Links on other sites may open a page, but do nothing else.
     if let site = request.headers[.secFetchSite], site == "cross-site" || site == "same-site",
       request.headers[.secFetchMode] != "navigate" || request.method != .get
     {
-      throw Refusal(.denied, field: "Sec-Fetch-Site", "cross-site requests aren't allowed").problem
+      throw Refusal(.denied, field: "Sec-Fetch-Site", "cross-site requests aren't allowed")
     }
   }
 
   /// Finds the user of a request. An `Authorization` header with a token takes precedence over the cookie.
   /// - Throws: `denied` with the reason and the next step.
   func user(of headers: HTTPFields, key: String?) throws(Refusal) -> UserToken {
-    // A proxy may add a header of another scheme for its own login.
-    if let header = headers[.authorization], header.hasPrefix("Bearer ") {
-      return try verifier.verify(header: header)
-    }
+    if let header = Self.bearer(in: headers) { return try verifier.verify(header: header) }
     let own = secrets(in: headers).first { sessions.isPageKey(key ?? "", ofSession: $0) }
     if let user = own.flatMap({ sessions.user(ofSession: $0) }) { return user }
     throw Refusal(
@@ -63,6 +60,11 @@ struct RequestAuthenticator: Sendable {
       "you aren't logged in",
       hint: "send your token as `Authorization: Bearer TOKEN`, or open the link from `reeve ui`"
     )
+  }
+
+  /// The header with a token. A proxy may add a header of another scheme for its own login.
+  static func bearer(in headers: HTTPFields) -> String? {
+    headers[.authorization].flatMap { $0.hasPrefix("Bearer ") ? $0 : nil }
   }
 
   /// The query parameter for the key of the page. Links and event streams can't send a header.

@@ -24,17 +24,18 @@ struct WebGate: Sendable {
   }
 
   /// Admits a request if its user is logged in, and the user's level allows the action.
-  /// - Throws: `LoginRequired`, or a `Refusal` if the level is too low.
+  /// - Throws: `APIFailure.loginRequired`, or a `Refusal` if the level is too low.
   func admit(_ request: Request, _ context: WebContext, for action: AccessAction) throws -> Admission {
     let (headers, key) = (request.headers, RequestAuthenticator.pageKey(in: request))
     let user: UserToken
     do { user = try authenticator.user(of: headers, key: key) } catch {
       gate.recordRejection(of: request.uri.path, from: context.peer)
-      throw LoginRequired(refusal: error)
+      throw APIFailure.loginRequired(error)
     }
     try connections.logIn(context.connection, as: user.caller)
     let permit = try gate.authorize(user.caller, at: context.peer, action, object: request.uri.path)
-    return Admission(cluster: GuardedCluster(cluster, feed: feed, permit: permit)) {
+    let token = RequestAuthenticator.bearer(in: headers) == nil ? nil : user
+    return Admission(cluster: GuardedCluster(cluster, feed: feed, permit: permit, token: token)) {
       _ = try authenticator.user(of: headers, key: key)
     }
   }
@@ -46,25 +47,6 @@ struct Admission: Sendable {
   /// Throws if the user has logged out, or the token has expired or was revoked. Streams call it before each
   /// write.
   let checkLogin: @Sendable () throws -> Void
-}
-
-/// A request has neither a valid token nor a valid cookie.
-struct LoginRequired: HTTPResponseError {
-  let refusal: Refusal
-
-  var status: HTTPResponse.Status { .unauthorized }
-
-  func response(from request: Request, context: some RequestContext) -> Response {
-    var response = Response.problem(
-      status,
-      refusal.message,
-      code: refusal.code.rawValue,
-      field: refusal.field,
-      hint: refusal.hint
-    )
-    response.headers[.wwwAuthenticate] = "Bearer"
-    return response
-  }
 }
 
 /// The context of a request, with the client's address for the audit file.

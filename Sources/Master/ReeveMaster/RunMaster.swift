@@ -124,6 +124,7 @@ private struct MasterEnding {
   try await withThrowingTaskGroup(of: Void.self) { group in
     let port = try await start(listener, in: &group)
     group.addTask { for await _ in ending.news {} }
+    group.addTask { await entrances.history.run(runtime) }
     let own = Address(host: address.host, port: port)
     let http = try await entrances.gateway.open(
       at: (succession.proxies.map { [$0.http] } ?? []) + options.httpAddresses(beside: own),

@@ -6,26 +6,6 @@ package struct OverviewSheet: Sendable {
 
   package init(_ overview: ClusterOverview) { self.overview = overview }
 
-  package var fields: [Field] {
-    [
-      Field("nodes", .integer(overview.nodes)), Field("nodesUp", .integer(overview.nodesUp)),
-      Field("racks", .integer(overview.racks)), Field("racksConnected", .integer(overview.racksConnected)),
-      Field("frameworks", .integer(overview.frameworks)),
-    ] + CapacityFields.fields(total: overview.total, free: overview.free) + [
-      Field("jobs", .integer(overview.jobs)), Field("jobsOpen", .integer(overview.openJobs)),
-    ] + overview.tasks.fields + [
-      Field(
-        "failures",
-        .object(
-          overview.tally.ended.all.filter { $0.reason.outcome == .failed }.map {
-            Field($0.reason.code, .integer($0.count))
-          }
-        )
-      ),
-      Field("policy", .text(overview.policy.word)),
-    ]
-  }
-
   /// A summary for people in three lines.
   package var text: String {
     let (total, free) = (overview.total, overview.free)

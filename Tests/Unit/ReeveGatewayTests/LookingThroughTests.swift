@@ -1,7 +1,6 @@
 import ReeveCore
 import ReeveGateway
 import ReeveModel
-import ReeveOutput
 import ReeveTestSupport
 import Testing
 
@@ -61,15 +60,5 @@ import Testing
     #expect(numbers("", TaskSelector(job: "", state: "running")) == [])
     let label = TaskTemplate.Variable(name: "a", value: "b")
     #expect(numbers("", TaskSelector(job: "", label: label)) == [])
-  }
-
-  @Test func `a graph has an entry for each task or array`() {
-    let graph = JSON.line(.object(JobGraph(copies(pictures)).fields))
-    #expect(
-      graph == """
-        {"entries":[{"name":"tile","from":0,"tasks":5,"after":[]},\
-        {"name":"wall","from":5,"tasks":1,"after":[0]}],"more":0}
-        """
-    )
   }
 }

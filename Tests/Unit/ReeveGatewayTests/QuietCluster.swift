@@ -1,7 +1,6 @@
 import ReeveCore
 import ReeveGateway
 import ReeveModel
-import ReeveRuntime
 import Synchronization
 
 /// A cluster that changes only when a test changes it.
@@ -30,7 +29,6 @@ final class QuietCluster: ClusterAPI {
   func views(of tasks: [TaskNumber]) async -> [TaskView] { [] }
   func masters() async -> [MasterView] { [] }
   func owners(of jobs: [JobID]) async -> [JobID: String] { [:] }
-  func submit(_ job: JobSpec, by permit: Permit) async throws(Refusal) -> Submission { throw Self.refusal }
   func order(_ order: OperatorCommand, _ what: [TaskSelector], by user: String) async throws(Refusal) -> Int {
     0
   }
@@ -38,11 +36,6 @@ final class QuietCluster: ClusterAPI {
     throw Self.refusal
   }
   func follow(_ task: TaskSelector, told: @Sendable (TaskView) async -> Void) async throws(Refusal) {}
-  func readLog(_ wanted: LogRange) async throws(Refusal) -> LogPiece { throw Self.refusal }
-  func followLog(
-    _ wanted: LogFollow,
-    told: @escaping @Sendable (LogNews) async throws -> Void
-  ) async throws {}
 
-  private static var refusal: Refusal { Refusal(.notFound, field: "job", "There is no such job.") }
+  static var refusal: Refusal { Refusal(.notFound, field: "job", "There is no such job.") }
 }

@@ -27,6 +27,7 @@ import Testing
     let end = TaskEnd.Detail(message: "secret", stdoutTail: [1], stderrTail: [2], outputs: outputs)
     var past = AttemptView(attempt: AttemptID(term: Term(1), number: 3), node: "n2", rack: "r2", isOver: true)
     (past.started, past.ended, past.reason, past.status) = (Self.time(5), Self.time(6), .exitCode, 3)
+    (view.awaitsNode, past.placement) = (true, PlacementReason(.gathered))
     var details = TaskView.Details(
       command: ["secret"],
       environment: [.init(name: "A", value: "secret")],
@@ -34,7 +35,15 @@ import Testing
       end: end,
       attempts: [past]
     )
-    (details.value, details.cancelledBy, details.live) = ("secret", "ada", LiveUse())
+    (details.value, details.cancelledBy, details.live) = (
+      "secret", "ada", LiveUse(cpuMillis: [500], memory: [9], processes: 2)
+    )
+    details.live?.checkpoint = CheckpointStatus(
+      saved: Self.time(8),
+      bytes: 3,
+      resumedFrom: Self.time(7),
+      problem: "secret"
+    )
     details.live?.progress = try TaskProgress(fraction: 0.5, message: "secret")
     view.details = details
     return view
@@ -46,13 +55,16 @@ import Testing
        "reason": "FAILURE_REASON_SIGNAL", "signal": 9, "node": "n1", "rack": "r1", "attemptId": "1.17",
        "attemptCount": 2, "priority": -3, "resources": {"cpus": 1.5, "memoryBytes": 10, "diskBytes": 11},
        "labels": {"team": "blue"}, "createTime": "1970-01-01T00:00:01Z", "startTime": "1970-01-01T00:00:02Z",
-       "endTime": "1970-01-01T00:00:03Z",
+       "endTime": "1970-01-01T00:00:03Z", "awaitsNode": true,
        "usage": {"cpuTime": "5s", "peakMemoryBytes": 6, "readBytes": 7, "writeBytes": 8},
        "details": {"command": ["secret"], "env": {"A": "secret"}, "arrayValue": "secret", "results": {"rows": "secret"},
          "message": "secret", "stdoutTail": "AQ==", "stderrTail": "Ag==", "dependencies": ["fetch"],
          "attempts": [{"attemptId": "1.3", "node": "n2", "rack": "r2", "ended": true, "exitCode": 3,
            "reason": "FAILURE_REASON_EXIT_CODE", "startTime": "1970-01-01T00:00:05Z",
-           "endTime": "1970-01-01T00:00:06Z"}],
+           "endTime": "1970-01-01T00:00:06Z", "placementMessage": "resources were reserved for it"}],
+         "liveUsage": {"cpus": [0.5], "memoryBytes": [9], "processCount": 2},
+         "checkpoint": {"saveTime": "1970-01-01T00:00:08Z", "sizeBytes": 3, "resumedSaveTime": "1970-01-01T00:00:07Z",
+           "problem": "secret"},
          "progress": 0.5, "progressMessage": "secret", "cancellingUser": "ada", "timeLimit": "1.5s",
          "beginTime": "1970-01-01T00:00:04Z", "maxMemoryBytes": 12, "customResources": {"gpu": 2}, "gpus": 2,
          "constraints": [{"attribute": "zone", "values": ["a"], "negated": true}], "inputs": ["secret-in"],
@@ -77,6 +89,26 @@ import Testing
     #expect(!Reeve_Api_V1_Task(view).hasExitCode)
     (view.state, view.reason, view.status, view.isInBackOff) = (.queued, .exitCode, 3, true)
     #expect(!Reeve_Api_V1_Task(view).hasExitCode && Reeve_Api_V1_Task(view).pendingPhase == .backingOff)
+  }
+
+  @Test func `a task that a power cut has hit says which files may be lost`() throws {
+    var view = try fullTask()
+    view.isHitByPowerCut = true
+    let task = Reeve_Api_V1_Task(view)
+    #expect(task.powerCut && task.details.powerCutMessage.hasPrefix(#"node "n1" had a power cut"#))
+  }
+
+  @Test func `the usage history has one sample per interval, for an hour`() {
+    let history = ClusterUsageHistory()
+    var overview = ClusterOverview()
+    for seconds: Int64 in [11, 25, 29, 3_612] {
+      overview.at = Self.time(seconds)
+      overview.tally.ended[.exitCode] += 1
+      overview.tally.ended[.cancelled] += 2
+      history.record(overview)
+    }
+    let samples = history.message.samples.map { [$0.sampleTime.seconds, $0.endedCount, $0.failedCount] }
+    #expect(samples == [[20, 3, 1], [3_610, 6, 2]])
   }
 
   @Test func `a job has all its values`() throws {

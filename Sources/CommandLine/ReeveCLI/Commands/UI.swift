@@ -33,7 +33,7 @@ struct UI: Verb {
     if address.isAnywhere { address.host = cluster.addresses[0].host }
     let base = "\(page.usesHTTPS ? "https" : "http")://\(address)"
     let link = "\(base)/login?code=\(page.code)"
-    output.report([Field("link", .text(link)), Field("api", .text("\(base)/api/v1"))], line: link)
+    output.report([Field("link", .text(link)), Field("api", .text("\(base)/v1"))], line: link)
     if address.isLoopback, let master = cluster.addresses.first, !master.isLoopback, !master.isAnywhere,
       master.localHost() != master.host, !ErrorReport.wantsJSON(CommandLine.arguments)
     {

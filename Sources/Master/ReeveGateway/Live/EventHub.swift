@@ -1,7 +1,6 @@
-package import NIOCore
 package import ReeveModel
-import ReeveOutput
 import ReeveRuntime
+package import SwiftProtobuf
 import Synchronization
 
 /// Publishes the state of topics to subscribers while it changes.
@@ -29,35 +28,15 @@ package final class EventHub: Sendable {
     /// Increases with each event.
     package let serial: UInt64
     package let content: TopicContent
-    /// Encoded as a server-sent event.
-    package let bytes: ByteBuffer
-    private let topic: Topic
-    private let id: String
-    private let time: WallTime
-
-    fileprivate init(
-      _ content: TopicContent,
-      about topic: Topic,
-      serial: UInt64,
-      id: String,
-      at time: WallTime
-    ) {
-      (self.content, self.topic, self.serial, self.id, self.time) = (content, topic, serial, id, time)
-      bytes = .event(content.kind, id: id, content.fields(about: topic) + [Field("at", .time(time))])
-    }
+    package let response: PublicResponse
+    fileprivate let topic: Topic
+    fileprivate let time: WallTime
 
     var task: TaskView? { if case .task(let task) = content { task } else { nil } }
-
-    /// The event for subscribers that may not read the task's job.
-    var redacted: TopicEvent {
-      guard var task else { return self }
-      task.redact()
-      return TopicEvent(.task(task), about: topic, serial: serial, id: id, at: time)
-    }
   }
 
-  /// The longest time without data on a connection. Otherwise proxies might close it.
-  private static let pulse = Duration.seconds(15)
+  /// Converts the state of a topic to a message of the public API.
+  package typealias Convert = @Sendable (TopicContent, Topic, WallTime) -> any Message
 
   private struct TopicSource {
     var last: TopicEvent?
@@ -70,20 +49,22 @@ package final class EventHub: Sendable {
     var serial: UInt64 = 0
   }
 
-  /// Distinguishes the event numbers of this master from those of earlier ones.
-  let name = String(UInt32.random(in: 0 ... .max), radix: 36)
+  private let convert: Convert
   private let sources: FeedSources
   private let state = Mutex(EventHubState())
 
-  package init(_ cluster: any ClusterAPI) { sources = FeedSources(cluster: cluster) }
+  package init(_ cluster: any ClusterAPI, convert: @escaping Convert) {
+    sources = FeedSources(cluster: cluster)
+    self.convert = convert
+  }
 
-  /// Subscribes to topics. Events up to the number `last` are skipped.
-  package func listen(to topics: Set<Topic>, after last: UInt64) -> EventSubscriber {
+  /// Subscribes to topics. The first events are their current states.
+  package func listen(to topics: Set<Topic>) -> EventSubscriber {
     let listener = EventSubscriber(topics)
     state.withLock { state in
       for topic in topics {
         state.sources[topic, default: TopicSource()].listeners[ObjectIdentifier(listener)] = listener
-        if let event = state.sources[topic]?.last, event.serial > last { listener.tell(topic, event) }
+        if let event = state.sources[topic]?.last { listener.tell(topic, event) }
         guard state.sources[topic]?.task == nil else { continue }
         state.sources[topic]?.task = Task { @concurrent [self] in
           await sources.run(topic) { [self] in publish($0, about: topic) }
@@ -91,23 +72,6 @@ package final class EventHub: Sendable {
       }
     }
     return listener
-  }
-
-  /// Returns the number in an event ID. 0: the event came from another master.
-  package func serial(ofEvent id: String?) -> UInt64 {
-    guard let id, id.hasPrefix("\(name)-") else { return 0 }
-    return UInt64(id.dropFirst(name.count + 1)) ?? 0
-  }
-
-  /// Wakes all subscribers regularly, so that they write to their connections. Runs until the task is
-  /// cancelled.
-  @concurrent func keepAwake() async {
-    while (try? await Task.sleep(for: Self.pulse)) != nil {
-      let all = state.withLock { state in
-        Dictionary(state.sources.values.flatMap(\.listeners)) { first, _ in first }
-      }
-      for listener in all.values { listener.wake() }
-    }
   }
 
   package var listenerCount: Int {
@@ -124,56 +88,63 @@ package final class EventHub: Sendable {
     }
   }
 
+  /// The event for subscribers that may not read the task's job.
+  func redacted(_ event: TopicEvent) -> TopicEvent {
+    guard var task = event.task else { return event }
+    task.redact()
+    return makeEvent(.task(task), about: event.topic, serial: event.serial, at: event.time)
+  }
+
+  private func makeEvent(_ content: TopicContent, about topic: Topic, serial: UInt64, at time: WallTime)
+    -> TopicEvent
+  {
+    let response = PublicResponse(convert(content, topic, time))
+    return TopicEvent(serial: serial, content: content, response: response, topic: topic, time: time)
+  }
+
   private func publish(_ content: TopicContent, about topic: Topic) {
     let time = BootClock().now().wall
     state.withLock { state in
       guard let source = state.sources[topic], source.last?.content != content else { return }
       state.serial += 1
-      let event = TopicEvent(
-        content,
-        about: topic,
-        serial: state.serial,
-        id: "\(name)-\(state.serial)",
-        at: time
-      )
+      let event = makeEvent(content, about: topic, serial: state.serial, at: time)
       state.sources[topic]?.last = event
       for listener in source.listeners.values { listener.tell(topic, event) }
     }
   }
 }
 
-extension EventHub.TopicContent {
-  fileprivate var kind: String {
-    switch self {
-    case .cluster: "cluster"
-    case .job: "job"
-    case .task: "task"
-    case .problem: "problem"
+extension EventHub {
+  /// The maximum per connection. Clients can open several connections.
+  private static let topicsMax = 100
+
+  /// Checks the names and the number of topics.
+  package static func validate(_ topics: Set<Topic>) throws(Refusal) {
+    for topic in topics {
+      switch topic {
+      case .cluster: break
+      case .job(let job): try job.validate(field: "job")
+      case .task(let task):
+        do throws(Refusal) { try task.validateNamed() } catch {
+          throw Refusal(error.code, field: "task", error.message, hint: error.hint)
+        }
+        guard !task.job.isEmpty, task.task != nil else {
+          throw Refusal(
+            .invalid,
+            field: "task",
+            "invalid task \(task.description.quoted)",
+            hint: "use JOB/TASK"
+          )
+        }
+      }
     }
-  }
-
-  fileprivate func fields(about topic: EventHub.Topic) -> [Field] {
-    switch self {
-    case .cluster(let overview): OverviewSheet(overview).fields
-    case .job(let job): JobRow(job).fields
-    case .task(let task): TaskRow(task).fields.filter { !Self.lasting.contains($0.name) }
-    case .problem(let refusal): refusal.problem.fields + [Field("about", .text(topic.text))]
-    }
-  }
-
-  /// Fields that are long or don't change with the task's state. Clients request them separately.
-  private static let lasting: Set = [
-    "command", "env", "after", "history", "stdoutTail", "stderrTail", "labels", "inputs", "outputs",
-    "constraints", "value",
-  ]
-}
-
-extension EventHub.Topic {
-  fileprivate var text: String {
-    switch self {
-    case .cluster: "cluster"
-    case .job(let job): job.text
-    case .task(let task): task.description
+    guard !topics.isEmpty, topics.count <= topicsMax else {
+      throw Refusal(
+        .invalid,
+        field: "job",
+        "invalid number of topics (\(topics.count))",
+        hint: "request 1 to \(topicsMax) of: the overview, a job, a task"
+      )
     }
   }
 }

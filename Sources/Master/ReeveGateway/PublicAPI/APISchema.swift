@@ -82,6 +82,7 @@ package struct APISchema: Sendable {
         isRepeated: field.label == .repeated,
         isMap: maps.contains(field.typeName),
         oneof: field.hasOneofIndex && !field.proto3Optional ? Int(field.oneofIndex) : nil,
+        isOptional: field.hasOneofIndex || field.type == .message && field.label != .repeated,
         comment: comments[path + [CommentStep.member, Int32(i)]] ?? ""
       )
     }
@@ -153,6 +154,8 @@ struct FieldSchema: Sendable {
   let isMap: Bool
   /// The index of the field's `oneof`. `nil`: it is in none.
   let oneof: Int?
+  /// Whether an absent field differs from one with the default value.
+  let isOptional: Bool
   let comment: String
 
   /// Whether JSON has an object with fields here. Standard messages, such as times, are strings.

@@ -60,7 +60,8 @@ struct OpenAPIDescription {
     "title": .text("Reeve"), "version": .text("1"),
     "description": .text(
       "The public API of Reeve, with the JSON mapping of protobuf. Responses leave out fields that have their "
-        + "default value: zero, false or empty. Integers of 64 bits are strings."
+        + "default value: zero, false or empty. A field with `x-optional` is left out only if it isn't set. "
+        + "Integers of 64 bits are strings."
     ),
   ])
 
@@ -97,12 +98,12 @@ struct OpenAPIDescription {
       return .members(["description": .text("OK"), "content": Self.json(Self.reference(to: method.response))])
     }
     let item = Self.reference(to: method.response + "StreamItem")
-    let content = ResponseStream.Framing.allCases.map { framing in
+    let content = ResponseStream.Framing.all(of: method).map { framing in
       let type: Value =
         switch framing {
         case .list: .members(["type": .text("array"), "items": item])
         case .lines: item
-        case .events: .members(["type": .text("string")])
+        case .events, .plain: .members(["type": .text("string")])
         }
       return Field(framing.rawValue, .members(["schema": type]))
     }
@@ -146,8 +147,10 @@ struct OpenAPIDescription {
           "description": .text(([type.comment, ""] + meanings).joined(separator: "\n")),
         ])
       } else if let type = schema.messages[name] {
-        let properties = type.fields.map {
-          Field($0.jsonName, .object(self.type(of: $0) + [Field("description", .text($0.comment))]))
+        let properties = type.fields.map { field in
+          var members = self.type(of: field) + [Field("description", .text(field.comment))]
+          if field.isOptional { members.append(Field("x-optional", .flag(true))) }
+          return Field(field.jsonName, .object(members))
         }
         models[name] = .members([
           "type": .text("object"), "description": .text(type.comment), "properties": .object(properties),

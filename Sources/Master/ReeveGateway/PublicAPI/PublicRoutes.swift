@@ -10,7 +10,7 @@ package import SwiftProtobuf
 /// A method of the public API, as the master offers it to the gateway.
 package struct PublicHandler: Sendable {
   /// Sends responses. It waits while the client reads more slowly.
-  package typealias Send = @Sendable ([any Message]) async throws -> Void
+  package typealias Send = @Sendable ([PublicResponse]) async throws -> Void
   /// Answers a request in the binary encoding. A unary method sends one response.
   package typealias Run = @Sendable ([UInt8], GuardedCluster, @escaping Send) async throws -> Void
 
@@ -28,7 +28,8 @@ struct PublicRoutes: RouterMiddleware {
   /// Keys are the names in gRPC, such as `reeve.api.v1.JobService/GetJob`.
   let handlers: [String: PublicHandler]
   let gate: WebGate
-  let authenticator: RequestAuthenticator
+  /// The description in JSON, after its first use. The web page reads it at each start.
+  private let description = LatestValue<[UInt8]>()
 
   private static let descriptionPath = "/v1/openapi.json"
   /// Only submissions may be larger, because parsing JSON takes much memory.
@@ -50,20 +51,18 @@ struct PublicRoutes: RouterMiddleware {
     guard request.uri.path.hasPrefix("/v1/") || request.uri.path == "/v1" else {
       return try await next(request, context)
     }
-    var response: Response
-    do {
-      try authenticator.checkSource(of: request)
-      response = try await answer(request, context)
-    } catch { response = APIFailure(error).response }
-    response.headers[.xContentTypeOptions] = "nosniff"
-    return response
+    return try await answer(request, context)
   }
 
   private func answer(_ request: Request, _ context: WebContext) async throws -> Response {
     if request.uri.path == Self.descriptionPath, request.method == .get {
       _ = try gate.admit(request, context, for: .view)
-      let description = OpenAPIDescription(schema: .shared, handlers: handlers)
-      return Content(try description.value).response(from: request, context: context)
+      var json = description.value ?? []
+      if json.isEmpty {
+        JSON.write(try OpenAPIDescription(schema: .shared, handlers: handlers).value, into: &json)
+        description.value = json
+      }
+      return Content(bytes: json).response(from: request, context: context)
     }
     let match = try find(request)
     let admission = try gate.admit(request, context, for: match.handler.action)
@@ -72,14 +71,14 @@ struct PublicRoutes: RouterMiddleware {
       try await handler.run(bytes, admission.cluster, $0)
     }
     if match.method.isServerStream {
-      return try await ResponseStream(request, admission).start(
+      return try await ResponseStream(request, admission, of: match.method).start(
         run,
         watchesConnection: match.route.body.isEmpty
       )
     }
     let result = LatestValue<[UInt8]>()
-    try await run { result.value = try $0.first?.publicJSON() }
-    guard let json = result.value else { throw UnexpectedAnswer() }
+    try await run { result.value = try $0.first?.json }
+    guard let json = result.value else { throw CancellationError() }
     return Content(bytes: json).response(from: request, context: context)
   }
 
@@ -94,9 +93,7 @@ struct PublicRoutes: RouterMiddleware {
     let allowed = matches.filter { $0.route.method == request.method }
     if let match = allowed.min(by: { $0.values.count < $1.values.count }) { return match }
     let methods = path == Self.descriptionPath ? ["GET"] : Set(matches.map(\.route.method.rawValue)).sorted()
-    guard !methods.isEmpty else {
-      throw APIFailure(Refusal(.notFound, "path \(path.quoted) not found", hint: APISchema.seeDescription))
-    }
+    guard !methods.isEmpty else { throw .unknownPath(of: request) }
     let list = methods.joined(separator: ", ")
     let refusal = Refusal(.invalid, "\(path.quoted) doesn't allow \(request.method)", hint: "use \(list)")
     throw APIFailure(refusal, status: .methodNotAllowed, headers: [.allow: list])
@@ -154,59 +151,5 @@ struct PublicRoutes: RouterMiddleware {
       hint: isCompressed ? "send application/json without compression" : hint
     )
     throw APIFailure(refusal, status: .unsupportedMediaType)
-  }
-}
-
-extension Message {
-  /// Keys of maps are sorted, so that an unchanged resource keeps its ETag.
-  func publicJSON() throws -> [UInt8] {
-    var options = JSONEncodingOptions()
-    options.useDeterministicOrdering = true
-    return try jsonUTF8Bytes(options: options)
-  }
-}
-
-/// A failed request of the public API. Its JSON is the message `ApiError`.
-struct APIFailure: Error {
-  private let refusal: Refusal
-  private let status: HTTPResponse.Status
-  private var headers = HTTPFields()
-
-  init(_ refusal: Refusal, status: HTTPResponse.Status, headers: HTTPFields = [:]) {
-    (self.refusal, self.status, self.headers) = (refusal, status, headers)
-  }
-
-  init(_ error: any Error) {
-    switch error {
-    case let failure as APIFailure: self = failure
-    case let problem as Problem: self.init(problem.refusal, status: problem.status)
-    case let error as LoginRequired:
-      self.init(error.refusal, status: error.status, headers: [.wwwAuthenticate: "Bearer"])
-    case is CancellationError: self.init(Refusal(.unavailable, "the master is stopping", hint: "try again"))
-    default:
-      guard let refusal = Refusal(error) else {
-        self.init(Refusal(.unavailable, "internal error: \(error)"), status: .internalServerError)
-        return
-      }
-      self.init(refusal, status: refusal.problem.status)
-    }
-  }
-
-  var json: [UInt8] {
-    let texts = [
-      ("code", refusal.code.rawValue), ("field", refusal.field), ("message", refusal.message),
-      ("hint", refusal.hint),
-    ]
-    var bytes: [UInt8] = []
-    JSON.write(.object(texts.map { Field($0, .text($1)) }), into: &bytes)
-    return bytes
-  }
-
-  var response: Response {
-    Response(
-      status: status,
-      headers: headers + [.contentType: "application/json", .cacheControl: "no-store"],
-      body: ResponseBody(byteBuffer: ByteBuffer(bytes: json + [UInt8(ascii: "\n")]))
-    )
   }
 }

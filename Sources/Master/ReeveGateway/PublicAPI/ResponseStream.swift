@@ -3,6 +3,9 @@ import Foundation
 import HTTPTypes
 import Hummingbird
 import NIOCore
+import ReeveAPI
+import ReeveModel
+import SwiftProtobuf
 
 /// Sends the responses of a streaming method over HTTP.
 ///
@@ -14,10 +17,16 @@ final class ResponseStream: Sendable {
     case list = "application/json"
     case lines = "application/x-ndjson"
     case events = "text/event-stream"
+    /// Only the output of a task.
+    case plain = "text/plain"
+
+    static func all(of method: MethodSchema) -> [Framing] {
+      allCases.filter { $0 != .plain || method.response == Reeve_Api_V1_StreamLogsResponse.protoMessageName }
+    }
   }
 
   private enum StreamPart: Sendable {
-    case messages([[UInt8]])
+    case messages([PublicResponse])
     /// Time has passed. The login is checked again, and proxies see that the connection is in use.
     case pulse
     case end(APIFailure?)
@@ -38,10 +47,14 @@ final class ResponseStream: Sendable {
   private let framing: Framing
   private let parts = AsyncChannel<StreamPart>()
 
-  init(_ request: Request, _ admission: Admission) {
+  init(_ request: Request, _ admission: Admission, of method: MethodSchema) {
     (self.request, self.admission) = (request, admission)
     let accepted = request.headers[.accept] ?? ""
-    framing = [.events, .lines].first { accepted.contains($0.rawValue) } ?? .list
+    // A link can't set `Accept`. Some clients of JSON name plain text as their second choice.
+    let prefersText =
+      accepted.hasPrefix(Framing.plain.rawValue) || request.headers[.secFetchMode] == "navigate"
+    let standard: Framing = prefersText && Framing.all(of: method).contains(.plain) ? .plain : .list
+    framing = [.events, .lines].first { accepted.contains($0.rawValue) } ?? standard
   }
 
   /// - Parameters:
@@ -62,8 +75,8 @@ final class ResponseStream: Sendable {
       status: .ok,
       // Watching the connection would consume its next request, so it isn't reused.
       headers: [
-        .contentType: framing.rawValue, .cacheControl: "no-store", .accelBuffering: "no",
-        .connection: "close",
+        .contentType: framing.rawValue + (framing == .plain ? "; charset=utf-8" : ""),
+        .cacheControl: "no-store", .accelBuffering: "no", .connection: "close",
       ],
       body: ResponseBody { [self] writer in
         defer { running.task.cancel() }
@@ -90,7 +103,7 @@ final class ResponseStream: Sendable {
       }
       do {
         try await handler { messages in
-          await parts.send(.messages(try messages.map { try $0.publicJSON() }))
+          await parts.send(.messages(messages))
           try Task.checkCancellation()
         }
         await parts.send(.end(nil))
@@ -103,10 +116,18 @@ final class ResponseStream: Sendable {
   {
     var (next, iterator, count) = (Optional(first), parts.makeAsyncIterator(), 0)
     var buffer = ByteBuffer(string: framing == .list ? "[\n" : "")
+    var output = PlainOutput()
     while var part = next {
       do { try admission.checkLogin() } catch { part = .end(APIFailure(error)) }
       switch part {
-      case .messages(let messages): for json in messages { add(json, as: "result", to: &buffer, &count) }
+      case .messages(let responses) where framing == .plain:
+        for case let message as Reeve_Api_V1_StreamLogsResponse in responses.map(\.message) {
+          buffer.writeBytes(output.text(of: message))
+        }
+      case .end(let failure?) where framing == .plain:
+        buffer.writeBytes(PlainOutput.remark(failure.refusal.text))
+      case .messages(let responses):
+        for response in responses { add(try response.json, as: "result", to: &buffer, &count) }
       case .pulse: buffer.writeString(framing == .events ? ":\n\n" : framing == .list ? "\n" : "")
       case .end(let failure):
         if let failure { add(failure.json, as: "error", to: &buffer, &count) }

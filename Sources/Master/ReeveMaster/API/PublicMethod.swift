@@ -87,9 +87,9 @@ struct PublicMethod: Sendable {
 private struct ResponseSender<Element: Message>: RPCWriterProtocol {
   let send: PublicHandler.Send
 
-  @concurrent func write(_ element: Element) async throws { try await send([element]) }
+  @concurrent func write(_ element: Element) async throws { try await send([PublicResponse(element)]) }
 
   @concurrent func write(contentsOf elements: some Sequence<Element>) async throws {
-    try await send(elements.map { $0 })
+    try await send(elements.map { PublicResponse($0) })
   }
 }

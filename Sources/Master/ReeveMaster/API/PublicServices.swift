@@ -35,7 +35,7 @@ struct PublicServices: RegistrableRPCService {
     for method in methods {
       let run: PublicHandler.Run
       switch method.handler {
-      case .unary(let body): run = { try await $2([body($0, gate.call(with: $1))]) }
+      case .unary(let body): run = { try await $2([PublicResponse(body($0, gate.call(with: $1)))]) }
       case .serverStream(let body): run = { try await body($0, gate.call(with: $1), $2) }
       case .clientStream, .bidirectional: continue
       }
@@ -77,7 +77,9 @@ struct PublicServices: RegistrableRPCService {
     StreamingServerResponse { writer in
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask {
-          try await PublicMethod.refusing { try await body { try await writer.write(contentsOf: $0) } }
+          try await PublicMethod.refusing {
+            try await body { try await writer.write(contentsOf: $0.map(\.message)) }
+          }
         }
         group.addTask {
           try await context.cancellation.cancelled

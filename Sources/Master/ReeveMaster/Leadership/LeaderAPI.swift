@@ -1,4 +1,3 @@
-import GRPCCore
 import ReeveCore
 import ReeveGateway
 import ReeveModel
@@ -34,10 +33,6 @@ struct LeaderAPI: ClusterAPI {
     let answer = await runtime.look(runtime.answers) { .ownersWanted($0, jobs) }.value
     guard case .jobs(let jobs, _) = answer else { return [:] }
     return Dictionary(jobs.map { ($0.id, $0.user) }) { first, _ in first }
-  }
-
-  func submit(_ job: JobSpec, by permit: Permit) async throws(Refusal) -> Submission {
-    try await runtime.submit(job, by: permit).value.get()
   }
 
   func order(_ command: OperatorCommand, _ what: [TaskSelector], by user: String) async throws(Refusal) -> Int
@@ -80,52 +75,4 @@ struct LeaderAPI: ClusterAPI {
       }
     }
   }
-
-  func readLog(_ wanted: LogRange) async throws(Refusal) -> LogPiece {
-    let filter = Query.TaskFilter(what: wanted.task, limit: 1)
-    let answer = await runtime.answer(.tasks(filter))
-    if case .refused(let refusal) = answer { throw refusal }
-    guard case .tasks(let tasks, _) = answer, let task = tasks.first else {
-      throw Refusal(
-        .notFound,
-        field: "task",
-        "task \(wanted.task.description.quoted) not found",
-        hint: "list the jobs with `reeve ps`"
-      )
-    }
-    guard task.started != .none else { return LogPiece(of: .none, offset: 0, bytes: [], size: 0) }
-    var read = Reeve_V1_ReadLogRequest(
-      task,
-      task.attempt,
-      on: task.node,
-      isStderr: wanted.isStderr,
-      from: wanted.from
-    )
-    if !read.file.isEmpty { read.user = await runtime.owner(ofJob: task.job) }
-    read.last = wanted.last ?? 0
-    read.limit = UInt32(clamping: max(1, wanted.count))
-    do {
-      let piece = LatestValue<LogPiece>()
-      try await runtime.readLog(read, on: task.node, at: await runtime.address(ofNode: task.node)) {
-        piece.value = LogPiece($0, of: task.attempt)
-      }
-      return piece.value ?? LogPiece(of: task.attempt, offset: wanted.from, bytes: [], size: 0)
-    } catch let error as RPCError where error.finalCode != nil {
-      throw Refusal(
-        error.finalCode ?? .notFound,
-        "can't read the output of \(task.job)/\(task.name): \(error.message)"
-      )
-    } catch {
-      throw Refusal(
-        .unavailable,
-        "the output of \(task.job)/\(task.name) is on node \(task.node.quoted), which is unreachable",
-        hint: "try again when the node is back"
-      )
-    }
-  }
-
-  func followLog(
-    _ wanted: LogFollow,
-    told: @escaping @Sendable (LogNews) async throws -> Void
-  ) async throws { try await LogRelay(runtime: runtime, wanted: wanted, follows: true, told: told).run() }
 }

@@ -1,4 +1,5 @@
 import GRPCCore
+import ReeveAPI
 import ReeveGateway
 import ReeveRuntime
 import ReeveWire
@@ -7,6 +8,7 @@ import ReeveWire
 struct LeaderEntrances: Sendable {
   let gate: Gate
   let health = HealthService()
+  let history = ClusterUsageHistory()
   private let leader: LeaderAPI
   private let feed: EventHub
   private let tokens: TokenVerifier
@@ -17,7 +19,8 @@ struct LeaderEntrances: Sendable {
 
   init(_ leader: LeaderAPI, _ options: MasterOptions) {
     let runtime = leader.runtime
-    (self.leader, feed, web) = (leader, EventHub(leader), options.web)
+    (self.leader, web) = (leader, options.web)
+    feed = EventHub(leader) { Reeve_Api_V1_WatchTopicsResponse($0, about: $1, at: $2) }
     tokens = TokenVerifier(runtime.token, active: runtime.activeCredentials)
     sessions = WebSessions(path: options.data + "/web-sessions", token: runtime.token, verifier: tokens)
     gate = Gate(audit: AuditLog(directory: options.data + "/log", log: runtime.log))
@@ -43,6 +46,7 @@ struct LeaderEntrances: Sendable {
 
     // NodeService, ClusterService and FrameworkService.
     methods += NodeMethods.all + ClusterMethods.all + PublicFrameworkSession.methods
+    methods += ClusterMethods.monitoring(history) + [ClusterMethods.loginLink(sessions, web)]
 
     return PublicServices(methods: methods, gate: LeaderGate(leader, feed: feed, gate: gate))
   }
@@ -64,7 +68,7 @@ struct LeaderEntrances: Sendable {
         RackSessionService(runtime: runtime), DirectoryService(runtime: runtime),
         SchedulerService(gate: users), FrameworkSessionService(gate: users),
         AccessService(gate: users, runtime: runtime, audit: gate.audit),
-        MastersService(gate: users, sessions: sessions, web: web), publicServices, health,
+        MastersService(gate: users), publicServices, health,
         ReflectionService(gate: users),
       ],
       check: check

@@ -18,7 +18,8 @@ struct LeaderGate: Sendable {
   /// Admits a call if the caller's level allows the action.
   func enter(_ context: ServerContext, for action: AccessAction) throws(Refusal) -> UserCall {
     let permit = try gate.authorize(context.peer, action, object: context.descriptor.method)
-    return call(with: GuardedCluster(leader, feed: feed, permit: permit))
+    let token: UserToken? = if case .user(let token) = context.peer.identity { token } else { nil }
+    return call(with: GuardedCluster(leader, feed: feed, permit: permit, token: token))
   }
 
   /// Creates the call of a caller that this gate or the HTTP gateway has admitted.

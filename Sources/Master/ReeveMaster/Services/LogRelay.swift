@@ -1,7 +1,6 @@
 import Foundation
 import GRPCCore
 import ReeveCore
-import ReeveGateway
 import ReeveModel
 import ReeveRuntime
 import ReeveWire
@@ -80,10 +79,7 @@ struct LogRelay: Sendable {
     try wanted.task.validateNamed()
     let (number, outbox) = runtime.listen(runtime.follows) { .followOpened($0, wanted.task) }
     defer { runtime.leave(runtime.follows, number) }
-    let position = wanted.position
-    var relayed = Relayed(attempt: position.attempt, offsets: [position.stdout, position.stderr])
-    // A client that reconnects has already received the beginning.
-    if position.attempt == .none { relayed.tail = wanted.tail }
+    var relayed = Relayed(tail: wanted.tail)
     while let messages = await outbox.next() {
       // Only the newest state of the task counts.
       guard let last = messages.last else { continue }

@@ -1,14 +1,11 @@
 import GRPCCore
-import ReeveGateway
 import ReeveModel
 import ReeveRuntime
 import ReeveWire
 
-/// Lists the masters, transfers the leadership to another one, and makes links to the web page.
+/// Lists the masters, and transfers the leadership to another one.
 struct MastersService: Reeve_V1_Masters.SimpleServiceProtocol {
   let gate: LeaderGate
-  let sessions: WebSessions
-  let web: WebSettings
 
   @concurrent func list(request: Reeve_V1_ListMastersRequest, context: ServerContext) async throws
     -> Reeve_V1_ListMastersReply
@@ -27,24 +24,6 @@ struct MastersService: Reeve_V1_Masters.SimpleServiceProtocol {
     do throws(Refusal) {
       answer.address = try await gate.enter(context, for: .manageCluster).promote(request.address)
     } catch { answer.problem = Reeve_V1_Problem(error) }
-    return answer
-  }
-
-  @concurrent func webLink(request: Reeve_V1_WebLinkRequest, context: ServerContext) async throws
-    -> Reeve_V1_WebLinkReply
-  {
-    let call = try gate.enter(context, for: .view)
-    guard case .user(let token) = context.peer.identity else {
-      throw Refusal(.denied, "only users can log in", hint: "send a user's token")
-    }
-    var answer = Reeve_V1_WebLinkReply()
-    answer.address = await call.masters.masters.first?.http ?? ""
-    answer.https = web.usesHTTPS
-    // Browsers accept a certificate only for its name.
-    if web.usesHTTPS, let name = web.names.first, let own = try? Address(parsing: answer.address) {
-      answer.address = "\(name):\(own.port)"
-    }
-    answer.code = sessions.makeLink(for: token)
     return answer
   }
 }

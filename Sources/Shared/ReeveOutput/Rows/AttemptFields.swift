@@ -1,7 +1,7 @@
-import ReeveModel
+package import ReeveModel
 
 /// The fields of an attempt in the history of a task.
-enum AttemptFields {
+package enum AttemptFields {
   static func of(_ attempt: AttemptView) -> [Field] {
     let isKilled = attempt.status < 0
     let hasStatus =
@@ -28,7 +28,7 @@ enum AttemptFields {
   }
 
   /// Explains the choice of the node to people.
-  private static func why(_ placement: PlacementReason) -> String {
+  package static func why(_ placement: PlacementReason) -> String {
     let nodes = Int(placement.choices)
     let most = Int(PlacementReason.choicesMax)
     return switch placement.cause {

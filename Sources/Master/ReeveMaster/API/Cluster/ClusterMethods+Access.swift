@@ -1,5 +1,6 @@
 import GRPCCore
 import ReeveAPI
+import ReeveGateway
 import ReeveModel
 import ReeveRuntime
 import SwiftProtobuf
@@ -20,6 +21,30 @@ extension ClusterMethods {
 
   private static let defaultTokenLifetime = TimeSpan.seconds(30 * 86_400)
   private static let defaultInvitationLifetime = TimeSpan.seconds(3_600)
+
+  static func loginLink(_ sessions: WebSessions, _ web: WebSettings) -> PublicMethod {
+    .unary(Method.CreateLoginLink.descriptor, .view) { (_: Reeve_Api_V1_CreateLoginLinkRequest, call) in
+      // Otherwise a browser could renew its own session, and outlive its logout.
+      guard let token = call.cluster.token else {
+        throw Refusal(.denied, "a browser's session can't create a login link", hint: "send your token")
+      }
+      // A master that has just started answers calls before it serves the page.
+      guard var address = try? Address(parsing: await call.masters.masters.first?.http ?? "") else {
+        throw Refusal(
+          .unavailable,
+          "the master hasn't opened its web page yet",
+          hint: "try again in a moment"
+        )
+      }
+      // Browsers accept a certificate only for its name.
+      if web.usesHTTPS, let name = web.names.first { address.host = name }
+      var link = Reeve_Api_V1_LoginLink()
+      (link.address, link.https, link.code) = (
+        address.description, web.usesHTTPS, sessions.makeLink(for: token)
+      )
+      return link
+    }
+  }
 
   private static func createToken(_ request: Reeve_Api_V1_CreateTokenRequest, _ call: UserCall) async throws
     -> Reeve_Api_V1_CreateTokenResponse

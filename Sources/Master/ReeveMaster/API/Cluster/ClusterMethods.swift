@@ -18,7 +18,6 @@ enum ClusterMethods {
       }
     },
     .unary(Method.GetOverview.descriptor, .view) { try await getOverview($0, $1) },
-    .serverStream(Method.WatchOverview.descriptor, .view) { try await watchOverview($0, $1, $2) },
     .unary(Method.GetQueue.descriptor, .view) { try await getQueue($0, $1) },
     .unary(Method.GetPolicy.descriptor, .view) { (_: Reeve_Api_V1_GetPolicyRequest, call) in
       try await policy(call)
@@ -37,23 +36,6 @@ enum ClusterMethods {
   {
     try await call.fetch(.overview) {
       if case .overview(let overview) = $0 { Reeve_Api_V1_Overview(overview) } else { nil }
-    }
-  }
-
-  private static func watchOverview(
-    _ request: Reeve_Api_V1_WatchOverviewRequest,
-    _ call: UserCall,
-    _ writer: RPCWriter<Reeve_Api_V1_WatchOverviewResponse>
-  ) async throws {
-    let listener = call.cluster.listen(to: [.cluster])
-    defer { call.cluster.leave(listener) }
-    while !Task.isCancelled {
-      for event in await call.cluster.events(for: listener) {
-        guard case .cluster(var overview) = event.content else { continue }
-        // Events have no time, so that equal states can be skipped.
-        overview.at = .machine
-        try await writer.write(.with { $0.overview = Reeve_Api_V1_Overview(overview) })
-      }
     }
   }
 

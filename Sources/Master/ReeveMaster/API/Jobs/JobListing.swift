@@ -57,6 +57,20 @@ struct JobListing: ListScan {
     after cursor: UInt64,
     wanted: Int
   ) async throws(Refusal) -> (items: [(number: JobNumber, progress: JobProgress)], next: UInt64?) {
+    var cursor = cursor
+    // The core skips old jobs much faster than it copies them.
+    if request.recent {
+      let state = states.count == 1 ? states.first?.word : nil
+      let filter = Query.JobFilter(state: state, all: false, limit: 1, before: cursor)
+      guard case .jobs(let first, let next) = await call.cluster.answer(.jobs(filter)) else {
+        throw .unexpectedAnswer
+      }
+      if first.isEmpty { return ([], next == 0 ? nil : next) }
+      // The core's cursor is the number of the job that it found, or 0 for the oldest one.
+      cursor = max(1, next) + 1
+    }
+    let earliestEnd =
+      request.recent ? BootClock().now().wall.microseconds - MasterCore.Settings().recent.microseconds : .min
     let copies = await call.cluster.copies(.before(cursor, limit: Self.batchSize))
     let numbers = copies.filter { copy in
       // Additions to open jobs aren't listed.
@@ -66,6 +80,7 @@ struct JobListing: ListScan {
     let all = await call.cluster.jobs(numbers)
     let found = zip(numbers, all).filter { _, job in
       period.contains(job.submitted) && (states.isEmpty || states.contains(Reeve_Api_V1_JobState(job)))
+        && (job.ended == .none || job.ended.microseconds >= earliestEnd)
     }
     let last = UInt64(copies.last?.number.rawValue ?? 0)
     let isPastPeriod = all.last.map { $0.submitted < period.lowerBound } ?? false

@@ -1,4 +1,5 @@
 import ReeveAPI
+import ReeveCore
 import ReeveModel
 import ReeveRuntime
 import SwiftProtobuf
@@ -14,6 +15,8 @@ struct TaskListing: Sendable {
   private let size: Int
   private let hasDetails: Bool
   private let tokens: PageTokens
+  private let jobID: String
+  private let startPosition: Int
 
   /// Validates the request, except for its page token.
   init(_ request: Reeve_Api_V1_ListTasksRequest, for call: UserCall) throws {
@@ -24,6 +27,14 @@ struct TaskListing: Sendable {
       among: [.created, .started, .ended],
       standard: TaskScan.naturalOrder
     )
+    jobID = request.jobID
+    startPosition = Int(try Refusal.check(request.startPosition, in: 0...Int32.max, field: "start_position"))
+    if startPosition > 0 {
+      guard !request.jobID.isEmpty else {
+        throw Refusal.missing("job_id", hint: "set it, or leave start_position out")
+      }
+      guard order == TaskScan.naturalOrder else { throw Refusal.both("start_position", and: "order_by") }
+    }
     hasDetails = request.includeDetails
     size = min(try ListLimits.pageSize(request.pageSize), hasDetails ? Self.detailedMax : .max)
     var filters = request
@@ -36,7 +47,12 @@ struct TaskListing: Sendable {
 
   func response(for token: String) async throws(Refusal) -> Reeve_Api_V1_ListTasksResponse {
     let now = BootClock().now().wall
-    let (views, end) = try await scan.page(after: tokens.position(of: token, at: now), size: size, in: order)
+    var start = try tokens.position(of: token, at: now)
+    if start == nil, startPosition > 0 {
+      start = try await positionBeforeStart()
+      if start == nil { return Reeve_Api_V1_ListTasksResponse() }
+    }
+    let (views, end) = try await scan.page(after: start, size: size, in: order)
     let shown = try await call.firstPage(of: views, withDetails: hasDetails)
     let next = shown.count < views.count ? scan.position(of: views[shown.count - 1], in: order) : end
     var response = Reeve_Api_V1_ListTasksResponse()
@@ -44,6 +60,18 @@ struct TaskListing: Sendable {
     response.tasks = (hasDetails ? shown.filter(scan.matches) : shown).map { Reeve_Api_V1_Task($0) }
     response.nextPageToken = next.map { tokens.token(for: $0, at: now) } ?? ""
     return response
+  }
+
+  /// `nil`: the job has no task at `startPosition`.
+  private func positionBeforeStart() async throws(Refusal) -> ListPosition? {
+    var index = startPosition
+    for part in try await call.parts(ofJob: jobID) {
+      if index < part.layout.count {
+        return ListPosition(number: part.firstTask.rawValue + UInt64(index) - 1)
+      }
+      index -= part.layout.count
+    }
+    return nil
   }
 }
 

@@ -13,6 +13,11 @@ extension UserCall {
     return job
   }
 
+  /// Returns copies of a job and of its additions.
+  func parts(ofJob id: String) async throws(Refusal) -> [JobCopy] {
+    await cluster.copies(.job(try await job(id).id))
+  }
+
   /// - Returns: one page of tasks, and the cursor of the next one. `nil`: this is the last page.
   func tasks(_ filter: Query.TaskFilter) async throws(Refusal) -> (views: [TaskView], next: UInt64?) {
     guard case .tasks(let views, let next) = try await result(of: .tasks(filter)) else {

@@ -92,6 +92,8 @@ extension UserCall {
     var wanted = LogFollow(task: try await authorized(.readJob, jobID: request.jobID, taskID: request.taskID))
     (wanted.stdout, wanted.stderr) = (request.stream != .stderr, request.stream != .stdout)
     wanted.tail.lines = UInt64(try Refusal.check(request.tailLines, in: 0...Int32.max, field: "tail_lines"))
+    wanted.tail.bytes = UInt64(try Refusal.check(request.tailBytes, in: 0...Int64.max, field: "tail_bytes"))
+    if request.tailBytes > 0, request.tailLines > 0 { throw Refusal.both("tail_bytes", and: "tail_lines") }
     if !request.attemptID.isEmpty {
       guard let attempt = AttemptID(text: request.attemptID), attempt != .none else {
         let hint = "use the attempt_id of a task, such as \"1.17\""

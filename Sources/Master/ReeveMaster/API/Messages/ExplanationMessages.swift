@@ -8,7 +8,12 @@ extension Reeve_Api_V1_Explanation {
     code = Reeve_Api_V1_ExplanationCode(explanation.code)
     message = explanation.sentence
     queuePosition = Int32(clamping: explanation.ahead)
-    unmetDependencies = explanation.waitsFor.map(\.selector)
+    unmetDependencies = explanation.waitsFor.map { ancestor in
+      var message = Reeve_Api_V1_UnmetDependency()
+      (message.jobID, message.taskID) = (ancestor.job.text, ancestor.task)
+      message.state = Reeve_Api_V1_TaskState(ancestor.state)
+      return message
+    }
     unmetDependencyCount = Int32(clamping: explanation.waitsForCount)
     racks = explanation.racks.map { Reeve_Api_V1_RackFit($0) }
     rankTerms = explanation.terms.map { term in

@@ -28,6 +28,9 @@ extension Reeve_Api_V1_Job {
 extension Reeve_Api_V1_JobState {
   package init(_ job: JobProgress) { self = Self.byWord[job.shown] ?? .unspecified }
 
+  /// The name in the model. `nil`: the state is unspecified.
+  var word: String? { Self.byWord.first { $0.value == self }?.key }
+
   private static let byWord: [String: Self] = [
     "pending": .pending, "running": .running, "completed": .completed, "failed": .failed,
     "cancelled": .cancelled,

@@ -1,6 +1,7 @@
 import Foundation
 package import ReeveAPI
 package import ReeveModel
+import ReeveOutput
 import SwiftProtobuf
 
 extension Reeve_Api_V1_Task {
@@ -14,6 +15,7 @@ extension Reeve_Api_V1_Task {
     pendingPhase = Reeve_Api_V1_PendingPhase(view)
     held = view.isHeld
     powerCut = view.isHitByPowerCut
+    awaitsNode = view.awaitsNode
     reason = Reeve_Api_V1_FailureReason(view.reason)
     if view.state.isTerminal, view.started != .none {
       let exit = ExitReport(view.status, view.reason)
@@ -89,6 +91,23 @@ extension Reeve_Api_V1_TaskUsage {
   }
 }
 
+extension Reeve_Api_V1_LiveUsage {
+  fileprivate init(_ live: LiveUse) {
+    self.init()
+    cpus = live.cpuMillis.map { Double($0) / 1_000 }
+    (memoryBytes, processCount) = (live.memory, Int32(clamping: live.processes))
+  }
+}
+
+extension Reeve_Api_V1_CheckpointStatus {
+  fileprivate init(_ status: CheckpointStatus) {
+    self.init()
+    (sizeBytes, problem) = (status.bytes, status.problem)
+    if let time = status.saved { saveTime = Google_Protobuf_Timestamp(time) }
+    if let time = status.resumedFrom { resumedSaveTime = Google_Protobuf_Timestamp(time) }
+  }
+}
+
 extension Reeve_Api_V1_TaskDetails {
   fileprivate init(_ details: TaskView.Details, of view: TaskView) {
     self.init()
@@ -105,6 +124,9 @@ extension Reeve_Api_V1_TaskDetails {
     dependencies = details.after
     attempts = details.attempts.map { Reeve_Api_V1_Attempt($0) }
     if let own = details.live?.progress { (progress, progressMessage) = (own.fraction, own.message) }
+    if let live = details.live { liveUsage = Reeve_Api_V1_LiveUsage(live) }
+    if let status = details.live?.checkpoint { checkpoint = Reeve_Api_V1_CheckpointStatus(status) }
+    powerCutMessage = view.powerCutNote ?? ""
     cancellingUser = details.cancelledBy
     if let limit = view.timeLimit { timeLimit = Google_Protobuf_Duration(limit) }
     if let time = view.beginTime { beginTime = Google_Protobuf_Timestamp(time) }
@@ -123,6 +145,7 @@ extension Reeve_Api_V1_Attempt {
     attemptID = view.attempt.description
     (node, rack) = (view.node, view.rack)
     ended = view.isOver
+    placementMessage = AttemptFields.why(view.placement)
     if let use = view.image { (driver, imageDigest) = (use.driver, use.digest) }
     reason = Reeve_Api_V1_FailureReason(view.reason)
     if view.isOver, view.started != .none {

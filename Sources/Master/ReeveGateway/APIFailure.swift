@@ -1,0 +1,73 @@
+import HTTPTypes
+import Hummingbird
+import NIOCore
+import ReeveModel
+import ReeveOutput
+import ReeveRuntime
+
+/// A failed HTTP request. Its JSON is the message `ApiError`.
+struct APIFailure: Error {
+  let refusal: Refusal
+  private let status: HTTPResponse.Status
+  private var headers = HTTPFields()
+
+  init(_ refusal: Refusal, status: HTTPResponse.Status, headers: HTTPFields = [:]) {
+    (self.refusal, self.status, self.headers) = (refusal, status, headers)
+  }
+
+  init(_ error: any Error) {
+    switch error {
+    case let failure as APIFailure: self = failure
+    case is CancellationError: self.init(Refusal(.unavailable, "the master is stopping", hint: "try again"))
+    default:
+      guard let refusal = Refusal(error) else {
+        self.init(Refusal(.unavailable, "internal error: \(error)"), status: .internalServerError)
+        return
+      }
+      self.init(refusal, status: refusal.code.httpStatus)
+    }
+  }
+
+  /// A request has neither a valid token nor a valid cookie.
+  static func loginRequired(_ refusal: Refusal) -> APIFailure {
+    APIFailure(refusal, status: .unauthorized, headers: [.wwwAuthenticate: "Bearer"])
+  }
+
+  static func unknownPath(of request: Request) -> APIFailure {
+    APIFailure(
+      Refusal(.notFound, "path \(request.uri.path.quoted) not found", hint: APISchema.seeDescription)
+    )
+  }
+
+  var json: [UInt8] {
+    let texts = [
+      ("code", refusal.code.rawValue), ("field", refusal.field), ("message", refusal.message),
+      ("hint", refusal.hint),
+    ]
+    var bytes: [UInt8] = []
+    JSON.write(.object(texts.map { Field($0, .text($1)) }), into: &bytes)
+    return bytes
+  }
+
+  var response: Response {
+    Response(
+      status: status,
+      headers: headers + [.contentType: "application/json", .cacheControl: "no-store"],
+      body: ResponseBody(byteBuffer: ByteBuffer(bytes: json + [UInt8(ascii: "\n")]))
+    )
+  }
+}
+
+extension Refusal.Code {
+  fileprivate var httpStatus: HTTPResponse.Status {
+    switch self {
+    case .invalid, .unknownKey, .syntax, .cycle, .unknownDependency, .duplicate: .badRequest
+    case .exceedsLargestNode, .noMatchingNode: .unprocessableContent
+    case .conflict: .conflict
+    case .notFound: .notFound
+    case .tooLarge: .contentTooLarge
+    case .denied: .forbidden
+    case .unavailable: .serviceUnavailable
+    }
+  }
+}
