@@ -1,6 +1,6 @@
 // The router. It maps URLs to pages, and navigates between them without a reload.
 
-import { get, post } from './api.js';
+import { call, describe, logOut } from './api.js';
 import { draw, h, named } from './dom.js';
 import { away } from './live.js';
 import { Page, visit } from './page.js';
@@ -53,7 +53,10 @@ async function show(name, names = []) {
   const mine = new Page(location);
   page = mine;
   const shown = load(name, mine)
-    .then((module) => module.default(mine, ...names))
+    .then(async (module) => {
+      if (name !== 'login') await describe();
+      if (!mine.signal.aborted) await module.default(mine, ...names);
+    })
     .catch((error) => mine.fail(error));
   // The old page stays for up to 250 ms, so that a fast page replaces it without a blank screen.
   await Promise.race([shown, new Promise((resolve) => setTimeout(resolve, isFirst ? 0 : 250))]);
@@ -67,12 +70,12 @@ async function show(name, names = []) {
 // Shows the user's name and the button to log out. Without a login, the header has neither.
 async function showUser() {
   const holder = document.getElementById('me');
-  const me = await get('/me').catch(() => null);
+  const me = await call('GetCaller').catch(() => null);
   if (!me) return holder.replaceChildren();
   const button = h('button', { type: 'button' }, 'Log out');
   // Loading the page again also closes its event streams and forgets its data.
-  button.onclick = () => post('/logout').then(() => location.assign('/'), () => away(true));
-  draw(holder, h('span', { title: `Access level: ${me.access}` }, named(me.user)), button);
+  button.onclick = () => logOut().then(() => location.assign('/'), () => away(true));
+  draw(holder, h('span', { title: `Access level: ${me.accessLevel}` }, named(me.user)), button);
 }
 
 function go() {
@@ -100,7 +103,7 @@ document.addEventListener('click', (event) => {
   const link = event.target.closest('a[href^="/"]');
   const opensElsewhere = event.button || event.metaKey || event.ctrlKey || event.shiftKey || event.altKey;
   if (!link || event.defaultPrevented || opensElsewhere) return;
-  if (link.target || link.pathname.startsWith('/api/')) return;
+  if (link.target) return;
   event.preventDefault();
   visit(link.href);
 });

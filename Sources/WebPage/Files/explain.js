@@ -3,23 +3,23 @@
 import { count, decimal, size } from './amounts.js';
 import { draw, h, link, named, table } from './dom.js';
 import { meter } from './figure.js';
-import { badge, states } from './states.js';
+import { badge } from './states.js';
 
 const steps = [
-  ['nodes', 'nodes are in service'],
-  ['matching', 'meet the constraints'],
-  ['largeEnough', 'are large enough when empty'],
-  ['fitsNow', 'tasks of this size could start now'],
+  ['availableNodes', 'nodes are in service'],
+  ['matchingNodes', 'meet the constraints'],
+  ['largeEnoughNodes', 'are large enough when empty'],
+  ['freeSlots', 'tasks of this size could start now'],
 ];
 
 export function drawExplanation(holder, why) {
   draw(
     holder,
-    h('p.sentence', why.sentence, ' ', h('code', why.code)),
-    why.ahead > 0 && ahead(why.ahead),
-    why.waitsFor.length > 0 && waitsFor(why),
+    h('p.sentence', why.message, ' ', h('code', why.code)),
+    why.queuePosition > 0 && ahead(why.queuePosition),
+    why.unmetDependencies.length > 0 && waitsFor(why),
     why.racks.length > 0 && nodes(why.racks),
-    why.terms.length > 0 && terms(why.terms),
+    why.rankTerms.length > 0 && terms(why.rankTerms),
   );
 }
 
@@ -27,29 +27,27 @@ function ahead(tasks) {
   return h('p', `${count(tasks, 'task')} ahead in the `, h('a', { href: '/queue' }, 'queue'), '.');
 }
 
-function waitsFor({ waitsFor, waitsForCount }) {
-  const linkTo = (selector) => {
-    const [job, task] = selector.split('/');
-    return link(selector, 'jobs', job, ...(task ? ['tasks', task] : []));
-  };
-  const item = ({ task, state }) =>
-    h('li', badge(states.includes(state) ? state : 'pending', state), ' ', linkTo(task));
-  const more = waitsForCount - waitsFor.length;
+function waitsFor({ unmetDependencies, unmetDependencyCount }) {
+  const item = ({ jobId, taskId, state }) =>
+    taskId
+      ? h('li', badge(state), ' ', link(`${jobId}/${taskId}`, 'jobs', jobId, 'tasks', taskId))
+      : h('li', badge(state, 'open'), ' ', link(jobId, 'jobs', jobId));
+  const more = unmetDependencyCount - unmetDependencies.length;
   return [
     h('h3', 'Waits for'),
-    h('ul.counts', waitsFor.map(item), more > 0 && h('li', `and ${count(more)} more`)),
+    h('ul.counts', unmetDependencies.map(item), more > 0 && h('li', `and ${count(more)} more`)),
   ];
 }
 
 function nodes(racks) {
   const sum = (name) => racks.reduce((sum, rack) => sum + rack[name], 0);
-  const all = Math.max(1, sum('nodes'));
+  const all = Math.max(1, sum('availableNodes'));
   const step = ([name, text]) => h('li', h('b', count(sum(name))), meter(sum(name) / all), ` ${text}`);
   const row = (rack) => [
     [named(rack.rack), !rack.connected && ' (disconnected)'],
     ...steps.map(([name]) => count(rack[name])),
-    decimal(rack.freeCpus),
-    size(rack.freeMemory),
+    decimal(rack.free.cpus),
+    size(rack.free.memoryBytes),
   ];
   return [
     h('h3', 'Suitable nodes'),
@@ -66,13 +64,13 @@ function nodes(racks) {
 }
 
 function terms(all) {
-  const rows = all.map(({ term, value, weight, points }) => [
-    named(term),
+  const rows = all.map(({ name, value, weight }) => [
+    named(name),
     count(value),
     count(weight),
-    count(points),
+    count(value * weight),
   ]);
-  const sum = all.reduce((sum, term) => sum + term.points, 0);
+  const sum = all.reduce((sum, term) => sum + term.value * term.weight, 0);
   if (rows.length > 1) rows.push(['Sum', '', '', count(sum)]);
   return [h('h3', 'Priority'), table(['Term', '#Value', '#Weight', '#Points'], rows)];
 }

@@ -10,25 +10,26 @@ import { orderButtons } from './orders.js';
 import { quoted, visit } from './page.js';
 import { Places } from './places.js';
 import { badge, bar, endedOf, states, withSkipped } from './states.js';
-import { taskColumns } from './tasks.js';
+import { taskColumns, taskRequest } from './tasks.js';
 
 export default async function show(page, id) {
   page.title(id);
-  const [first, { entries, more }] = await Promise.all([
-    page.get(path('jobs', id)),
-    page.get(path('jobs', id, 'graph')),
+  const [first, graph] = await Promise.all([
+    page.call('GetJob', { jobId: id }),
+    page.call('GetJobGraph', { jobId: id }),
   ]);
   let job = first;
   const head = h('section.head');
   const places = new Places(page, id);
-  const pictures = picturesOf(page, id, places, entries, more);
+  const pictures = picturesOf(page, id, places, graph);
   const listing = new Listing(page, {
-    where: ['jobs', id, 'tasks'],
+    method: 'ListTasks',
+    request: (filters) => ({ ...taskRequest(filters), jobId: id }),
     label: 'Tasks',
     columns: taskColumns,
     fields: [{ name: 'text', label: 'Text', hint: 'in the name' }],
     command: ({ state }) => `reeve ps ${quoted(id)}${state ? ` --state ${state}` : ''}`,
-    length: () => job.tasks,
+    length: () => job.taskCounts.total,
   });
   page.element.append(
     head,
@@ -37,30 +38,37 @@ export default async function show(page, id) {
   );
 
   const pace = new Pace();
-  let seen = '';
+  let seen = null;
   const paint = (next) => {
     job = next;
     drawHead(head, job, pace.left(job));
   };
   const renew = async () => {
-    const now = JSON.stringify(job);
-    if (now === seen) return;
-    seen = now;
+    // Each event brings a new object.
+    if (job === seen) return;
+    seen = job;
     await Promise.all([listing.refresh(), pictures.length && places.fetch()]);
     for (const picture of pictures) picture.redraw();
   };
   paint(first);
-  page.watch([`job=${encodeURIComponent(id)}`], { job: paint });
+  page.watch({ jobIds: [id] }, { job: paint });
   // Larger jobs are polled less often, because the states of a million tasks take a megabyte.
-  await Promise.all([listing.begin(), page.every(Math.max(1, job.tasks / 200_000), renew)]);
+  await Promise.all([listing.begin(), page.every(Math.max(1, job.taskCounts.total / 200_000), renew)]);
 }
 
-function picturesOf(page, id, places, entries, more) {
+function picturesOf(page, id, places, graph) {
+  // The boxes of the pictures. The graph can merge several of them.
+  const entries = graph.entries.map((entry) => ({
+    name: entry.taskId,
+    from: entry.startPosition,
+    tasks: entry.taskCount,
+    after: entry.dependencies,
+  }));
   const open = async (place) => {
-    const { items } = await page.get(path('jobs', id, 'tasks', { from: place, limit: 1 }));
-    visit(path('jobs', id, 'tasks', items[0].name));
+    const { tasks } = await page.call('ListTasks', { jobId: id, startPosition: place, pageSize: 1 });
+    visit(path('jobs', id, 'tasks', tasks[0].taskId));
   };
-  const tasks = entries.reduce((sum, entry) => sum + entry.tasks, more);
+  const tasks = entries.reduce((sum, entry) => sum + entry.tasks, graph.omittedCount);
   const map = tasks > 1 && new HeatMap(page, places, entries, open);
   const choose = (entry) => {
     if (entry.tasks === 1) return open(entry.from);
@@ -71,41 +79,42 @@ function picturesOf(page, id, places, entries, more) {
 }
 
 function drawHead(holder, job, left) {
+  const { pending, running, failed, dependencyFailed } = job.taskCounts;
   const verbs = [
-    job.pending > 0 && 'hold',
-    job.pending > 0 && 'release',
-    job.failed > 0 && 'retry',
-    (job.pending > 0 || job.running > 0) && 'cancel',
+    pending > 0 && 'hold',
+    pending > 0 && 'release',
+    failed > 0 && 'retry',
+    (pending > 0 || running > 0) && 'cancel',
   ];
-  const time = between(job.submitted, job.ended);
+  const time = between(job.createTime, job.endTime);
   const speed = left && h('span.quiet', ` · ${left}`);
-  const counts = withSkipped(job);
+  const counts = withSkipped(job.taskCounts);
   const item = (state) => {
-    const filter = state !== 'skipped' ? state : job.dependencyFailed ? 'failed' : 'cancelled';
-    const href = path('jobs', job.id, { state: filter });
+    const filter = state !== 'skipped' ? state : dependencyFailed ? 'failed' : 'cancelled';
+    const href = path('jobs', job.jobId, { state: filter });
     return h('li', h('a', { href }, badge(state), h('b', count(counts[state]))));
   };
   draw(
     holder,
     h(
       'div.title',
-      h('h1', named(job.name || job.id)),
+      h('h1', named(job.name || job.jobId)),
       badge(job.state),
-      orderButtons(verbs, ['jobs', job.id]),
+      orderButtons(verbs, { jobId: job.jobId }),
     ),
     h(
       'p.quiet',
       'Job ',
-      h('code', job.id),
+      h('code', job.jobId),
       job.user && [' by ', named(job.user)],
-      `, submitted ${clock(job.submitted)}, ${job.ended ? `took ${time}` : `${time} ago`}`,
+      `, submitted ${clock(job.createTime)}, ${job.endTime ? `took ${time}` : `${time} ago`}`,
       job.open && ', open for more tasks',
       labels(job.labels),
     ),
-    bar(job),
+    bar(job.taskCounts),
     h(
       'ul.counts',
-      h('li', h('b', count(endedOf(job))), ` of ${count(job.tasks)} ended`, speed),
+      h('li', h('b', count(endedOf(job.taskCounts))), ` of ${count(job.taskCounts.total)} ended`, speed),
       [...states, 'skipped'].filter((state) => counts[state]).map(item),
     ),
   );
@@ -124,13 +133,13 @@ class Pace {
 
   left(job) {
     const now = performance.now() / 1000;
-    const ended = endedOf(job);
+    const ended = endedOf(job.taskCounts);
     this.#seen.push([now, ended]);
     while (this.#seen.length > 200 || now - this.#seen[0][0] > 30) this.#seen.shift();
     const [then, before] = this.#seen[0];
     const rate = (ended - before) / (now - then);
-    if (!(rate > 0) || now - then < 2 || ended === job.tasks) return null;
+    if (!(rate > 0) || now - then < 2 || ended === job.taskCounts.total) return null;
     const speed = rate < 10 ? rate.toFixed(1) : count(Math.round(rate));
-    return `${speed}/s, about ${span((job.tasks - ended) / rate)} left`;
+    return `${speed}/s, about ${span((job.taskCounts.total - ended) / rate)} left`;
   }
 }

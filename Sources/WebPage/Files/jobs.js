@@ -9,21 +9,21 @@ import { badge, bar, withSkipped } from './states.js';
 const columns = [
   ['Job', 'minmax(8em, 2fr)', nameCell],
   ['State', '7.5em', (job) => badge(job.state)],
-  ['Progress', 'minmax(5em, 1.5fr)', (job) => bar(job)],
-  ['+#Tasks', '6em', (job) => count(job.tasks)],
+  ['Progress', 'minmax(5em, 1.5fr)', (job) => bar(job.taskCounts)],
+  ['+#Tasks', '6em', (job) => count(job.taskCounts.total)],
   ['+#Failed', '5em', failedCell],
   ['++User', 'minmax(4em, 0.7fr)', (job) => named(job.user)],
-  ['++#Submitted', '7em', (job) => clock(job.submitted)],
-  ['+#Time', '5em', (job) => between(job.submitted, job.ended)],
+  ['++#Submitted', '7em', (job) => clock(job.createTime)],
+  ['+#Time', '5em', (job) => between(job.createTime, job.endTime)],
 ];
 
 function nameCell(job) {
-  return [link(job.id, 'jobs', job.id), job.name !== job.id && h('small', named(job.name))];
+  return [link(job.jobId, 'jobs', job.jobId), job.name !== job.jobId && h('small', named(job.name))];
 }
 
 function failedCell(job) {
-  const { failed } = withSkipped(job);
-  return failed ? link(count(failed), 'jobs', job.id, { state: 'failed' }) : '–';
+  const { failed } = withSkipped(job.taskCounts);
+  return failed ? link(count(failed), 'jobs', job.jobId, { state: 'failed' }) : '–';
 }
 
 export default function show(page) {
@@ -33,7 +33,8 @@ export default function show(page) {
     { name: 'label', label: 'Label', hint: 'team=imaging' },
     { name: 'all', label: 'include jobs that ended over an hour ago', flag: true },
   ];
-  return listPage(page, 'Jobs', { where: ['jobs'], columns, fields, command });
+  const request = ({ state, all, ...filters }) => ({ ...filters, states: state, recent: !all });
+  return listPage(page, 'Jobs', { method: 'ListJobs', request, columns, fields, command });
 }
 
 function command({ state, user, all, label, text }) {

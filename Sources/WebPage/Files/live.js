@@ -2,17 +2,17 @@
 // A hidden tab closes its stream, because browsers allow only a few connections.
 
 import { clock } from './amounts.js';
-import { get, withKey } from './api.js';
+import { call, stream } from './api.js';
 
 let source = null;
-let topics = '';
+let topics = null;
 let handlers = {};
 let patience = 0;
 let wait = 1;
 
-// `watch('job=a', {job: show})`: each handler gets the whole state of its topic, at most once a frame.
-export function watch(query, on) {
-  topics = query;
+// `watch({jobIds: ['a']}, {job: show})`: each handler gets the whole state of its topic, at most once a frame.
+export function watch(request, on) {
+  topics = request;
   handlers = on;
   close();
   open();
@@ -20,33 +20,32 @@ export function watch(query, on) {
 
 export function unwatch() {
   close();
-  topics = '';
+  topics = null;
 }
 
 function open() {
   if (document.hidden || !topics) return;
-  const stream = new EventSource(withKey(`/events?${topics}`));
-  source = stream;
   const news = new Map();
   const tell = () => {
-    const all = [...news.values()];
+    const all = [...news];
     news.clear();
-    if (source !== stream) return;
-    for (const { type, data } of all) handlers[type]?.(JSON.parse(data));
+    if (source !== opened) return;
+    for (const [kind, state] of all) handlers[kind](state);
   };
-  for (const type of ['cluster', 'job', 'task']) {
-    stream.addEventListener(type, (event) => {
-      if (!news.size) requestAnimationFrame(tell);
-      news.set(type, event);
-    });
-  }
-  stream.onopen = () => {
+  const opened = stream('WatchTopics', topics, (event) => {
+    const kind = Object.keys(handlers).find((kind) => event[kind]);
+    if (!kind) return;
+    if (!news.size) requestAnimationFrame(tell);
+    news.set(kind, event[kind]);
+  });
+  source = opened;
+  opened.onopen = () => {
     wait = 1;
     away(false);
   };
-  stream.onerror = () => {
+  opened.onerror = () => {
     away(true);
-    if (stream.readyState !== EventSource.CLOSED) return;
+    if (opened.readyState !== EventSource.CLOSED) return;
     // The browser reconnects by itself after a broken connection, but not after a rejected request.
     close();
     patience = setTimeout(again, wait * 1000);
@@ -57,7 +56,7 @@ function open() {
 async function again() {
   // An event stream doesn't report why it was rejected.
   // A normal request does, and opens the login page if the user isn't logged in.
-  await get('/overview').catch(() => {});
+  await call('GetOverview').catch(() => {});
   if (!source) open();
 }
 

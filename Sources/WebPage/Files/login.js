@@ -1,6 +1,6 @@
 // The login page.
 
-import { post } from './api.js';
+import { logIn } from './api.js';
 import { h } from './dom.js';
 
 export default function show(page) {
@@ -34,7 +34,7 @@ export default function show(page) {
   form.onsubmit = async (event) => {
     event.preventDefault();
     try {
-      await post('/login', JSON.stringify({ token: token.value.trim() }));
+      await logIn(token.value.trim());
       document.dispatchEvent(new Event('again'));
     } catch (error) {
       problem.textContent = error.message;

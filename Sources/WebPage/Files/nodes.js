@@ -8,11 +8,12 @@ import { GivenRows } from './rows.js';
 
 // A lost node has no resources.
 const share = (part, whole) => (whole > 0 ? part / whole : 0);
+const reserved = ({ total, free }, resource) => total[resource] - free[resource];
 
 const loads = {
-  cpus: ['CPUs reserved', (node) => share(node.cpus - node.cpusFree, node.cpus)],
-  memory: ['Memory reserved', (node) => share(node.memory - node.memoryFree, node.memory)],
-  used: ['CPUs in use', (node) => share(node.cpusUsed ?? 0, node.cpus)],
+  cpus: ['CPUs reserved', (node) => share(reserved(node, 'cpus'), node.total.cpus)],
+  memory: ['Memory reserved', (node) => share(reserved(node, 'memoryBytes'), node.total.memoryBytes)],
+  used: ['CPUs in use', (node) => share(node.usage?.cpus ?? 0, node.total.cpus)],
 };
 
 // The map's symbols for the node states other than `up`.
@@ -21,14 +22,14 @@ const signs = { draining: 'D', drained: 'D', interrupted: 'I', unhealthy: '!', f
 const columns = [
   ['Node', 'minmax(4em, 1.2fr)', (node) => link(node.name, 'nodes', node.name)],
   ['State', '6em', (node) => nodeState(node)],
-  ['++Rack', 'minmax(4em, 1fr)', (node) => named(node.rack ?? '–')],
+  ['++Rack', 'minmax(4em, 1fr)', (node) => named(node.rack || '–')],
   ['#Tasks', '3.5em', runningCell],
-  ['#CPUs', '6em', (node) => `${decimal(node.cpus - node.cpusFree)} of ${decimal(node.cpus)}`],
-  ['+#Memory', '10em', (node) => `${size(node.memory - node.memoryFree)} of ${size(node.memory)}`],
-  ['+Problem', 'minmax(4em, 2fr)', (node) => named(node.problem ?? '–')],
+  ['#CPUs', '6em', (node) => `${decimal(reserved(node, 'cpus'))} of ${decimal(node.total.cpus)}`],
+  ['+#Memory', '10em', (node) => `${size(reserved(node, 'memoryBytes'))} of ${size(node.total.memoryBytes)}`],
+  ['+Problem', 'minmax(4em, 2fr)', (node) => named(node.problem || '–')],
 ];
 
-function runningCell({ name, running }) {
+function runningCell({ name, runningTaskCount: running }) {
   return running ? link(count(running), 'tasks', { node: name, state: 'running' }) : '–';
 }
 
@@ -45,7 +46,7 @@ function order(a, b) {
 
 export default async function show(page) {
   page.title('Nodes');
-  page.same('reeve nodes', '/nodes');
+  page.same('reeve nodes', 'ListNodes');
   const summary = h('span.quiet');
   const map = h('div.racks', { onkeydown: walk });
   const rows = new GivenRows();
@@ -63,9 +64,9 @@ export default async function show(page) {
     map,
     h('section', h('h2', 'All nodes'), h('div.holder', list.element)),
   );
-  page.watch([]);
+  page.watch();
   await page.every(3, async () => {
-    nodes = (await page.get('/nodes')).items;
+    nodes = await allNodes(page);
     const up = nodes.filter((node) => node.state === 'up').length;
     summary.textContent = `${count(up)} of ${count(nodes.length, 'node')} up and in service.`;
     rows.set([...nodes].sort(order));
@@ -73,8 +74,13 @@ export default async function show(page) {
   });
 }
 
+async function allNodes(page, pageToken) {
+  const { nodes, nextPageToken } = await page.call('ListNodes', { pageSize: 10_000, pageToken });
+  return nextPageToken ? nodes.concat(await allNodes(page, nextPageToken)) : nodes;
+}
+
 function drawRacks(holder, nodes, [text, load]) {
-  const racks = Map.groupBy(nodes, (node) => node.rack ?? 'no rack');
+  const racks = Map.groupBy(nodes, (node) => node.rack || 'no rack');
   const sorted = [...racks].sort(([a], [b]) => names.compare(a, b));
   const square = (node, isFirst) => {
     const says = `${node.name}: ${node.state}, ${text} ${percent(load(node), 1)}`;

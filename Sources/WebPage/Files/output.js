@@ -1,7 +1,7 @@
 // The live output of a task. The view follows the end unless the user has scrolled up.
 
 import { size } from './amounts.js';
-import { path, withKey } from './api.js';
+import { addressOf, stream } from './api.js';
 import { h } from './dom.js';
 import { lineOf } from './terminal.js';
 
@@ -14,6 +14,8 @@ class Stream {
   // The offset in the file up to which output has been received, in bytes.
   #end = 0;
   #held = 0;
+  // Keeps a character whose bytes arrive in two messages.
+  #decoder = new TextDecoder();
   // The last line, which has not ended.
   #rest = '';
   #news = [];
@@ -28,7 +30,7 @@ class Stream {
     };
     this.follows = true;
     this.length = h('span.quiet', 'empty');
-    const file = withKey(path('jobs', task.job, 'tasks', task.name, 'logs', name));
+    const file = addressOf('StreamLogs', { ...task, stream: name });
     this.element = h(
       'figure.output',
       h('figcaption', h('h2', label), this.length, h('a', { href: file, target: '_blank' }, 'Open whole file')),
@@ -36,7 +38,7 @@ class Stream {
     );
   }
 
-  take({ attempt, offset, text }) {
+  take({ attemptId: attempt, offset, data: bytes }) {
     if (attempt !== this.#attempt) {
       if (this.#attempt) this.#say(`— attempt ${attempt} —`);
       this.#attempt = attempt;
@@ -44,16 +46,24 @@ class Stream {
       if (offset) this.#say(`— ${size(offset)} of earlier output: open the whole file —`);
     }
     // After a reconnection, the stream may repeat or skip bytes.
-    const bytes = new TextEncoder().encode(text);
     const known = this.#end - offset;
     if (known >= bytes.length) return;
     if (known < 0) this.#say(`— ${size(-known)} omitted: open the whole file —`);
     this.#end = offset + bytes.length;
-    this.#news.push(known > 0 ? new TextDecoder().decode(bytes.subarray(known)) : text);
+    this.#news.push(this.#decoder.decode(bytes.subarray(Math.max(0, known)), { stream: true }));
+    this.#later();
+  }
+
+  // Shows an incomplete last character, because its other bytes won't follow.
+  finish() {
+    const rest = this.#decoder.decode();
+    if (!rest) return;
+    this.#news.push(rest);
     this.#later();
   }
 
   #say(text) {
+    this.finish();
     this.#news.push(`${this.#rest || this.#news.length ? '\n' : ''}${text}\n`);
     this.#later();
   }
@@ -96,13 +106,12 @@ class Stream {
   }
 }
 
-// Shows stdout and stderr of a task. `open` reopens the event stream after its end, for a new attempt.
+// Shows stdout and stderr of `{jobId, taskId}`. `open` reopens the event stream after its end, for a new attempt.
 export function outputOf(page, task, ended) {
   const streams = {
     stdout: new Stream('stdout', task, 'Standard output'),
     stderr: new Stream('stderr', task, 'Standard error'),
   };
-  const address = withKey(path('jobs', task.job, 'tasks', task.name, 'logs', { tail: 65536 }));
   let source = null;
   let isOver = false;
   const close = () => {
@@ -112,16 +121,16 @@ export function outputOf(page, task, ended) {
   const open = () => {
     if (document.hidden || page.signal.aborted || source) return;
     isOver = false;
-    source = new EventSource(address);
-    source.onerror = () => source?.readyState === EventSource.CLOSED && close();
-    for (const name in streams) {
-      source.addEventListener(name, (event) => streams[name].take(JSON.parse(event.data)));
-    }
-    source.addEventListener('end', () => {
+    source = stream('StreamLogs', { ...task, follow: true, tailBytes: 65536 }, (message) => {
+      if (message.data.length) streams[message.stream].take(message);
+      // Only the last message has the task.
+      if (!message.task) return;
+      for (const each of Object.values(streams)) each.finish();
       close();
       isOver = true;
       ended();
     });
+    source.onerror = () => source?.readyState === EventSource.CLOSED && close();
   };
   const turn = () => (document.hidden ? close() : isOver || open());
   document.addEventListener('visibilitychange', turn, { signal: page.signal });

@@ -4,11 +4,11 @@ import { between, count, decimal, size } from './amounts.js';
 import { draw, h, link, named } from './dom.js';
 import { figure, taken } from './figure.js';
 import { Plot, usage } from './plot.js';
-import { badge, bar, endedOf, reasonText, states } from './states.js';
+import { badge, bar, cancellations, endedOf, reasonText, states } from './states.js';
 
 export default async function show(page) {
   page.title();
-  page.same('reeve top', '/overview');
+  page.same('reeve top', 'GetOverview');
   const now = h('section.figures', { 'aria-label': 'Now' });
   const tasks = h('section');
   const jobs = h('section');
@@ -24,67 +24,81 @@ export default async function show(page) {
   let rate = null;
   const paint = (cluster) => {
     drawNow(now, cluster, rate);
-    drawTasks(tasks, cluster);
-    drawFailures(failures, cluster.failures);
+    drawTasks(tasks, cluster.taskCounts);
+    drawFailures(failures, cluster.counters.unsuccessful);
   };
   const history = async () => {
-    const past = await page.get('/overview/history');
-    for (const name of ['ended', 'failed']) {
-      past[name] = past[name].map((tasks) => tasks && tasks / past.step);
+    const { samples, interval } = await page.call('GetUsageHistory');
+    const last = samples.at(-1);
+    rate = last ? last.endedCount / interval : null;
+    const steps = stepsOf(samples, interval);
+    for (const [plot, valuesOf] of plots) {
+      const series = plot.lines.map((_, i) => steps.map((sample) => (sample ? valuesOf(sample, interval)[i] : null)));
+      plot.set(series, last?.sampleTime, interval);
     }
-    rate = past.ended.at(-1) ?? null;
-    // Skip the samples before the first node joined. Otherwise the plots would show a meaningless rise.
-    const start = past.cpus.findIndex((cpus) => cpus > 0);
-    const since = (name) => (start < 0 ? [] : past[name].slice(start));
-    for (const [plot, ...names] of plots) plot.set(names.map(since), past.end, past.step);
   };
-  const running = async () => drawJobs(jobs, (await page.get('/jobs?limit=8&state=running')).items);
+  const running = async () =>
+    drawJobs(jobs, (await page.call('ListJobs', { pageSize: 8, states: 'running', recent: true })).jobs);
   await Promise.all([page.every(10, history), page.every(3, running)]);
-  paint(await page.get('/overview'));
-  page.watch([], { cluster: paint });
+  paint(await page.call('GetOverview'));
+  page.watch({}, { overview: paint });
 }
 
-// Returns each plot with the names of the history series that it shows.
+// Returns one sample for each interval, or `undefined` where it is missing.
+function stepsOf(samples, interval) {
+  // Skip the samples before the first node joined. Otherwise the plots would show a meaningless rise.
+  const start = Date.parse(samples.find((sample) => sample.total.cpus > 0)?.sampleTime);
+  const steps = [];
+  for (const sample of samples) {
+    const step = (Date.parse(sample.sampleTime) - start) / 1000 / interval;
+    if (step >= 0) steps[step] = sample;
+  }
+  return [...steps];
+}
+
+// Returns each plot with a function that takes the values of its lines from a sample.
 function plotsOf(page) {
   const running = [{ name: 'running', colour: 'running', fill: true }];
   const ended = [
     { name: 'all', colour: 'completed', fill: true },
     { name: 'failed', colour: 'failed' },
   ];
+  const rates = (sample, seconds) => [sample.endedCount / seconds, sample.failedCount / seconds];
   return [
-    [new Plot(page, 'CPUs', usage('total'), count), 'cpusUsed', 'cpus'],
-    [new Plot(page, 'Memory', usage('total'), size), 'memoryUsed', 'memory'],
-    [new Plot(page, 'Running tasks', running, count), 'running'],
-    [new Plot(page, 'Ended per second', ended, decimal), 'ended', 'failed'],
+    [new Plot(page, 'CPUs', usage('total'), count), ({ used, total }) => [used.cpus, total.cpus]],
+    [new Plot(page, 'Memory', usage('total'), size), ({ used, total }) => [used.memoryBytes, total.memoryBytes]],
+    [new Plot(page, 'Running tasks', running, count), (sample) => [sample.runningCount]],
+    [new Plot(page, 'Ended per second', ended, decimal), rates],
   ];
 }
 
 function drawNow(holder, cluster, rate) {
-  const nodes = `of ${count(cluster.nodes)} in ${count(cluster.racks, 'rack')}`;
-  const up = cluster.nodes && cluster.nodesUp / cluster.nodes;
+  const nodes = `of ${count(cluster.nodeCount)} in ${count(cluster.rackCount, 'rack')}`;
+  const up = cluster.nodeCount && cluster.upNodeCount / cluster.nodeCount;
   const perSecond = rate === null ? '–' : `${decimal(rate)}/s`;
-  const completed = `${count(cluster.completed)} completed`;
+  const completed = `${count(cluster.taskCounts.completed)} completed`;
   draw(
     holder,
-    taken('CPUs', cluster.cpus, cluster.cpusFree, count, null, '/nodes'),
-    taken('Memory', cluster.memory, cluster.memoryFree, size, null, '/nodes'),
-    figure('Nodes up', count(cluster.nodesUp), nodes, up, '/nodes'),
-    figure('Active jobs', count(cluster.jobsOpen), `of ${count(cluster.jobs)}`, undefined, '/jobs'),
+    taken('CPUs', cluster.total.cpus, cluster.free.cpus, count, null, '/nodes'),
+    taken('Memory', cluster.total.memoryBytes, cluster.free.memoryBytes, size, null, '/nodes'),
+    figure('Nodes up', count(cluster.upNodeCount), nodes, up, '/nodes'),
+    figure('Active jobs', count(cluster.activeJobCount), `of ${count(cluster.jobCount)}`, undefined, '/jobs'),
     figure('Tasks ended', perSecond, completed, undefined, '/tasks?state=completed'),
-    figure('Queue', count(cluster.queued), `policy ${cluster.policy}`, undefined, '/queue'),
+    figure('Queue', count(cluster.queuedTaskCount), `policy ${cluster.queueOrder}`, undefined, '/queue'),
   );
 }
 
-function drawTasks(holder, cluster) {
+function drawTasks(holder, counts) {
   const item = (state) =>
-    h('li', h('a', { href: `/tasks?state=${state}` }, badge(state), h('b', count(cluster[state]))));
-  draw(holder, h('h2', 'Tasks'), bar(cluster), h('ul.counts', states.map(item)));
+    h('li', h('a', { href: `/tasks?state=${state}` }, badge(state), h('b', count(counts[state]))));
+  draw(holder, h('h2', 'Tasks'), bar(counts), h('ul.counts', states.map(item)));
 }
 
-function drawFailures(holder, failures) {
-  const reasons = Object.entries(failures).sort((a, b) => b[1] - a[1]);
-  const most = reasons[0]?.[1] ?? 1;
-  const item = ([reason, number]) =>
+function drawFailures(holder, unsuccessful) {
+  const reasons = unsuccessful.filter(({ reason }) => !cancellations.includes(reason));
+  reasons.sort((a, b) => b.count - a.count);
+  const most = reasons[0]?.count ?? 1;
+  const item = ({ reason, count: number }) =>
     h(
       'li',
       link(reasonText(reason), 'tasks', { state: 'failed', reason }),
@@ -101,12 +115,12 @@ function drawFailures(holder, failures) {
 
 function drawJobs(holder, jobs) {
   const item = (job) => {
-    const progress = `${count(endedOf(job))} of ${count(job.tasks)}`;
+    const progress = `${count(endedOf(job.taskCounts))} of ${count(job.taskCounts.total)}`;
     return h(
       'li',
-      h('span', link(job.id, 'jobs', job.id), job.name !== job.id && [' ', h('small', named(job.name))]),
-      h('span.quiet', `${progress} · ${between(job.submitted, job.ended)}`),
-      bar(job),
+      h('span', link(job.jobId, 'jobs', job.jobId), job.name !== job.jobId && [' ', h('small', named(job.name))]),
+      h('span.quiet', `${progress} · ${between(job.createTime, job.endTime)}`),
+      bar(job.taskCounts),
     );
   };
   draw(

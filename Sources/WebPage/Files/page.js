@@ -1,6 +1,6 @@
 // A page's requests, timers and event stream. They all end when the user leaves the page.
 
-import { get, root } from './api.js';
+import { call, requestOf } from './api.js';
 import { draw, h } from './dom.js';
 import { unwatch, watch } from './live.js';
 import { pulse } from './pulse.js';
@@ -21,25 +21,22 @@ export class Page {
     unwatch();
   }
 
-  get(where) {
-    return get(where, this.signal);
+  call(name, fields) {
+    return call(name, fields, this.signal);
   }
 
   title(...words) {
     document.title = [...words, 'Reeve'].join(' · ');
   }
 
-  // Every page subscribes to cluster events, because the header shows the cluster's load.
-  watch(topics, handlers = {}) {
+  // Every page subscribes to the overview, because the header shows the cluster's load.
+  watch(topics = {}, handlers = {}) {
     if (this.signal.aborted) return;
-    const query = ['cluster=true', ...topics].join('&');
-    watch(query, {
-      ...handlers,
-      cluster: (cluster) => {
-        pulse(cluster);
-        handlers.cluster?.(cluster);
-      },
-    });
+    const overview = (cluster) => {
+      pulse(cluster);
+      handlers.overview?.(cluster);
+    };
+    watch({ ...topics, overview: true }, { ...handlers, overview });
   }
 
   // Calls `work` now, and then repeatedly while the tab is visible.
@@ -72,10 +69,11 @@ export class Page {
     });
   }
 
-  // Shows the equivalent `reeve` and curl commands in the footer.
-  same(reeve, where, options = '') {
-    const url = location.origin + root + where;
-    const curl = `reeve token print --header | curl -H @- ${options}${quoted(url)}`;
+  // Shows the equivalent `reeve` and curl commands in the footer. `data`: a shell word that replaces the body.
+  same(reeve, name, fields, data) {
+    const { url, body } = requestOf(name, fields);
+    const options = body ? `-d ${data ?? quoted(body)} ` : '';
+    const curl = `reeve token print --header | curl -H @- ${options}${quoted(location.origin + url)}`;
     draw(document.getElementById('same'), line(reeve), line(curl));
   }
 

@@ -1,7 +1,6 @@
 // The states of a job's tasks, as one letter per task.
 
 import { count } from './amounts.js';
-import { path } from './api.js';
 import { phases } from './states.js';
 
 // The precedence of states. A box or square of several tasks shows the first state that any of them has.
@@ -19,8 +18,7 @@ export class Places {
   }
 
   async fetch() {
-    const query = { limit: 1_000_000, skipped: true };
-    const { states } = await this.page.get(path('jobs', this.job, 'states', query));
+    const { states } = await this.page.call('GetJobStateMap', { jobId: this.job });
     this.letters = states;
     this.#tallies.clear();
   }

@@ -4,29 +4,41 @@ import { between, count, size } from './amounts.js';
 import { draw, h, link, named, table } from './dom.js';
 
 const hundredths = new Intl.NumberFormat('en-US', { minimumFractionDigits: 2, maximumFractionDigits: 2 }).format;
+const hours = (seconds) => hundredths(seconds / 3600);
 
 // More machines would make the page slow. `reeve pools --machines` lists all.
 const machinesMax = 500;
 
 export default async function show(page) {
   page.title('Pools');
-  page.same('reeve pools', '/pools');
-  page.watch([]);
+  page.same('reeve pools', 'ListPools');
+  page.watch();
   await page.every(3, async () => {
-    const paths = ['/pools', '/pools/machines', '/pools/limit'];
-    const [pools, machines, limit] = await Promise.all(paths.map((path) => page.get(path)));
+    const [{ pools }, limit] = await Promise.all([page.call('ListPools'), page.call('GetPoolLimit')]);
+    const machines = pools.flatMap(({ spec, machines }) => machines.map((machine) => [machine, spec.name]));
     draw(
       page.element,
       h('div.title', h('h1', 'Pools'), h('span.quiet', use(limit))),
-      pools.items.length ? poolSection(pools.items) : noPools(),
-      machines.items.length > 0 && machineSection(machines.items),
+      pools.length ? poolSection(pools) : noPools(),
+      machines.length > 0 && machineSection(machines),
     );
   });
 }
 
-function use({ machines, machinesUsed, hours, hoursUsed }) {
-  const time = hours === null ? 'no limit on hours' : `${hundredths(hoursUsed)} of ${hundredths(hours)} hours used`;
-  return `${count(machinesUsed)} of ${count(machines, 'machine')} in use, ${time}.`;
+function use({ maxMachines, machineCount, maxMachineDuration: most, machineDuration }) {
+  const time = most === null ? 'no limit on hours' : `${hours(machineDuration)} of ${hours(most)} hours used`;
+  return `${count(machineCount)} of ${count(maxMachines, 'machine')} in use, ${time}.`;
+}
+
+function stateOf({ state, interrupted }) {
+  return interrupted && state !== 'stopping' ? 'interrupted' : state;
+}
+
+// The numbers of starting, running and all other machines.
+function countsOf(machines) {
+  const starting = machines.filter((machine) => machine.state === 'starting').length;
+  const running = machines.filter((machine) => stateOf(machine) === 'running').length;
+  return [starting, running, machines.length - starting - running];
 }
 
 function noPools() {
@@ -36,25 +48,25 @@ function noPools() {
 function poolSection(pools) {
   const heads = ['Pool', 'State', 'Machine', '#Ordered', '#Starting', '#Running', '#Stopping', '#Max', '#Hours', '#Cost'];
   const row = (pool) => [
-    named(pool.name),
-    pool.state,
-    `${count(pool.cpus, 'CPU')}, ${size(pool.memory)}`,
-    ...[pool.ordered, pool.starting, pool.running, pool.stopping, pool.max].map((number) => count(number)),
-    hundredths(pool.hours),
+    named(pool.spec.name),
+    pool.removed ? 'removed' : pool.errorCode ? 'failing' : 'ready',
+    `${count(pool.spec.resources.cpus, 'CPU')}, ${size(pool.spec.resources.memoryBytes)}`,
+    ...[pool.orderedCount, ...countsOf(pool.machines), pool.spec.maxMachines].map((number) => count(number)),
+    hours(pool.machineDuration),
     pool.cost === null ? '–' : hundredths(pool.cost),
   ];
-  const reason = (pool) => pool.reason && h(pool.error ? 'p.message' : 'p', named(`${pool.name}: ${pool.reason}`));
+  const reason = (pool) => pool.reason && h(pool.errorCode ? 'p.message' : 'p', named(`${pool.spec.name}: ${pool.reason}`));
   return h('section', table(heads, pools.map(row)), pools.map(reason));
 }
 
 function machineSection(machines) {
-  const row = ({ id, pool, state, node, ordered, reason }) => [
-    named(id),
+  const row = ([machine, pool]) => [
+    named(machine.machineId),
     named(pool),
-    state,
-    state === 'running' || state === 'draining' ? link(node, 'nodes', node) : '–',
-    between(ordered),
-    named(reason ?? '–'),
+    stateOf(machine),
+    ['running', 'draining'].includes(stateOf(machine)) ? link(machine.node, 'nodes', machine.node) : '–',
+    between(machine.orderTime),
+    named(machine.keepReason || '–'),
   ];
   return h(
     'section',

@@ -3,12 +3,12 @@
 import { count, percent } from './amounts.js';
 import { draw, h } from './dom.js';
 
-export function pulse(cluster) {
-  const used = percent(cluster.cpus - cluster.cpusFree, cluster.cpus);
+export function pulse({ total, free, taskCounts }) {
+  const used = percent(total.cpus - free.cpus, total.cpus);
   draw(
     document.getElementById('pulse'),
     h('a', { href: '/nodes' }, h('b', used), ' of CPUs'),
-    h('a', { href: '/tasks?state=running' }, h('b', count(cluster.running)), ' running'),
-    h('a', { href: '/queue' }, h('b', count(cluster.pending)), ' pending'),
+    h('a', { href: '/tasks?state=running' }, h('b', count(taskCounts.running)), ' running'),
+    h('a', { href: '/queue' }, h('b', count(taskCounts.pending)), ' pending'),
   );
 }

@@ -1,7 +1,7 @@
 // The page of the queue: the waiting tasks in scheduling order, and the policy that orders them.
 
 import { clock, count, size } from './amounts.js';
-import { path, post } from './api.js';
+import { call } from './api.js';
 import { h } from './dom.js';
 import { List } from './list.js';
 import { confirmed } from './orders.js';
@@ -25,38 +25,38 @@ const limit = 500;
 
 const columns = [
   ['#Position', '5em', (task) => count(task.place)],
-  ['Task', 'minmax(8em, 2fr)', (task) => taskLink(task, task.id)],
+  ['Task', 'minmax(8em, 2fr)', (task) => taskLink(task)],
   ['State', '8em', taskBadge],
   ['+#Priority', '5em', (task) => task.priority],
-  ['+#CPUs', '4em', (task) => task.cpus],
-  ['+#Memory', '6em', (task) => size(task.memory)],
-  ['++#Submitted', '8em', (task) => clock(task.submitted)],
+  ['+#CPUs', '4em', (task) => task.resources.cpus],
+  ['+#Memory', '6em', (task) => size(task.resources.memoryBytes)],
+  ['++#Submitted', '8em', (task) => clock(task.createTime)],
 ];
 
 export default async function show(page) {
   page.title('Queue');
   page.element.classList.add('full');
-  page.same('reeve ps --queue', path('queue', { limit }));
+  page.same('reeve ps --queue', 'GetQueue', { limit });
   const rows = new GivenRows();
   const list = new List(page, { label: 'Queue', columns, rows, empty: 'No tasks are waiting.' });
   const note = h('p.quiet');
   const policy = h('form.policy');
   const renew = async () => {
-    const { items } = await page.get(path('queue', { limit }));
+    const { tasks: items } = await page.call('GetQueue', { limit });
     rows.set(items.map((task, i) => ({ ...task, place: i + 1 })));
     const tasks = items.length < limit ? count(items.length, 'task') : `The first ${count(limit)} tasks`;
     note.textContent = `${tasks}, in the order in which they are considered.`;
   };
   page.element.append(h('h1', 'Queue'), policy, note, h('div.holder', list.element));
-  page.watch([]);
-  fill(policy, await page.get('/policy'), renew);
+  page.watch();
+  fill(policy, await page.call('GetPolicy'), renew);
   await page.every(2, renew);
 }
 
 function fill(form, policy, renew) {
   const apply = h('button.primary', { disabled: true }, 'Apply policy');
   form.replaceChildren(
-    h('label', 'Policy', choice('order', orders, policy.policy)),
+    h('label', 'Policy', choice('order', orders, policy.order)),
     h('label', 'Placement', choice('placement', placements, policy.placement)),
     tick('backfill', 'reserve resources for large tasks', policy.backfill),
     tick('preempt', 'preempt tasks of lower priority', policy.preempt),
@@ -78,13 +78,13 @@ function fill(form, policy, renew) {
       order: order.value,
       placement: placement.value,
       backfill: backfill.checked,
-      reservations: backfill.checked ? policy.reservations : null,
+      maxReservations: backfill.checked ? policy.maxReservations : null,
       preempt: preempt.checked,
     };
     const question = `${orders[wanted.order]}: change the policy?`;
     if (!(await confirmed(question, consequence(policy), 'Change policy'))) return;
     try {
-      fill(form, await post(path('policy', wanted)), renew);
+      fill(form, await call('SetPolicy', wanted), renew);
       say('Policy changed.');
       await renew();
     } catch (error) {
@@ -102,10 +102,10 @@ function tick(name, text, checked) {
   return h('label', h('input', { type: 'checkbox', name, checked }), text);
 }
 
-function consequence({ terms, shares }) {
+function consequence({ terms, userShares }) {
   const applies = 'The new policy also applies to tasks that are already waiting.';
   const lost = 'The criteria and shares set with `reeve policy set` will be lost.';
   // Criteria can be set only on the command line. A new policy discards them.
-  const loses = terms.length > 1 || terms.some((term) => term.label) || Object.keys(shares).length;
+  const loses = terms.length > 1 || terms.some((term) => term.label) || Object.keys(userShares).length;
   return loses ? `${applies} ${lost}` : applies;
 }

@@ -12,9 +12,10 @@ class Pages {
   #wanted = [0, 0];
   #busy = false;
 
-  constructor(page, address, size = 100) {
+  // `source`: the method that lists jobs or tasks, and its filters.
+  constructor(page, source, size = 100) {
     this.page = page;
-    this.address = address;
+    this.source = source;
     this.size = size;
   }
 
@@ -47,13 +48,15 @@ class Pages {
     this.#busy = true;
     try {
       for (let number; (number = this.#next()) !== null; ) {
-        const answer = await this.page.get(this.address({ limit: this.size, ...this.query(number) }));
+        const [method, filters] = this.source;
+        const answer = await this.page.call(method, { ...filters, pageSize: this.size, ...this.query(number) });
+        const items = answer.jobs ?? answer.tasks;
         const wasStale = this.#stale.delete(number);
         this.problem = null;
         this.pages.delete(number);
-        this.pages.set(number, answer.items);
+        this.pages.set(number, items);
         if (this.pages.size > kept) this.pages.delete(this.pages.keys().next().value);
-        this.took(number, answer);
+        this.took(number, items, answer.nextPageToken);
         // A refresh redraws only after the last visible page. Otherwise the list could shrink and jump.
         if (!wasStale || this.#next() === null) this.changed();
       }
@@ -69,8 +72,8 @@ class Pages {
 
 // A list of known length with random access.
 export class PlacedRows extends Pages {
-  constructor(page, address, count) {
-    super(page, address);
+  constructor(page, source, count) {
+    super(page, source);
     this.count = count;
   }
 
@@ -83,7 +86,7 @@ export class PlacedRows extends Pages {
   }
 
   query(number) {
-    return { from: this.startOf(number) };
+    return { startPosition: this.startOf(number) };
   }
 
   took() {}
@@ -93,6 +96,8 @@ export class PlacedRows extends Pages {
 export class CursorRows extends Pages {
   #starts = [0];
   #cursors = [null];
+  // The ID of the last row of each page. Cursors can't be compared, because each contains its time.
+  #lastRows = [];
   count = 1;
 
   pageOf(row) {
@@ -104,12 +109,17 @@ export class CursorRows extends Pages {
   }
 
   query(number) {
-    return { after: this.#cursors[number] };
+    return { pageToken: this.#cursors[number] };
   }
 
-  took(number, { items, next }) {
+  took(number, items, next) {
     const end = this.#starts[number] + items.length;
-    if (next && next === this.#cursors[number + 1] && end === this.#starts[number + 1]) return;
+    const lastRow = `${items.at(-1)?.jobId}/${items.at(-1)?.taskId}`;
+    if (next && lastRow === this.#lastRows[number] && end === this.#starts[number + 1]) {
+      this.#cursors[number + 1] = next;
+      return;
+    }
+    this.#lastRows[number] = lastRow;
     // The list has changed or ends here, so the later pages and their cursors are invalid.
     this.#starts.length = this.#cursors.length = number + 1;
     for (const other of [...this.pages.keys()]) if (other > number) this.pages.delete(other);

@@ -38,17 +38,20 @@ export function mark(state) {
   return svg;
 }
 
-// `counts`: a job or the cluster.
+// `counts`: the `taskCounts` of a job or of the overview.
 export function endedOf(counts) {
   return counts.completed + counts.failed + counts.cancelled;
 }
 
 // The API counts skipped tasks as failed if a dependency failed, and otherwise as cancelled.
-export function withSkipped(job) {
-  const { skipped = 0, dependencyFailed = 0 } = job;
-  const cancelled = job.cancelled - (skipped - dependencyFailed);
-  return { ...job, skipped, failed: job.failed - dependencyFailed, cancelled };
+export function withSkipped(counts) {
+  const { failed, cancelled, dependencyFailed, notNeeded } = counts;
+  const skipped = dependencyFailed + notNeeded;
+  return { ...counts, skipped, failed: failed - dependencyFailed, cancelled: cancelled - notNeeded };
 }
+
+// Tasks that end for these reasons are cancelled. With other reasons, they have failed.
+export const cancellations = ['cancelled', 'job-stopped', 'not-needed'];
 
 // Formats a reason for display: `out-of-memory` becomes "out of memory".
 export function reasonText(reason) {
@@ -60,8 +63,8 @@ export function badge(state, word = state) {
 }
 
 // Only ended tasks fill the bar. Running ones are a thin line.
-export function bar(job) {
-  const counts = withSkipped(job);
+export function bar(taskCounts) {
+  const counts = withSkipped(taskCounts);
   const all = ['completed', 'failed', 'skipped', 'cancelled', 'running', 'pending'];
   const parts = all.filter((state) => counts[state]);
   const text = parts.map((state) => `${count(counts[state])} ${state}`).join(', ');

@@ -1,6 +1,6 @@
 // A form for a new job: one command, or a whole job file.
 
-import { path, post } from './api.js';
+import { call, path } from './api.js';
 import { h } from './dom.js';
 import { quoted, visit } from './page.js';
 
@@ -85,7 +85,7 @@ tasks:
 
 export default function show(page) {
   page.title('Submit');
-  page.watch([]);
+  page.watch();
   // All tries of the same job have the same key. If an answer is lost, the job is still submitted only once.
   let key = null;
   const general = h('p.problem', { role: 'alert' });
@@ -96,11 +96,10 @@ export default function show(page) {
   const form = h('form.submit', one, file, general, h('button.primary', 'Submit job'));
   const same = () => {
     if (isFile()) {
-      const options = '--data-binary @job.yaml -H "Content-Type: application/yaml" ';
-      return page.same('reeve submit --sandbox -f job.yaml', '/jobs', options);
+      const data = `"$(jq -Rs '{jobFile: .}' job.yaml)"`;
+      return page.same('reeve submit --sandbox -f job.yaml', 'CreateJob', {}, data);
     }
-    const body = quoted(JSON.stringify(jobOf(form)));
-    page.same(commandOf(form), '/jobs', `-H "Content-Type: application/json" -d ${body} `);
+    page.same(commandOf(form), 'CreateJob', { jobFile: JSON.stringify(jobOf(form)) });
   };
   const turn = () => {
     one.hidden = isFile();
@@ -125,11 +124,10 @@ export default function show(page) {
     event.preventDefault();
     clear(form, general);
     try {
-      const where = path('jobs', { key: (key ??= newKey()) });
-      const job = await (isFile()
-        ? post(where, form.elements.file.value, 'application/yaml')
-        : post(where, JSON.stringify(jobOf(form))));
-      visit(path('jobs', job.id));
+      // An empty text would count as a missing field.
+      const jobFile = isFile() ? form.elements.file.value || '\n' : JSON.stringify(jobOf(form));
+      const job = await call('CreateJob', { jobFile, requestId: (key ??= newKey()) });
+      visit(path('jobs', job.jobId));
     } catch (error) {
       complain(form, general, error, isFile());
     }
@@ -211,8 +209,8 @@ function clear(form, general) {
 
 // Shows an error at the field that caused it. If no field matches, the error is shown for the whole form.
 function complain(form, general, error, isFile) {
-  const isAbout = ({ key }) =>
-    error.field === key || error.field?.startsWith(`${key}[`) || error.field?.startsWith(`${key}.`);
+  const wrongKey = (error.field ?? '').replace(/^job_file\.?/, '');
+  const isAbout = ({ key }) => wrongKey === key || wrongKey.startsWith(`${key}[`) || wrongKey.startsWith(`${key}.`);
   const name = isFile ? 'file' : fields.find(isAbout)?.name;
   if (!name) {
     general.textContent = error.message;
@@ -222,7 +220,7 @@ function complain(form, general, error, isFile) {
   input.setAttribute('aria-invalid', 'true');
   // For form fields, drop the line and column, because they refer to JSON that the user never sees.
   const text = isFile
-    ? `${error.field ?? ''} ${error.message}`
+    ? `${wrongKey} ${error.message}`
     : error.message.replace(/^line \d+, column \d+: /, '');
   document.getElementById(`${name}-problem`).textContent = text;
   input.focus();
