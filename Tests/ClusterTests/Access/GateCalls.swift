@@ -135,9 +135,6 @@ struct GateCall: Sendable {
       GateCall("List", .viewer) {
         try await Reeve_V1_Masters.Client(wrapping: $0).list(.init()).masters.isEmpty ? "denied" : ""
       },
-      GateCall("WebLink", .viewer) {
-        try await Reeve_V1_Masters.Client(wrapping: $0).webLink(.init()).code.isEmpty ? "denied" : ""
-      },
       GateCall("Promote", .operator) {
         try await Reeve_V1_Masters.Client(wrapping: $0).promote(.init()).problem.code
       },

@@ -17,12 +17,7 @@ extension ClusterTests.ParallelTests {
       #"{"id":"broken","tasks":[{"id":"task","command":["hunter2 | cat"]}]}"#,
     ]
 
-    /// The HTTP endpoints that a viewer may not use. All others must be open to viewers.
-    private static func rank(of method: String, _ path: String) -> GateUser.Rank {
-      guard method == "post" else { return path.contains("/logs") ? .owner : .viewer }
-      return path.hasSuffix("/jobs") ? .other : path.contains("{job}") ? .owner : .operator
-    }
-
+    /// `Tests/Integration/api/test_access.py` calls each method of the public API.
     @Test func `each endpoint allows exactly the right callers, and shows private data only to them`()
       async throws
     {
@@ -31,16 +26,16 @@ extension ClusterTests.ParallelTests {
         let users = try GateUser.Rank.allCases.map { try GateUser($0, of: cluster) }
         let (other, owner) = (users[1], users[2])
         for job in Self.jobs {
-          #expect(try await owner.ask(web, "jobs", ["-d", job]).status == 201, "\(job)")
+          #expect(try await owner.ask(web, "jobs", ["-d", Web.submission(job)]).status == 200, "\(job)")
         }
         for job in ["done", "broken"] { _ = try await owner.reeve("wait", job) }
         try await waitUntil("busy runs", within: .seconds(20)) {
-          try await web.ask("jobs/busy/tasks/task").body.contains(#""state":"running""#)
+          try await web.ask("jobs/busy/tasks/task").body.contains("TASK_STATE_RUNNING")
         }
         for user in users {
           try await checkPrivacy(for: user, web)
           try await checkCalls(of: user, cluster)
-          try await checkRequests(of: user, web)
+          for path in ["/metrics", "openapi.json"] { #expect(try await user.ask(web, path).status == 200) }
         }
         try await checkAttacks(of: other, on: owner, web)
         try await checkAudit(of: cluster)
@@ -62,37 +57,22 @@ extension ClusterTests.ParallelTests {
       }
     }
 
-    private func checkRequests(of user: GateUser, _ web: Web) async throws {
-      let description = try JSONSerialization.jsonObject(
-        with: Data(try await web.ask("openapi.json").body.utf8)
-      )
-      let paths = try #require((description as? [String: Any])?["paths"] as? [String: [String: Any]])
-      let endpoints = paths.flatMap { path, methods in methods.keys.map { ($0, path) } }
-      #expect(endpoints.count > 30)
-      for (method, path) in endpoints + [("get", "/metrics"), ("get", "/api/v1/openapi.json")] {
-        let filled = path.replacing("{job}", with: "done").replacing("{task}", with: "task.0")
-          .replacing("{node}", with: "none")
-        let status = try await user.ask(web, filled, ["-X", method.uppercased()]).status
-        let isAllowed = user.isAtLeast(Self.rank(of: method, path))
-        #expect(
-          isAllowed ? ![401, 403, 500].contains(status) : status == 403,
-          "\(user.rank): \(method) \(path)"
-        )
-      }
-    }
-
     private func checkPrivacy(for user: GateUser, _ web: Web) async throws {
       let (secret, mayRead) = (Self.secret, user.isAtLeast(.owner))
       for path in [
-        "jobs/busy/tasks/task", "jobs/broken/tasks/task", "jobs/broken/tasks/task/explain",
-        "jobs/done/tasks/task.0/logs/stdout",
+        "jobs/busy/tasks/task", "jobs/broken/tasks/task", "jobs/broken/tasks/task/explanation",
+        "jobs/done/tasks/task.0/logs",
       ] {
-        #expect(try await user.ask(web, path).body.contains(secret) == mayRead, "\(user.rank): \(path)")
+        let reply = try await user.ask(web, path, ["-H", "Accept: text/plain"])
+        #expect(reply.body.contains(secret) == mayRead, "\(user.rank): \(path)")
       }
       let found = try await user.ask(web, "tasks?text=\(secret)").body
-      #expect(found.contains("busy/task") == mayRead, "\(user.rank): \(found)")
-      let event = try await user.ask(web, "events?task=broken/task", ["-N", "--max-time", "1"]).body
-      #expect(event.contains("event: task") && event.contains(secret) == mayRead, "\(user.rank): \(event)")
+      #expect(found.contains("busy") == mayRead, "\(user.rank): \(found)")
+      let event = try await user.ask(web, "topics:watch?tasks=broken/task", ["-N", "--max-time", "1"]).body
+      #expect(
+        event.contains("TASK_STATE_FAILED") && event.contains(secret) == mayRead,
+        "\(user.rank): \(event)"
+      )
       let task = TaskSelector(job: "broken", task: "task")
       try await user.connect { channel in
         let scheduler = Reeve_V1_Scheduler.Client(wrapping: channel)
@@ -115,12 +95,11 @@ extension ClusterTests.ParallelTests {
     }
 
     private func checkAttacks(of other: GateUser, on owner: GateUser, _ web: Web) async throws {
-      let plain = #"{"tasks":[{"id":"a","command":["true"]}]}"#
       let thief = #"{"tasks":[{"id":"a","command":["true"],"inputs":["done:secret"]}]}"#
-      for (path, job) in [("jobs?user=\(owner.caller.user)", plain), ("jobs", thief), ("jobs", Self.jobs[0])]
-      {
-        #expect(try await other.ask(web, path, ["-d", job]).status == 403, "\(path) \(job)")
+      for job in [thief, Self.jobs[0]] {
+        #expect(try await other.ask(web, "jobs", ["-d", Web.submission(job)]).status == 403, "\(job)")
       }
+      #expect(try await other.ask(web, "jobs/done:cancel", ["-X", "POST"]).status == 403)
       #expect(
         try await other.reeve("submit", "--id", "own", "--hold", "--label", "a=b", "--", "true").status == 0
       )
@@ -130,14 +109,14 @@ extension ClusterTests.ParallelTests {
       #expect(try await other.reeve("ps", "last").stdout.contains("own/"))
       #expect(try await other.reeve("cancel", "@a=b", "--json").stdout.contains(#""ordered":1"#))
       let own = try await web.ask("jobs/own").body
-      #expect(own.contains(#""user":"nobody""#) && own.contains(#""state":"cancelled""#), "\(own)")
-      #expect(try await web.ask("jobs/its").body.contains(#""state":"pending""#))
+      #expect(own.contains(#""user":"nobody""#) && own.contains("JOB_STATE_CANCELLED"), "\(own)")
+      #expect(try await web.ask("jobs/its").body.contains("JOB_STATE_PENDING"))
       #expect(try await web.bare("jobs", ["-H", "Authorization: Bearer nope"]).status == 401)
     }
 
     private func checkAudit(of cluster: TemporaryCluster) async throws {
       try await waitUntil("the rejected login is recorded") {
-        cluster.text("data/log/audit.jsonl").contains(#""object":"/api/v1/jobs","result":"unauthenticated""#)
+        cluster.text("data/log/audit.jsonl").contains(#""object":"/v1/jobs","result":"unauthenticated""#)
       }
       let audit = cluster.text("data/log/audit.jsonl")
       for part in [
@@ -153,17 +132,18 @@ extension ClusterTests.ParallelTests {
         let (web, viewer) = (try await Web(cluster), try GateUser(.viewer, of: cluster))
         let link = try await viewer.reeve("ui", "--print").stdout.trimmingCharacters(in: .newlines)
         let byLink = try await web.bare(String(link.dropFirst("http://\(web.address)".count)))
-        let byToken = try await web.bare("login", ["-d", #"{"token":"\#(viewer.login.token)"}"#])
+        let byToken = try await web.bare("/login", ["-d", #"{"token":"\#(viewer.login.token)"}"#])
         for login in [byLink, byToken] {
           let key = try #require(login.headers["reeve-page-key"] ?? login.headers["location"]).suffix(64)
           let cookie = [
             "-H", "Cookie: \(try #require(login.headers["set-cookie"]).prefix { $0 != ";" })", "-H",
             "Reeve-Page-Key: \(key)",
           ]
-          #expect(try await web.bare("me", cookie).body.hasSuffix(#""access":"viewer"}"#))
-          #expect(try await web.bare("nodes/node-0/drain", cookie + ["-X", "POST"]).status == 403)
-          #expect(try await web.bare("logout", cookie + ["-X", "POST"]).status == 204)
-          #expect(try await web.bare("me", cookie).status == 401)
+          #expect(try await web.bare("caller", cookie).body.contains("ACCESS_LEVEL_VIEWER"))
+          #expect(try await web.bare("nodes:drain", cookie + ["-X", "POST"]).status == 403)
+          #expect(try await web.bare("login-links", cookie + ["-X", "POST"]).status == 403)
+          #expect(try await web.bare("/logout", cookie + ["-X", "POST"]).status == 204)
+          #expect(try await web.bare("caller", cookie).status == 401)
         }
       }
     }

@@ -6,14 +6,30 @@ extension ClusterTests.ParallelTests {
     private static let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
       .deletingLastPathComponent().deletingLastPathComponent()
 
+    /// Submits the jobs of `existing_jobs.py`. Then it drains the nodes, so that no random command runs.
+    private func submitJobs(to cluster: TemporaryCluster) async throws {
+      let ended = try await cluster.shell(
+        """
+        submit() { echo "{id: $1, tasks: [{id: task, command: '$2'}]}" > job.yaml; reeve submit -f job.yaml $3; }
+        cd '\(cluster.directory)'
+        submit running 'sleep 600'
+        submit completed 'echo hello' --wait
+        submit failed 'exit 3' --wait
+        until reeve show running/task | grep -q '^state.*running'; do sleep 0.1; done
+        reeve nodes drain node-0 node-1 && submit pending true
+        """
+      )
+      try #require(ended.status == 0, "\(ended)")
+    }
+
     /// Schemathesis generates requests from the description, and compares the answers with it.
     @Test func `every answer conforms to the description`() async throws {
       try await TemporaryCluster.run { cluster in
         let web = try await Web(cluster)
-        _ = try await cluster.reeve("submit", "--id", "a", "--wait", "--array", "0-9", "--", "echo", "hello")
+        try await submitJobs(to: cluster)
         let tools = Self.root.appending(path: ".build/schemathesis").path
-        // The tool is installed once, because it needs fifty packages. Streams are excluded because they
-        // never end. The schema can't express all rules for names.
+        // The tool is installed once, because it needs fifty packages. The stream of topics never ends. The
+        // schema can't express all rules for names, and protobuf's JSON accepts more forms than it lists.
         let ended = try await cluster.shell(
           """
           set -e
@@ -21,16 +37,25 @@ extension ClusterTests.ParallelTests {
             python3 -m venv '\(tools)'
             '\(tools)/bin/pip' install --quiet --disable-pip-version-check 'schemathesis>=4.3'
           fi
-          '\(tools)/bin/schemathesis' run 'http://\(web.address)/api/v1/openapi.json' --no-color \\
-            --header 'Authorization: Bearer \(web.token)' --phases coverage,fuzzing --max-examples 15 --max-time 60 \\
-            --exclude-path /api/v1/events --exclude-path '/api/v1/jobs/{job}/tasks/{task}/logs' \\
-            --exclude-checks positive_data_acceptance --suppress-health-check all --warnings off --continue-on-failure
+          cd '\(cluster.directory)'
+          export PYTHONPATH='\(Self.root.path)/Tests/ClusterTests/HTTP' PYTHONDONTWRITEBYTECODE=1
+          SCHEMATHESIS_HOOKS=existing_jobs '\(tools)/bin/schemathesis' run 'http://\(web.address)/v1/openapi.json' \\
+            --header 'Authorization: Bearer \(web.token)' --phases fuzzing --max-examples 15 --seed 1 --no-color \\
+            --exclude-path /v1/topics:watch --exclude-checks positive_data_acceptance,negative_data_rejection \\
+            --suppress-health-check all --warnings off --continue-on-failure
           """,
           within: .seconds(240)
         )
         #expect(ended.status == 0, "\(ended.stdout.suffix(8_000))\(ended.stderr.suffix(1_000))")
-        #expect(ended.stdout.contains("generated"))
+        let succeeded = cluster.text("succeeded").split(separator: "\n")
+        for method: Substring in [
+          "GetJob", "GetJobGraph", "GetJobStateMap", "GetTask", "ExplainTask", "StreamLogs", "GetNode",
+        ] {
+          #expect(succeeded.contains(method), "\(method)")
+        }
         // The cluster still works afterwards.
+        _ = try await web.ask("tasks:cancel", "-d", #"{"selectors": [{"state": "TASK_STATE_PENDING"}]}"#)
+        _ = try await cluster.reeve("nodes", "resume", "node-0", "node-1")
         #expect(try await cluster.reeve("run", "--", "echo", "well").stdout == "well\n")
       }
     }

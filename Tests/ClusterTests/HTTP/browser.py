@@ -44,6 +44,12 @@ class Browser:
         self.wait(f"there is {selector}", "document.querySelector(arguments[0])", selector)
         self.run("document.querySelector(arguments[0]).click()", selector)
 
+    def confirm(self, label):
+        button = "[...document.querySelectorAll('main button')].find((button) => button.textContent == arguments[0])"
+        self.wait(f"there is the button {label!r}", button, label)
+        self.run(f"{button}.click()", label)
+        self.click("dialog .primary")
+
     def fill(self, **fields):
         self.wait("there is a form", "document.querySelector('.submit')")
         for name, value in fields.items():
@@ -64,6 +70,55 @@ def check_job_page(browser, base):
     browser.driver.get(base + "/jobs/graph/tasks/tidy")
     browser.wait("a command keeps its line breaks", "document.querySelector('main').innerText.includes('true\\ntrue')")
     browser.wait("the curl line needs no editing", text, "#same", "reeve token print --header | curl -H @- http")
+
+
+def check_task_page(browser, base):
+    """A pending task has its explanation, a failed one its result, and output opens as a file."""
+    browser.driver.get(base + "/jobs/waits/tasks/sleep.99")
+    browser.see("array-limit")
+    browser.confirm("Hold task")
+    browser.see("Release task")
+    browser.driver.get(base + "/jobs/graph/tasks/tile.7")
+    browser.see("exit code 1")
+    browser.see("failed (exit code)")
+    browser.driver.get(base + "/jobs/graph/tasks/first")
+    browser.see("exit code 0")
+    browser.driver.get(browser.run("return document.querySelector('.output a').href"))
+    browser.wait("the whole file is text", "document.body.innerText.includes('<img src=x')")
+
+
+def check_power_cut(browser, base):
+    """A test can't cut the power, so the mark is added to the answers of the cluster."""
+    browser.driver.get(base + "/jobs/graph")
+    browser.run("""
+        const mark = (text) => text.replace('"details":{', '"powerCut":true,"details":{"powerCutMessage":"files lost",');
+        const parse = JSON.parse;
+        JSON.parse = (text) => parse(mark(text));
+        Response.prototype.json = function () { return this.text().then(JSON.parse); };
+    """)
+    browser.click("main a[href$='/tasks/first']")
+    browser.see("Warning: files lost.")
+    browser.see("Retry task")
+    browser.picture("power-cut")
+
+
+def check_lists_and_commands(browser, base):
+    """Filters and forms send their words as values of enums."""
+    rows = "document.querySelector('.list').ariaRowCount == arguments[0]"
+    browser.driver.get(base + "/tasks?state=failed&reason=exit-code")
+    browser.see("graph/tile.7")
+    browser.wait("only one task matches", rows, 2)
+    browser.driver.get(base + "/tasks")
+    browser.wait("the first page is there", rows, 102)
+    browser.run("document.querySelector('.scroll').scrollTop = 1e6")
+    browser.wait("the second page is there", rows, 135)
+    browser.driver.get(base + "/queue")
+    browser.click("input[name=preempt]")
+    browser.confirm("Apply policy")
+    browser.wait("the policy has changed", "document.querySelector('input[name=preempt]').defaultChecked")
+    browser.driver.get(base + "/nodes/node-0")
+    browser.confirm("Drain node")
+    browser.see("Resume node")
 
 
 def check_narrow_screens(browser):
@@ -92,7 +147,8 @@ def main(link, folder):
 
         # An invalid value gets an error at its field. A valid job runs.
         driver.get(base + "/submit")
-        browser.fill(command="echo 'seen <script>alert(1)</script>'; sleep 300", memory="lots")
+        command = r"printf 'seen <script>alert(1)</script> \303'; until [ -e %s/task.png ]; do sleep 0.1; done" % folder
+        browser.fill(command=command + r"; printf '\251'; sleep 300", memory="lots")
         browser.run("document.querySelector('.submit').requestSubmit()")
         browser.wait("the error stands at its field", "document.getElementById('memory-problem').textContent")
         browser.picture("submit")
@@ -110,7 +166,9 @@ def main(link, folder):
         if not browser.run("return location.pathname.includes('/tasks/')"):
             browser.click("main a[href*='/tasks/']")
         browser.wait("its output is there", "document.querySelector('.output pre').textContent.includes('<script>')")
+        # The task waits for this picture.
         browser.picture("task")
+        browser.wait("a character in two parts is whole", "document.querySelector('.output pre').textContent.includes('é')")
 
         # Cancelled with the keyboard alone, and the page follows by itself.
         browser.run("document.querySelector('.buttons .danger').focus()")
@@ -129,10 +187,14 @@ def main(link, folder):
             driver.get(f"{base}/{page}")
             browser.wait(f"/{page} is there", "document.querySelector('main').innerText.length > 20")
             time.sleep(0.5)
+            browser.wait(f"/{page} has all its values", "!/undefined|NaN|null|\\[object/.test(document.body.innerText)")
             browser.picture(page.replace("/", "-") or "overview")
             check_narrow_screens(browser)
 
         check_job_page(browser, base)
+        check_task_page(browser, base)
+        check_power_cut(browser, base)
+        check_lists_and_commands(browser, base)
         driver.get(base + "/pools")
         browser.see("0 of 10 machines in use")
         browser.see("`list` exited with code 1")

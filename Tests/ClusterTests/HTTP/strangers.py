@@ -47,10 +47,10 @@ def time_until_ended(connection):
     return time.monotonic() - start
 
 
-print("half-closed:", answer(f"GET /api/v1/overview HTTP/1.1\r\n{head}\r\n".encode(), shut=True))
+print("half-closed:", answer(f"GET /v1/overview HTTP/1.1\r\n{head}\r\n".encode(), shut=True))
 print("garbage:", answer(b"\x00\xff" * 5_000 + b"\r\n\r\n"))
 print("long head:", answer(b"GET / HTTP/1.1\r\nX: " + b"x" * 1_000_000 + b"\r\n\r\n"))
-print("no host:", answer(b"GET /api/v1/overview HTTP/1.1\r\n\r\n"))
+print("no host:", answer(b"GET /v1/overview HTTP/1.1\r\n\r\n"))
 
 
 def send_slowly():
@@ -88,7 +88,7 @@ while len(many) < wanted and time.monotonic() - start < 8:
         continue  # They come faster than they are taken in.
 print(len(many), "silent connections", file=sys.stderr)
 start = time.monotonic()
-print("beside many:", answer(f"GET /api/v1/overview HTTP/1.1\r\n{head}\r\n".encode()))
+print("beside many:", answer(f"GET /v1/overview HTTP/1.1\r\n{head}\r\n".encode()))
 print("waited less than 20 s:", time.monotonic() - start < 20)
 many[0].settimeout(30)
 print("silent ones ended:", time_until_ended(many[0]) < 30)

@@ -16,12 +16,9 @@ struct Web: Sendable {
     }
   }
 
-  /// An error in the format `application/problem+json`.
-  struct Problem: Decodable {
-    var status: Int
-    var detail: String
-    var code: String
-    var field: String?
+  /// The body of `CreateJob` for a job file.
+  static func submission(_ file: String) throws -> String {
+    String(decoding: try JSONEncoder().encode(["jobFile": file]), as: UTF8.self)
   }
 
   let cluster: TemporaryCluster
@@ -48,7 +45,7 @@ struct Web: Sendable {
   }
 
   func bare(_ path: String, _ options: [String] = []) async throws -> Reply {
-    let url = "http://\(address)" + (path.hasPrefix("/") ? path : "/api/v1/\(path)")
+    let url = "http://\(address)" + (path.hasPrefix("/") ? path : "/v1/\(path)")
     let ended = try await cluster.program(
       "/usr/bin/curl",
       ["-s", "-i", "-g", "--max-time", "20", "--path-as-is"] + options + [url],

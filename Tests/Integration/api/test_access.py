@@ -30,6 +30,8 @@ CALLS = {
     "CreateJobFromStream": (OTHER, {"spec": HELD, "last": True}, ""),
     "AddTasks": (OWNER, {"job_id": "open", **HELD}, ""),
     "GetJob": (VIEWER, DONE, ""),
+    "GetJobGraph": (VIEWER, DONE, ""),
+    "GetJobStateMap": (VIEWER, DONE, ""),
     "ListJobs": (VIEWER, {}, ""),
     "WatchJob": (VIEWER, DONE, ""),
     "CancelJob": (OWNER, DONE, ""),
@@ -64,7 +66,9 @@ CALLS = {
     "GetVersion": (VIEWER, {}, ""),
     "GetCaller": (VIEWER, {}, ""),
     "GetOverview": (VIEWER, {}, ""),
-    "WatchOverview": (VIEWER, {}, ""),
+    "GetUsageHistory": (VIEWER, {}, ""),
+    "WatchTopics": (VIEWER, {"tasks": ["done/task"]}, ""),
+    "CreateLoginLink": (VIEWER, {}, ""),
     "GetQueue": (VIEWER, {}, ""),
     "GetPolicy": (VIEWER, {}, ""),
     "SetPolicy": (OPERATOR, {"policy": {"placement": "PLACEMENT_RULE_PACK"}}, ""),
@@ -111,7 +115,7 @@ def request_http(rule, fields: dict, token: str | None) -> tuple[int, str]:
     verb = rule.WhichOneof("pattern")
     template = getattr(rule, verb)
     rest = {name: value for name, value in fields.items() if f"{{{name}}}" not in template}
-    path = template.format(**fields) + (f"?{urlencode(rest)}" if rest and not rule.body else "")
+    path = template.format(**fields) + (f"?{urlencode(rest, doseq=True)}" if rest and not rule.body else "")
     body = json.dumps(rest if rule.body == "*" else rest[rule.body]) if rule.body else None
     connection = HTTPConnection(os.environ["API_URL"].removeprefix("http://"), timeout=PATIENCE_SECONDS)
     try:
@@ -173,6 +177,7 @@ class AccessTests(unittest.TestCase):
         for rank in [VIEWER, OTHER, OWNER, OPERATOR]:
             for name, fields in [
                 ("GetTask", DONE_TASK),
+                ("WatchTopics", {"tasks": ["done/task"]}),
                 *[(name, {**DONE, "include_details": True}) for name in ["ListTasks", "StreamTasks", "WatchTasks"]],
             ]:
                 with self.subTest(method=name, rank=rank):

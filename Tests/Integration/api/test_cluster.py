@@ -170,7 +170,7 @@ class ClusterTests(unittest.TestCase):
     def test_the_overview_follows_the_cluster(self):
         first = api.GetOverview()
         self.assertEqual((first["rack_count"], first["queue_order"]), (len(api.ListRacks()["racks"]), "QUEUE_ORDER_PRIORITY"))
-        watch = api.stream("WatchOverview", [{}])
+        watch = api.stream("WatchTopics", [{"overview": True}])
         self.addCleanup(watch.cancel)
         self.assertGreater(next(watch)["overview"]["sample_time"], "2020")
         self.submit("counted", command=["false"])

@@ -42,12 +42,6 @@ def test_a_generated_http_client_runs_a_job():
     assert run_example("with_openapi.py").endswith(LAST_LINES)
 
 
-@pytest.mark.api
-def test_the_generator_understands_each_response_of_the_older_api():
-    # There are other warnings, because the generator can't send YAML.
-    assert "Cannot parse response" not in generate_client("/api/v1/openapi.json", "--output-path", "older")
-
-
 @pytest.mark.go
 @pytest.mark.own_process
 @pytest.mark.needs("go", "protoc", "protoc-gen-go", "protoc-gen-go-grpc", f"{GO_PACKAGES}/src/google.golang.org/grpc")

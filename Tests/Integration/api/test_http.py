@@ -1,4 +1,5 @@
 """Tests how HTTP requests under /v1/ become calls of the public API. It needs a cluster."""
+import base64
 import gzip
 import json
 import os
@@ -38,6 +39,12 @@ class HTTPTests(unittest.TestCase):
         body = response.read()
         self.assertEqual(response.status, 200, body)
         return json.loads(body)
+
+    def listed(self, kind, query, token=""):
+        """The IDs of the jobs or tasks on all pages."""
+        page = self.ask("GET", f"/v1/{kind}s?{query}&pageToken={token}")
+        rest = self.listed(kind, query, page["nextPageToken"]) if "nextPageToken" in page else []
+        return [each[f"{kind}Id"] for each in page.get(f"{kind}s", [])] + rest
 
     def failure(self, *request, **options):
         self.response = self.open(*request, **options)
@@ -83,6 +90,41 @@ class HTTPTests(unittest.TestCase):
                 with self.subTest(f"{path}?{query}"):
                     self.assertEqual(self.failure("GET", f"{path}?{query}"), (400, code, field))
                     self.assertTrue(self.error["hint"])
+
+    def test_a_wrong_value_is_named(self):
+        logs = "jobs/done/tasks/echo.0/logs"
+        for path, status, field in [
+            ("jobs?pageToken=x", 400, "page_token"),
+            ("jobs?label=red", 400, "label"),
+            ("jobs/%FF%FE", 400, "job_id"),
+            ("jobs/../../../etc/passwd", 404, ""),
+            ("jobs/done/tasks/..%2F..%2Fetc%2Fpasswd/logs", 400, "task_id"),
+            ("jobs/missing/graph", 404, "job_id"),
+            ("jobs/missing/state-map", 404, "job_id"),
+            ("jobs/done/state-map?startPosition=-1", 400, "start_position"),
+            ("jobs/done/state-map?limit=1000001", 400, "limit"),
+            ("tasks?node=missing", 404, "node"),
+            ("tasks?startPosition=1", 400, "job_id"),
+            ("tasks?jobId=missing&startPosition=1", 404, "job_id"),
+            ("tasks?jobId=done&startPosition=-1", 400, "start_position"),
+            ("tasks?jobId=done&startPosition=1&orderBy=end_time", 400, "start_position"),
+            (f"{logs}?tailBytes=-1", 400, "tail_bytes"),
+            (f"{logs}?tailBytes=1&tailLines=1", 400, "tail_bytes"),
+            ("topics:watch", 400, "job_ids"),
+            ("topics:watch?jobIds=a+b", 400, "job_ids"),
+            ("topics:watch?" + "&".join(f"jobIds={i}" for i in range(101)), 400, "job_ids"),
+            *[(f"topics:watch?tasks={task}", 400, "tasks") for task in ["", "done", "done/", "/a", "a+b/c"]],
+        ]:
+            with self.subTest(path):
+                self.assertEqual(self.failure("GET", f"/v1/{path}")[::2], (status, field))
+
+    def test_a_wrong_job_file_is_named_and_changes_nothing(self):
+        for task, status, key in [("id: a", 400, "command"), ("command: a, cpus: -1", 400, "cpus"),
+                                  ("command: a, cpus: 900", 422, "cpus")]:
+            body = {"jobId": "wrong", "jobFile": f"tasks: [{{{task}}}]"}
+            self.assertEqual(self.failure("POST", "/v1/jobs", body)[::2], (status, f"job_file.tasks[0].{key}"))
+        self.assertEqual(self.failure("POST", "/v1/jobs", " " * (64 << 20) + "{}")[:2], (413, "too-large"))
+        self.assertEqual(self.failure("GET", "/v1/jobs/wrong")[0], 404)
 
     def test_a_wrong_body_is_named_and_changes_nothing(self):
         for task, code, field in [
@@ -165,12 +207,68 @@ class HTTPTests(unittest.TestCase):
             self.connection.close()
             self.ask("POST", "/v1/jobs/resized/tasks/0:resize", {"cpus": 0.5})
 
-    def test_both_prefixes_are_compressed_as_the_client_accepts(self):
-        for path in ["/v1/openapi.json", "/api/v1/openapi.json"]:
-            for accepted, encoding in [("gzip, zstd", "zstd"), ("gzip;q=0", None), ("zstd;q=0, GZIP", "gzip")]:
-                response = self.open("GET", path, Accept_Encoding=accepted)
-                self.assertEqual(response.headers["Content-Encoding"], encoding)
-            self.assertEqual(json.loads(gzip.decompress(response.read())), self.ask("GET", path))
+    def test_responses_are_compressed_as_the_client_accepts(self):
+        path = "/v1/openapi.json"
+        for accepted, encoding in [("gzip, zstd", "zstd"), ("gzip;q=0", None), ("zstd;q=0, GZIP", "gzip")]:
+            response = self.open("GET", path, Accept_Encoding=accepted)
+            self.assertEqual(response.headers["Content-Encoding"], encoding)
+        self.assertEqual(json.loads(gzip.decompress(response.read())), self.ask("GET", path))
+
+    def test_output_is_also_plain_text(self):
+        path = "/v1/jobs/done/tasks/echo.0/logs"
+        for headers in [{"Accept": "text/plain"}, {"Sec_Fetch_Mode": "navigate"}]:
+            response = self.open("GET", path, **headers)
+            self.assertEqual((response.headers["Content-Type"], response.read()), ("text/plain; charset=utf-8", b"hello\n"))
+        tail = self.ask("GET", f"{path}?tailBytes=3", Accept="application/json, text/plain")[0]["result"]
+        self.assertEqual((tail["offset"], base64.b64decode(tail["data"])), ("3", b"lo\n"))
+
+    def test_a_login_link_works_once(self):
+        link = self.ask("POST", "/v1/login-links")
+        self.assertEqual(f"http://{link['address']}", os.environ["API_URL"])
+        logins = [self.open("GET", f"/login?code={link['code']}", token=None) for _ in range(2)]
+        self.assertEqual(["Set-Cookie" in each.headers for each in logins], [True, False])
+
+    def test_the_graph_and_the_positions_of_a_job_include_its_additions(self):
+        def task(name, command, after=None, **more):
+            return {"taskId": name, "command": [command], "dependencies": [{"taskId": after}] if after else [], **more}
+
+        tasks = [task("first", "true"), task("tile", "false", "first", array={"count": 5})]
+        self.ask("POST", "/v1/jobs", {"jobId": "graph", "spec": {"open": True, "hold": True, "tasks": tasks}})
+        self.ask("POST", "/v1/jobs/graph:addTasks", {"tasks": [task("last", "true", "tile"), task("more", "true", "first")]})
+        self.assertEqual(self.ask("GET", "/v1/jobs/graph/graph"), {"entries": [
+            {"taskId": "first", "taskCount": 1},
+            {"taskId": "tile", "startPosition": 1, "taskCount": 5, "dependencies": [0]},
+            {"taskId": "last", "startPosition": 6, "taskCount": 1, "dependencies": [1]},
+            {"taskId": "more", "startPosition": 7, "taskCount": 1, "dependencies": [0]},
+        ]})
+        unmet = self.ask("GET", "/v1/jobs/graph/tasks/more/explanation")["unmetDependencies"]
+        self.assertEqual(unmet, [{"jobId": "graph", "taskId": "first", "state": "TASK_STATE_PENDING"}])
+        for verb in ["release", "close"]:
+            self.ask("POST", f"/v1/jobs/graph:{verb}")
+        self.ask("GET", "/v1/jobs/graph:watch")
+        names = ["first", *[f"tile.{i}" for i in range(5)], "last", "more"]
+        for start in range(10):
+            found = self.ask("GET", f"/v1/jobs/graph/state-map?startPosition={start}&limit=2")
+            self.assertEqual((found.get("states", ""), found["taskCount"]), ("sfffffks"[start:start + 2], 8))
+            self.assertEqual(self.listed("task", f"jobId=graph&startPosition={start}&pageSize=3"), names[start:])
+        for filters in ["jobId=graph&states=TASK_STATE_FAILED&pageSize=3", "text=GRAPH&pageSize=4"]:
+            self.assertEqual(self.listed("task", f"{filters}&reasons=FAILURE_REASON_EXIT_CODE"), names[1:6])
+
+    def test_the_list_of_recent_jobs_skips_none_of_them(self):
+        for filters in ["pageSize=1", "states=JOB_STATE_COMPLETED&pageSize=1", "states=JOB_STATE_PENDING", "text=held"]:
+            self.assertEqual(self.listed("job", f"{filters}&recent=true"), self.listed("job", filters))
+
+    def test_one_stream_has_several_topics(self):
+        query = "overview=true&jobIds=done&jobIds=missing&tasks=done/echo.1"
+        stream = self.open("GET", f"/v1/topics:watch?{query}", Accept="application/x-ndjson")
+        found = {}
+        while len(found) < 4:
+            event = json.loads(stream.readline())["result"]
+            found[event.get("topic", "")] = event
+        self.assertEqual(found[""]["overview"]["sampleTime"], found[""]["eventTime"])
+        self.assertEqual(found["done"]["job"], self.ask("GET", "/v1/jobs/done"))
+        self.assertEqual(found["done/echo.1"]["task"], self.ask("GET", "/v1/jobs/done/tasks/echo.1"))
+        self.assertEqual(found["missing"]["error"]["code"], "not-found")
 
     def test_the_description_is_complete(self):
         description = self.ask("GET", "/v1/openapi.json")

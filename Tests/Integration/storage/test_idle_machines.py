@@ -143,7 +143,6 @@ def check_stored_files(cluster):
     assert [cluster.reeve("logs", job) for job in ("chosen", "quiet", "fails")] == ["in a file\n", "", "why\n"]
     task = json.loads(cluster.http("/v1/tasks?job_id=fails"))["tasks"][0]["taskId"]
     assert "d2h5Cg==" in cluster.http(f"/v1/jobs/fails/tasks/{task}/logs")
-    assert "why" in cluster.http(f"/api/v1/jobs/fails/tasks/{task}/logs/stdout")
 
     cluster.reeve("get", "make", "--to", "all")
     got = next((cluster.directory / "all").rglob("result")).parent
