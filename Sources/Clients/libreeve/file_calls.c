@@ -13,12 +13,11 @@
 #include <unistd.h>
 
 #include "client.h"
+#include "messages.h"
 #include "reeve/api/v1/file_service.pb-c.h"
 
 /// The limit of ReadFiles.
 #define PATHS_MAX 1000
-
-static char *text(const char *string) { return (char *)(string == NULL ? protobuf_c_empty_string : string); }
 
 // MARK: Listing
 

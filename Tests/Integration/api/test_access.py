@@ -25,6 +25,8 @@ CALLS = {
     "CreateJobFromStream": (OTHER, {"spec": HELD, "last": True}, ""),
     "AddTasks": (OWNER, {"job_id": "open", **HELD}, ""),
     "GetJob": (VIEWER, DONE, ""),
+    "GetJobGraph": (VIEWER, DONE, ""),
+    "GetJobStateMap": (VIEWER, DONE, ""),
     "ListJobs": (VIEWER, {}, ""),
     "WatchJob": (VIEWER, DONE, ""),
     "CancelJob": (OWNER, DONE, ""),
@@ -63,7 +65,9 @@ CALLS = {
     "GetVersion": (VIEWER, {}, ""),
     "GetCaller": (VIEWER, {}, ""),
     "GetOverview": (VIEWER, {}, ""),
-    "WatchOverview": (VIEWER, {}, ""),
+    "GetUsageHistory": (VIEWER, {}, ""),
+    "WatchTopics": (VIEWER, {"tasks": ["done/task"]}, ""),
+    "CreateLoginLink": (VIEWER, {}, ""),
     "GetQueue": (VIEWER, {}, ""),
     "GetPolicy": (VIEWER, {}, ""),
     "SetPolicy": (OPERATOR, {"policy": {"placement": "PLACEMENT_RULE_PACK"}}, ""),
@@ -147,6 +151,7 @@ class AccessTests(unittest.TestCase):
         for rank in [VIEWER, OTHER, OWNER, OPERATOR]:
             for name, fields in [
                 ("GetTask", DONE_TASK),
+                ("WatchTopics", {"tasks": ["done/task"]}),
                 *[(name, {**DONE, "include_details": True}) for name in ["ListTasks", "StreamTasks", "WatchTasks"]],
             ]:
                 with self.subTest(method=name, rank=rank):

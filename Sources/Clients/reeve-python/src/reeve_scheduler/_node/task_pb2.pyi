@@ -1,0 +1,106 @@
+from google.protobuf.internal import containers as _containers
+from google.protobuf import descriptor as _descriptor
+from google.protobuf import message as _message
+from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
+
+DESCRIPTOR: _descriptor.FileDescriptor
+
+class AmountChange(_message.Message):
+    __slots__ = ["amount", "relative"]
+    AMOUNT_FIELD_NUMBER: _ClassVar[int]
+    RELATIVE_FIELD_NUMBER: _ClassVar[int]
+    amount: int
+    relative: bool
+    def __init__(self, amount: _Optional[int] = ..., relative: bool = ...) -> None: ...
+
+class AwaitWarning(_message.Message):
+    __slots__ = []
+    def __init__(self) -> None: ...
+
+class PublishFiles(_message.Message):
+    __slots__ = ["paths"]
+    PATHS_FIELD_NUMBER: _ClassVar[int]
+    paths: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, paths: _Optional[_Iterable[str]] = ...) -> None: ...
+
+class ResourceChange(_message.Message):
+    __slots__ = ["cpu_millis", "disk", "memory"]
+    CPU_MILLIS_FIELD_NUMBER: _ClassVar[int]
+    DISK_FIELD_NUMBER: _ClassVar[int]
+    MEMORY_FIELD_NUMBER: _ClassVar[int]
+    cpu_millis: AmountChange
+    disk: AmountChange
+    memory: AmountChange
+    def __init__(self, cpu_millis: _Optional[_Union[AmountChange, _Mapping]] = ..., memory: _Optional[_Union[AmountChange, _Mapping]] = ..., disk: _Optional[_Union[AmountChange, _Mapping]] = ...) -> None: ...
+
+class Resources(_message.Message):
+    __slots__ = ["cpu_millis", "disk", "memory"]
+    CPU_MILLIS_FIELD_NUMBER: _ClassVar[int]
+    DISK_FIELD_NUMBER: _ClassVar[int]
+    MEMORY_FIELD_NUMBER: _ClassVar[int]
+    cpu_millis: int
+    disk: int
+    memory: int
+    def __init__(self, cpu_millis: _Optional[int] = ..., memory: _Optional[int] = ..., disk: _Optional[int] = ...) -> None: ...
+
+class SaveCheckpoint(_message.Message):
+    __slots__ = []
+    def __init__(self) -> None: ...
+
+class TaskOutputs(_message.Message):
+    __slots__ = ["values"]
+    VALUES_FIELD_NUMBER: _ClassVar[int]
+    values: _containers.RepeatedCompositeFieldContainer[Variable]
+    def __init__(self, values: _Optional[_Iterable[_Union[Variable, _Mapping]]] = ...) -> None: ...
+
+class TaskProgress(_message.Message):
+    __slots__ = ["fraction", "message"]
+    FRACTION_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_FIELD_NUMBER: _ClassVar[int]
+    fraction: float
+    message: str
+    def __init__(self, fraction: _Optional[float] = ..., message: _Optional[str] = ...) -> None: ...
+
+class TaskReply(_message.Message):
+    __slots__ = ["error", "resources", "warning"]
+    ERROR_FIELD_NUMBER: _ClassVar[int]
+    RESOURCES_FIELD_NUMBER: _ClassVar[int]
+    WARNING_FIELD_NUMBER: _ClassVar[int]
+    error: str
+    resources: Resources
+    warning: TaskWarning
+    def __init__(self, error: _Optional[str] = ..., warning: _Optional[_Union[TaskWarning, _Mapping]] = ..., resources: _Optional[_Union[Resources, _Mapping]] = ...) -> None: ...
+
+class TaskRequest(_message.Message):
+    __slots__ = ["attempt", "checkpoint", "outputs", "progress", "publish", "resize", "warning"]
+    ATTEMPT_FIELD_NUMBER: _ClassVar[int]
+    CHECKPOINT_FIELD_NUMBER: _ClassVar[int]
+    OUTPUTS_FIELD_NUMBER: _ClassVar[int]
+    PROGRESS_FIELD_NUMBER: _ClassVar[int]
+    PUBLISH_FIELD_NUMBER: _ClassVar[int]
+    RESIZE_FIELD_NUMBER: _ClassVar[int]
+    WARNING_FIELD_NUMBER: _ClassVar[int]
+    attempt: str
+    checkpoint: SaveCheckpoint
+    outputs: TaskOutputs
+    progress: TaskProgress
+    publish: PublishFiles
+    resize: ResourceChange
+    warning: AwaitWarning
+    def __init__(self, attempt: _Optional[str] = ..., progress: _Optional[_Union[TaskProgress, _Mapping]] = ..., checkpoint: _Optional[_Union[SaveCheckpoint, _Mapping]] = ..., warning: _Optional[_Union[AwaitWarning, _Mapping]] = ..., resize: _Optional[_Union[ResourceChange, _Mapping]] = ..., outputs: _Optional[_Union[TaskOutputs, _Mapping]] = ..., publish: _Optional[_Union[PublishFiles, _Mapping]] = ...) -> None: ...
+
+class TaskWarning(_message.Message):
+    __slots__ = ["left_millis", "reason"]
+    LEFT_MILLIS_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    left_millis: int
+    reason: str
+    def __init__(self, reason: _Optional[str] = ..., left_millis: _Optional[int] = ...) -> None: ...
+
+class Variable(_message.Message):
+    __slots__ = ["name", "value"]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    VALUE_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    value: str
+    def __init__(self, name: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
