@@ -63,6 +63,10 @@ extension ClusterTests.ParallelTests {
         #expect(links.status == 4, "\(links)")
         let notice = "left out \"out/etc\", a link to \"/etc\", and 1 other file"
         #expect(links.stderr.contains(notice), "\(links)")
+        // Both links stay inside on their own. Together they would lead to the parent of `chain`.
+        try await cluster.submit("--sandbox", "--id", "up", "--wait", script: "mkdir a; ln -s .. a/b")
+        let chain = try await cluster.shell("mkdir chain; ln -s . chain/a; reeve get up --to chain; ls chain")
+        #expect(chain.stdout == "a\n" && chain.stderr.contains("leads out of the link"), "\(chain)")
       }
     }
   }

@@ -18,7 +18,8 @@ def before_call(context, case, kwargs):
     # The stream of another job might never end.
     is_stream = "text/event-stream" in definition["responses"]["200"]["content"]
     job = "completed" if is_stream else next(jobs[case.operation.label])
-    if job is None:
+    # Input for a pending task would wait for its start.
+    if job is None or (job == "pending" and definition["operationId"] == "WriteStdin"):
         return
     names = {"job_id": job, "task_id": "task"}
     if case.operation.method == "get":

@@ -124,6 +124,13 @@ package final class TargetDirectory: Sendable {
   private func makeLink(_ link: TaskFile) throws(UnwritableFile) {
     try makeDirectory(Self.parent(of: link.path))
     let name = path(of: link.path)
+    // An earlier copy may have left a link above this one. From there, `..` could leave the directory.
+    var above = link.path
+    for step in link.target.pathParts where step == ".." {
+      above = Self.parent(of: above)
+      guard Self.find(TaskFile(path: above, kind: .link), in: path)?.kind == .link else { continue }
+      throw UnwritableFile(path: name, reason: "its target leads out of the link \(path(of: above).quoted)")
+    }
     unlink(name)
     guard symlink(link.target, name) == 0 else { throw UnwritableFile(path: name, errno: errno) }
     state.withLock { $0.result.count += 1 }
