@@ -11,10 +11,10 @@
 #include <unistd.h>
 
 #include "client.h"
+#include "messages.h"
 #include "reeve/api/v1/job_service.pb-c.h"
 #include "reeve/api/v1/task_service.pb-c.h"
-
-static char *text(const char *string) { return (char *)(string == NULL ? protobuf_c_empty_string : string); }
+#include "upload.h"
 
 // MARK: Jobs
 
@@ -74,9 +74,6 @@ int reeve_cancel(reeve_client *client, const char *job, struct reeve_job_status 
 
 // MARK: Submitting
 
-/// protobuf-c makes a type for each map. All maps of strings have the same layout and encoding, so one type serves them.
-typedef Reeve__Api__V1__TaskSpec__EnvEntry variable;
-
 static bool is_inherited(const char *entry) {
   static const char *const prefixes[] = {
       "CONDA_PREFIX=", "LANG=", "LANGUAGE=", "LD_LIBRARY_PATH=", "PATH=", "PYTHONPATH=", "VIRTUAL_ENV=", "LC_"};
@@ -84,36 +81,6 @@ static bool is_inherited(const char *entry) {
     if (strncmp(entry, prefixes[i], strlen(prefixes[i])) == 0) return strchr(entry, '=') != NULL;
   }
   return false;
-}
-
-static size_t list_length(const char *const *list) {
-  size_t count = 0;
-  while (list != NULL && list[count] != NULL) count++;
-  return count;
-}
-
-/// Converts the entries `NAME=value` that pass `filter`. NULL: all. Free the result with `free_variables`.
-static void *make_variables(const char *const *entries, bool (*filter)(const char *), size_t *count) {
-  size_t length = list_length(entries);
-  variable **variables = gpr_zalloc((length + 1) * sizeof *variables);
-  *count = 0;
-  for (size_t i = 0; i < length; i++) {
-    if (filter != NULL && !filter(entries[i])) continue;
-    variable *one = variables[(*count)++] = gpr_malloc(sizeof *one);
-    reeve__api__v1__task_spec__env_entry__init(one);
-    one->key = gpr_strdup(entries[i]);
-    one->value = strchr(one->key, '=');
-    *one->value++ = 0;
-  }
-  return variables;
-}
-
-static void free_variables(void *list) {
-  for (variable **one = list; *one != NULL; one++) {
-    gpr_free((*one)->key);
-    gpr_free(*one);
-  }
-  gpr_free(list);
 }
 
 static int create_job(reeve_client *client, Reeve__Api__V1__CreateJobRequest *request, struct reeve_job_status *out) {
@@ -133,7 +100,7 @@ static int find_directory(reeve_client *client, char directory[PATH_MAX]) {
   return client_fail(client, REEVE_INVALID, "can't read the current directory: %s; change to another", strerror(errno));
 }
 
-int reeve_submit_file(reeve_client *client, const char *file, struct reeve_job_status *out) {
+int reeve_submit_file(reeve_client *client, const char *file, const char *upload, struct reeve_job_status *out) {
   char directory[PATH_MAX];
   if (find_directory(client, directory) != 0) return REEVE_INVALID;
   Reeve__Api__V1__Submitter submitter;
@@ -144,7 +111,12 @@ int reeve_submit_file(reeve_client *client, const char *file, struct reeve_job_s
   Reeve__Api__V1__CreateJobRequest request = REEVE__API__V1__CREATE_JOB_REQUEST__INIT;
   request.job_file = text(file);
   request.submitter = &submitter;
-  int status = create_job(client, &request, out);
+  struct strings uploads = {0};
+  int status = upload_directory(client, upload, &uploads);
+  submitter.uploads = uploads.items;
+  submitter.n_uploads = uploads.count;
+  if (status == 0) status = create_job(client, &request, out);
+  strings_free(&uploads);
   free_variables(submitter.env);
   return status;
 }
@@ -152,6 +124,9 @@ int reeve_submit_file(reeve_client *client, const char *file, struct reeve_job_s
 static int check_job(reeve_client *client, const struct reeve_job *job) {
   if (job == NULL || job->size < sizeof *job) {
     return client_fail(client, REEVE_INVALID, "size: invalid size; set it to sizeof (struct reeve_job)");
+  }
+  if (job->upload != NULL && *text(job->directory) != 0) {
+    return client_fail(client, REEVE_INVALID, "upload: directory is also set; leave it out, because tasks start in the copy");
   }
   for (size_t i = 0, count = list_length(job->env); i < count; i++) {
     if (strchr(job->env[i], '=') != NULL) continue;
@@ -179,7 +154,7 @@ int reeve_submit(reeve_client *client, const struct reeve_job *job, struct reeve
   set_resources(&task, job->resources);
   task.priority = job->priority;
   task.has_priority_case = REEVE__API__V1__TASK_SPEC__HAS_PRIORITY_PRIORITY;
-  task.directory = job->directory == NULL ? directory : text(job->directory);
+  task.directory = job->directory == NULL && job->upload == NULL ? directory : text(job->directory);
   task.has_directory_case = REEVE__API__V1__TASK_SPEC__HAS_DIRECTORY_DIRECTORY;
   if (find_umask(&task.umask)) task.has_umask_case = REEVE__API__V1__TASK_SPEC__HAS_UMASK_UMASK;
   Reeve__Api__V1__ArraySpec array = REEVE__API__V1__ARRAY_SPEC__INIT;
@@ -188,9 +163,7 @@ int reeve_submit(reeve_client *client, const struct reeve_job *job, struct reeve
   Reeve__Api__V1__RetryPolicy retry = REEVE__API__V1__RETRY_POLICY__INIT;
   retry.limit = job->retries;
   if (job->retries != 0) task.retry = &retry;
-  Google__Protobuf__Duration limit = GOOGLE__PROTOBUF__DURATION__INIT;
-  limit.seconds = job->time_limit_micros / 1000000;
-  limit.nanos = (int32_t)(job->time_limit_micros % 1000000 * 1000);
+  Google__Protobuf__Duration limit = make_duration(job->time_limit_micros);
   if (job->time_limit_micros != 0) task.time_limit = &limit;
   task.env = make_variables(job->env, NULL, &task.n_env);
   task.inherited_env = make_variables((const char *const *)environ, is_inherited, &task.n_inherited_env);
@@ -202,7 +175,12 @@ int reeve_submit(reeve_client *client, const struct reeve_job *job, struct reeve
   Reeve__Api__V1__CreateJobRequest request = REEVE__API__V1__CREATE_JOB_REQUEST__INIT;
   request.spec = &spec;
   request.job_id = text(job->id);
-  int status = create_job(client, &request, out);
+  struct strings uploads = {0};
+  int status = upload_directory(client, job->upload, &uploads);
+  task.uploads = uploads.items;
+  task.n_uploads = uploads.count;
+  if (status == 0) status = create_job(client, &request, out);
+  strings_free(&uploads);
   free_variables(task.env);
   free_variables(task.inherited_env);
   return status;

@@ -55,9 +55,6 @@ struct GateCall: Sendable {
         onResponse: { try await $0.messages.reduce("") { $0 + $1.problem.code } }
       )
     },
-    GateCall("WriteInput", .other, "upload") {
-      try await Scheduler(wrapping: $0).writeInput(.with { $0.upload.size = 1 }).problem.code
-    },
   ]
 
   private static var orders: [GateCall] {
@@ -99,24 +96,17 @@ struct GateCall: Sendable {
         try await $0.messages.first { _ in true }?.problem.code ?? ""
       }
     },
-    logs("output", .with { ($0.job, $0.task, $0.stdout) = ("done", "task.0", true) }),
-    logs("files", .with { ($0.job, $0.task, $0.files.node) = ("done", "task.0", "node-0") }),
-  ]
-
-  private static func logs(_ detail: String, _ request: Reeve_V1_LogsRequest) -> GateCall {
-    GateCall("Logs", .owner, detail) {
-      try await Scheduler(wrapping: $0).logs(request) {
+    GateCall("Logs", .owner) {
+      try await Scheduler(wrapping: $0).logs(
+        .with { ($0.job, $0.task, $0.stdout) = ("done", "task.0", true) }
+      ) {
         try await $0.messages.reduce("") { $0 + $1.problem.code }
       }
-    }
-  }
+    },
+  ]
 
   private static func others(_ attempt: AttemptID) -> [GateCall] {
     [
-      GateCall("WriteInput", .owner) {
-        try await Scheduler(wrapping: $0).writeInput(.with { ($0.job, $0.task) = ("busy", "task") }).problem
-          .code
-      },
       GateCall("Resize", .owner) {
         try await Scheduler(wrapping: $0).resize(
           .with { ($0.attempt, $0.node) = (attempt.rawValue, "node-0") }
@@ -128,9 +118,6 @@ struct GateCall: Sendable {
       },
       GateCall("List", .viewer) {
         try await Reeve_V1_Masters.Client(wrapping: $0).list(.init()).masters.isEmpty ? "denied" : ""
-      },
-      GateCall("WebLink", .viewer) {
-        try await Reeve_V1_Masters.Client(wrapping: $0).webLink(.init()).code.isEmpty ? "denied" : ""
       },
       GateCall("Promote", .operator) {
         try await Reeve_V1_Masters.Client(wrapping: $0).promote(.init()).problem.code

@@ -6,6 +6,9 @@ package struct TaskFile: Hashable, Sendable {
     case other
   }
 
+  /// The number of files that one request can read. With the longest paths, it then has 4 MiB.
+  package static let readsMax = 1_000
+
   /// Relative to the sandbox.
   package var path: String
   package var kind: Kind
@@ -33,37 +36,32 @@ package struct TaskFile: Hashable, Sendable {
 
   /// Whether the path stays below the sandbox. Nodes send no other paths, unless they are malicious.
   package var isPathValid: Bool {
-    !path.isEmpty && !path.utf8.contains(0)
-      && path.split(separator: "/", omittingEmptySubsequences: false).allSatisfy {
-        !$0.isEmpty && $0 != "." && $0 != ".."
-      }
+    !path.utf8.contains(0) && path.pathParts.allSatisfy { !$0.isEmpty && $0 != "." && $0 != ".." }
   }
 
   /// The paths of all directories above the file, except the sandbox.
   var parents: some Sequence<String> {
-    path.indices.lazy.filter { path[$0] == "/" }.map { String(path[..<$0]) }
+    let parts = path.pathParts
+    return parts.indices.dropFirst().lazy.map { parts[..<$0].joined(separator: "/") }
   }
 
   /// Whether a link stays below the sandbox, wherever that is.
   ///
   /// `..` is only allowed at the start of the target. After a name, it could follow another link.
   package var isTargetInside: Bool {
-    guard !target.isEmpty, !target.hasPrefix("/"), !target.utf8.contains(0) else { return false }
-    let parts = target.split(separator: "/").filter { $0 != "." }
+    guard target.pathParts.first != "", !target.utf8.contains(0) else { return false }
+    let parts = target.pathParts.filter { !$0.isEmpty && $0 != "." }
     let upwards = parts.prefix { $0 == ".." }.count
-    return upwards < path.split(separator: "/").count && !parts.dropFirst(upwards).contains("..")
+    return upwards < path.pathParts.count && !parts.dropFirst(upwards).contains("..")
   }
 }
 
-/// The sandbox of an attempt.
-package struct AttemptSandbox: Hashable, Sendable {
-  package var job: JobID
-  package var task: String
-  package var attempt: AttemptID
-  /// The node on which the attempt ran.
-  package var node: String
-
-  package init(job: JobID, task: String, attempt: AttemptID, node: String) {
-    (self.job, self.task, self.attempt, self.node) = (job, task, attempt, node)
+extension String {
+  /// The parts between slashes, also empty ones.
+  ///
+  /// This splits bytes as the kernel does. Swift joins a slash and a following accent into one character.
+  package var pathParts: [String] {
+    utf8.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
+      .map { String(decoding: $0, as: UTF8.self) }
   }
 }

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from .client.async_client import AsyncClient
     from .client.client import Client
+    from .client.files import TaskFile
     from .client.spec import After, Checkpoint, JobSettings, Retry, Settings, Signal, TaskSpec
     from .client.status import (
         FailureReason,
@@ -28,7 +29,7 @@ if TYPE_CHECKING:
     from .errors import FrameworkGone, ReeveError, SessionEnded, WorkerLost
     from .executor import ReeveExecutor, ReeveFuture
     from .framework import Framework
-    from .model import Constraint, Demand, Offer, Resources, State, Task, Update
+    from .model import Constraint, Demand, Offer, Resources, Update
 
 _MODULES = {
     "After": "client.spec",
@@ -55,10 +56,9 @@ _MODULES = {
     "SessionEnded": "errors",
     "Settings": "client.spec",
     "Signal": "client.spec",
-    "State": "model",
-    "Task": "model",
     "TaskCounts": "client.status",
     "TaskDetails": "client.status",
+    "TaskFile": "client.files",
     "TaskSpec": "client.spec",
     "TaskState": "client.status",
     "TaskStatus": "client.status",
@@ -91,10 +91,9 @@ __all__ = [
     "SessionEnded",
     "Settings",
     "Signal",
-    "State",
-    "Task",
     "TaskCounts",
     "TaskDetails",
+    "TaskFile",
     "TaskSpec",
     "TaskState",
     "TaskStatus",

@@ -1,6 +1,7 @@
 import Foundation
 package import ReeveAPI
 package import ReeveModel
+import ReeveOutput
 import SwiftProtobuf
 
 extension Reeve_Api_V1_Task {
@@ -14,12 +15,11 @@ extension Reeve_Api_V1_Task {
     pendingPhase = Reeve_Api_V1_PendingPhase(view)
     held = view.isHeld
     powerCut = view.isHitByPowerCut
+    awaitsNode = view.awaitsNode
     reason = Reeve_Api_V1_FailureReason(view.reason)
-    if view.state.isTerminal, view.started != .none {
-      let exit = ExitReport(view.status, view.reason)
-      if let code = exit.code { exitCode = code }
-      if let number = exit.signal { signal = number }
-    }
+    let exit = ExitReport(view)
+    if let code = exit.code { exitCode = code }
+    if let number = exit.signal { signal = number }
     (node, rack) = (view.node, view.rack)
     if view.attempt != .none { attemptID = view.attempt.description }
     attemptCount = Int32(clamping: view.attempts)
@@ -31,21 +31,6 @@ extension Reeve_Api_V1_Task {
     if view.ended != .none { endTime = Google_Protobuf_Timestamp(view.ended) }
     if view.usage != TaskEnd.Usage() { usage = Reeve_Api_V1_TaskUsage(view.usage) }
     if let own = view.details { details = Reeve_Api_V1_TaskDetails(own, of: view) }
-  }
-}
-
-/// The exit code or the signal of an attempt that has run and ended.
-private struct ExitReport {
-  var code: Int32?
-  var signal: Int32?
-
-  init(_ status: Int32, _ reason: FailureReason) {
-    if status < 0 {
-      signal = Int32(clamping: status.magnitude)
-    } else if status > 0 || !reason.isNodeLoss {
-      // Lost attempts have the status 0, which would look like success.
-      code = status
-    }
   }
 }
 
@@ -89,6 +74,23 @@ extension Reeve_Api_V1_TaskUsage {
   }
 }
 
+extension Reeve_Api_V1_LiveUsage {
+  fileprivate init(_ live: LiveUse) {
+    self.init()
+    cpus = live.cpuMillis.map { Double($0) / 1_000 }
+    (memoryBytes, processCount) = (live.memory, Int32(clamping: live.processes))
+  }
+}
+
+extension Reeve_Api_V1_CheckpointStatus {
+  fileprivate init(_ status: CheckpointStatus) {
+    self.init()
+    (sizeBytes, problem) = (status.bytes, status.problem)
+    if let time = status.saved { saveTime = Google_Protobuf_Timestamp(time) }
+    if let time = status.resumedFrom { resumedSaveTime = Google_Protobuf_Timestamp(time) }
+  }
+}
+
 extension Reeve_Api_V1_TaskDetails {
   fileprivate init(_ details: TaskView.Details, of view: TaskView) {
     self.init()
@@ -105,6 +107,9 @@ extension Reeve_Api_V1_TaskDetails {
     dependencies = details.after
     attempts = details.attempts.map { Reeve_Api_V1_Attempt($0) }
     if let own = details.live?.progress { (progress, progressMessage) = (own.fraction, own.message) }
+    if let live = details.live { liveUsage = Reeve_Api_V1_LiveUsage(live) }
+    if let status = details.live?.checkpoint { checkpoint = Reeve_Api_V1_CheckpointStatus(status) }
+    powerCutMessage = view.powerCutNote ?? ""
     cancellingUser = details.cancelledBy
     if let limit = view.timeLimit { timeLimit = Google_Protobuf_Duration(limit) }
     if let time = view.beginTime { beginTime = Google_Protobuf_Timestamp(time) }
@@ -123,13 +128,12 @@ extension Reeve_Api_V1_Attempt {
     attemptID = view.attempt.description
     (node, rack) = (view.node, view.rack)
     ended = view.isOver
+    placementMessage = AttemptFields.why(view.placement)
     if let use = view.image { (driver, imageDigest) = (use.driver, use.digest) }
     reason = Reeve_Api_V1_FailureReason(view.reason)
-    if view.isOver, view.started != .none {
-      let exit = ExitReport(view.status, view.reason)
-      if let code = exit.code { exitCode = code }
-      if let number = exit.signal { signal = number }
-    }
+    let exit = ExitReport(view)
+    if let code = exit.code { exitCode = code }
+    if let number = exit.signal { signal = number }
     if view.started != .none { startTime = Google_Protobuf_Timestamp(view.started) }
     if view.ended != .none { endTime = Google_Protobuf_Timestamp(view.ended) }
   }
