@@ -84,7 +84,7 @@ function drawNow(holder, cluster, rate) {
     figure('Nodes up', count(cluster.upNodeCount), nodes, up, '/nodes'),
     figure('Active jobs', count(cluster.activeJobCount), `of ${count(cluster.jobCount)}`, undefined, '/jobs'),
     figure('Tasks ended', perSecond, completed, undefined, '/tasks?state=completed'),
-    figure('Queue', count(cluster.queuedTaskCount), `policy ${cluster.queueOrder}`, undefined, '/queue'),
+    figure('Queue', count(cluster.taskCounts.queued), `policy ${cluster.queueOrder}`, undefined, '/queue'),
   );
 }
 

@@ -15,15 +15,6 @@ extension ClusterMethods {
     .unary(Method.UpdatePoolLimit.descriptor, .manageCluster) { try await updatePoolLimit($0, $1) },
   ]
 
-  /// The name in `PoolSpec` of each key that files call differently.
-  private static let poolFields = [
-    "cpus": "resources.cpus", "memory": "resources.memory_bytes", "disk": "resources.disk_bytes",
-    "resources": "custom_resources", "max": "max_machines", "finishWithin": "finish_within",
-    "joinWithin": "join_within", "keepOutputs": "keep_outputs", "price": "hourly_price",
-    "package": "package_url", "packageSHA256": "package_sha256", "agentArguments": "agent_arguments",
-    "options": "options_json",
-  ]
-
   private static func poolsView(_ call: UserCall) async throws -> PoolsView {
     try await call.fetch(.pools) { if case .pools(let view) = $0 { view } else { nil } }
   }
@@ -39,7 +30,7 @@ extension ClusterMethods {
     -> Reeve_Api_V1_SetPoolsResponse
   {
     let pools = try request.pools.enumerated().map { try MachinePool($1, field: "pools[\($0)]") }
-    try await call.perform(.pools(.set(pools)), fields: poolFields)
+    try await call.perform(.pools(.set(pools)), fields: Reeve_Api_V1_PoolSpec.fieldsByKey)
     let found = try await poolsView(call).pools.filter { view in pools.contains { $0.name == view.pool.name }
     }
     return .with { $0.pools = found.map { Reeve_Api_V1_Pool($0) } }

@@ -46,7 +46,7 @@ enum ClusterMethods {
     let tasks = try await call.fetch(.queue(limit: limit == 0 ? defaultQueueLimit : limit)) {
       if case .tasks(let tasks, _) = $0 { tasks } else { nil }
     }
-    return .with { $0.tasks = tasks.map { Reeve_Api_V1_Task($0) } }
+    return .with { $0.tasks = tasks.map { Reeve_Api_V1_Task($0, withSettings: request.includeSettings) } }
   }
 
   private static func policy(_ call: UserCall) async throws -> Reeve_Api_V1_Policy {

@@ -1,15 +1,14 @@
-import ReeveAPI
-import ReeveModel
-import ReeveOutput
+package import ReeveAPI
+package import ReeveModel
 import SwiftProtobuf
 
 extension Reeve_Api_V1_Node {
-  init(_ node: NodeView) {
+  package init(_ node: NodeView) {
     self.init()
     let status = node.status
     (name, rack, address) = (status.name, node.rack, status.address)
     state = Reeve_Api_V1_NodeState(node)
-    problem = NodeRow(node).problem
+    problem = status.health.isWell || status.state == .lost ? status.doubt : status.health.problem
     drained = node.drain != nil
     if let end = node.drain?.endsAt { drainDeadlineTime = Google_Protobuf_Timestamp(end) }
     runningTaskCount = Int32(clamping: status.running)
@@ -61,7 +60,7 @@ extension Reeve_Api_V1_NodeDataStats {
 }
 
 extension Reeve_Api_V1_Rack {
-  init(_ rack: RackView) {
+  package init(_ rack: RackView) {
     self.init()
     (name, address, generation) = (rack.name, rack.address, rack.generation.description)
     switch rack.state {

@@ -14,7 +14,6 @@ extension Reeve_Api_V1_Overview {
     (total, free) = (Reeve_Api_V1_Resources(overview.total), Reeve_Api_V1_Resources(overview.free))
     (jobCount, activeJobCount) = (Int64(overview.jobs), Int64(overview.openJobs))
     taskCounts = Reeve_Api_V1_TaskCounts(overview.tasks)
-    queuedTaskCount = Int64(overview.tasks[.queued])
     queueOrder = Reeve_Api_V1_QueueOrder(overview.policy)
     counters.assignedCount = Int64(overview.tally.assigned)
     counters.startedCount = Int64(overview.tally.started)

@@ -1,14 +1,15 @@
-import ReeveAPI
-import ReeveModel
+package import ReeveAPI
+package import ReeveModel
 import SwiftProtobuf
 
 extension Reeve_Api_V1_Policy {
-  init(_ setting: PolicySetting) {
+  package init(_ setting: PolicySetting) {
     self.init()
     (order, backfill, preempt) = (Reeve_Api_V1_QueueOrder(setting.order), setting.backfills, setting.preempts)
     if let most = setting.reservationsMax { maxReservations = Int32(clamping: most) }
     placement = Reeve_Api_V1_PlacementRule(setting.placement ?? .pack)
     terms = setting.criteria.terms.map { Reeve_Api_V1_PriorityTerm($0) }
+    equalRanks = terms.isEmpty
     for share in setting.criteria.shares { userShares[share.user] = share.share }
   }
 }
@@ -33,8 +34,9 @@ extension OperatorCommand {
     for user in policy.userShares.keys where user.isEmpty || user.utf8.contains(0) {
       throw Refusal(.invalid, field: "user_shares", "invalid user name \(user.quoted)", hint: "name a user")
     }
+    if policy.equalRanks, !terms.isEmpty { throw .both("equal_ranks", and: "terms") }
     let criteria = PriorityCriteria(
-      terms: terms.isEmpty ? PriorityCriteria.plain.terms : terms,
+      terms: terms.isEmpty && !policy.equalRanks ? PriorityCriteria.plain.terms : terms,
       shares: policy.userShares.sorted { $0.key < $1.key }.map {
         PriorityCriteria.UserShare(user: $0.key, share: $0.value)
       }
@@ -72,7 +74,7 @@ extension Reeve_Api_V1_QueueOrder {
 }
 
 extension Reeve_Api_V1_PlacementRule {
-  fileprivate init(_ rule: PlacementRule) {
+  package init(_ rule: PlacementRule) {
     switch rule {
     case .pack: self = .pack
     case .spread: self = .spread

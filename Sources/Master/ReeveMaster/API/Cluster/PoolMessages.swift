@@ -1,11 +1,10 @@
-import ReeveAPI
-import ReeveModel
-import ReeveOutput
+package import ReeveAPI
+package import ReeveModel
 import SwiftProtobuf
 
 extension MachinePool {
   /// Converts a pool without validating it.
-  init(_ spec: Reeve_Api_V1_PoolSpec, field: String) throws(Refusal) {
+  package init(_ spec: Reeve_Api_V1_PoolSpec, field: String) throws(Refusal) {
     let resources = try Resources(spec.resources, in: Limits.amounts, field: "\(field).resources")
     self.init(name: spec.name, provider: spec.provider, resources: resources)
     units = spec.customResources.map { CustomResourceAmount($0.key, $0.value) }.inOrder
@@ -30,7 +29,16 @@ extension MachinePool {
 }
 
 extension Reeve_Api_V1_PoolSpec {
-  fileprivate init(_ pool: MachinePool) {
+  /// The name in `PoolSpec` of each key that files call differently.
+  package static let fieldsByKey = [
+    "cpus": "resources.cpus", "memory": "resources.memory_bytes", "disk": "resources.disk_bytes",
+    "resources": "custom_resources", "max": "max_machines", "finishWithin": "finish_within",
+    "joinWithin": "join_within", "keepOutputs": "keep_outputs", "price": "hourly_price",
+    "package": "package_url", "packageSHA256": "package_sha256", "agentArguments": "agent_arguments",
+    "options": "options_json",
+  ]
+
+  package init(_ pool: MachinePool) {
     self.init()
     (name, provider, resources) = (pool.name, pool.provider, Reeve_Api_V1_Resources(pool.resources))
     for unit in pool.units { customResources[unit.name] = unit.count }
@@ -77,7 +85,10 @@ extension Reeve_Api_V1_Machine {
 extension Reeve_Api_V1_PoolLimit {
   init(_ view: PoolsView) {
     self.init()
-    (maxMachines, machineCount) = (Int32(clamping: view.limit.machines), Int32(clamping: view.machineCount))
+    (maxMachines, machineCount) = (
+      Int32(clamping: view.limit.machines),
+      Int32(clamping: view.pools.reduce(0) { $0 + $1.ordered + $1.machines.count })
+    )
     if let most = view.limit.machineTime { maxMachineDuration = Google_Protobuf_Duration(most) }
     machineDuration = Google_Protobuf_Duration(view.machineTime)
     if view.limit.since != .none { startTime = Google_Protobuf_Timestamp(view.limit.since) }

@@ -1,5 +1,5 @@
-import ReeveAPI
-import ReeveModel
+package import ReeveAPI
+package import ReeveModel
 import SwiftProtobuf
 
 extension Reeve_Api_V1_Role {
@@ -30,7 +30,7 @@ extension ResourceSet {
 }
 
 extension Reeve_Api_V1_Quota {
-  fileprivate init(_ quota: ResourceQuota) {
+  package init(_ quota: ResourceQuota) {
     self.init()
     let amounts = quota.standard
     customResources = quota.custom.mapValues { Double($0) / 1_000 }
@@ -113,6 +113,8 @@ extension Reeve_Api_V1_Framework {
       view.info.id.text, view.info.name, view.info.role, view.info.user
     )
     connected = view.state == .connected
+    usedCustomResources = view.used.customUnits
+    if view.job.submitted != .none { createTime = Google_Protobuf_Timestamp(view.job.submitted) }
     failoverTimeout = Google_Protobuf_Duration(view.info.failover)
     if !connected { remainingFailover = Google_Protobuf_Duration(view.leaves) }
     (used, offered) = (Reeve_Api_V1_Resources(view.used.standard), Reeve_Api_V1_Resources(view.offered))

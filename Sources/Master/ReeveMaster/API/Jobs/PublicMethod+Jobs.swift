@@ -6,7 +6,7 @@ extension PublicMethod {
   private typealias JobRPC = Reeve_Api_V1_JobService.Method
 
   /// The methods of JobService.
-  static var jobService: [PublicMethod] { jobSubmissions + jobQueries + jobCommands }
+  static var jobService: [PublicMethod] { jobSubmissions + jobQueries + jobCommands + BatchJobMethods.all }
 
   private static var jobSubmissions: [PublicMethod] {
     [

@@ -14,6 +14,7 @@ struct TaskListing: Sendable {
   private let order: ListOrder
   private let size: Int
   private let hasDetails: Bool
+  private let hasSettings: Bool
   private let tokens: PageTokens
   private let jobID: String
   private let startPosition: Int
@@ -35,10 +36,11 @@ struct TaskListing: Sendable {
       }
       guard order == TaskScan.naturalOrder else { throw Refusal.both("start_position", and: "order_by") }
     }
-    hasDetails = request.includeDetails
+    (hasDetails, hasSettings) = (request.includeDetails, request.includeSettings)
     size = min(try ListLimits.pageSize(request.pageSize), hasDetails ? Self.detailedMax : .max)
     var filters = request
     (filters.pageSize, filters.pageToken, filters.includeDetails) = (0, "", false)
+    filters.includeSettings = false
     tokens = PageTokens(
       listing: try "tasks".utf8 + (filters.serializedBytes() as [UInt8]),
       cluster: call.runtime.cluster
@@ -53,11 +55,13 @@ struct TaskListing: Sendable {
       if start == nil { return Reeve_Api_V1_ListTasksResponse() }
     }
     let (views, end) = try await scan.page(after: start, size: size, in: order)
-    let shown = try await call.firstPage(of: views, withDetails: hasDetails)
+    let shown = try await call.firstPage(of: views, withDetails: hasDetails, withSettings: hasSettings)
     let next = shown.count < views.count ? scan.position(of: views[shown.count - 1], in: order) : end
     var response = Reeve_Api_V1_ListTasksResponse()
     // A task can change before its details are read.
-    response.tasks = (hasDetails ? shown.filter(scan.matches) : shown).map { Reeve_Api_V1_Task($0) }
+    response.tasks = (hasDetails ? shown.filter(scan.matches) : shown).map {
+      Reeve_Api_V1_Task($0, withSettings: hasSettings)
+    }
     response.nextPageToken = next.map { tokens.token(for: $0, at: now) } ?? ""
     return response
   }
@@ -77,9 +81,13 @@ struct TaskListing: Sendable {
 
 extension UserCall {
   /// Returns as many of the first tasks as fit into one response, but at least one.
-  func firstPage(of views: [TaskView], withDetails: Bool) async throws(Refusal) -> [TaskView] {
+  func firstPage(of views: [TaskView], withDetails: Bool, withSettings: Bool = false) async throws(Refusal)
+    -> [TaskView]
+  {
     guard withDetails else {
-      let count = ListLimits.fittingCount(of: views, bytes: \.messageBytesMax)
+      let count = ListLimits.fittingCount(of: views) {
+        $0.messageBytesMax + (withSettings ? $0.settingsBytesMax : 0)
+      }
       return count == views.count ? views : Array(views.prefix(count))
     }
     var (page, bytes) = ([TaskView](), 0)

@@ -58,11 +58,18 @@ extension UserCall {
   func watch(job id: String, changed: (JobProgress) async throws -> Bool) async throws {
     guard !id.isEmpty else { throw Refusal.missing("job_id") }
     try JobID(id).validate(field: "job_id")
-    let (number, outbox) = runtime.listen(runtime.watches) { .watchOpened($0, [JobID(id)]) }
+    try await watch([JobID(id)], changed: changed)
+  }
+
+  /// Reports jobs now and after changes, until all have ended or `changed` returns `false`.
+  func watch(_ jobs: [JobID], changed: (JobProgress) async throws -> Bool) async throws {
+    let (number, outbox) = runtime.listen(runtime.watches) { .watchOpened($0, jobs) }
     defer { runtime.leave(runtime.watches, number) }
     while let messages = await outbox.next() {
       let progress = messages.compactMap { if case .progress(let progress) = $0 { progress } else { nil } }
-      if let newest = progress.last, try await !changed(newest) { return }
+      var seen: Set<JobID> = []
+      let newest: [JobProgress] = progress.reversed().filter { seen.insert($0.id).inserted }
+      for job in newest.reversed() { guard try await changed(job) else { return } }
       guard case .ended(let refusal)? = messages.last else { continue }
       if let refusal { throw refusal.withRequestField }
       return
@@ -125,7 +132,11 @@ extension OperatorCommand {
   /// Converts the required field `priority`.
   static func priority(_ value: Int32, isSet: Bool) throws(Refusal) -> OperatorCommand {
     guard isSet else { throw .missing("priority") }
-    return .priority(try Refusal.check(value, in: Limits.priority, field: "priority"))
+    guard Limits.priority.contains(value) else {
+      let hint = "use \(Limits.priority.lowerBound) to \(Limits.priority.upperBound)"
+      throw Refusal(.invalid, field: "priority", "priority \(value) is out of range", hint: hint)
+    }
+    return .priority(value)
   }
 }
 

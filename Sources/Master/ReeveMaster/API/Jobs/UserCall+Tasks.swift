@@ -33,7 +33,10 @@ extension UserCall {
     var response = Reeve_Api_V1_ChangeTasksResponse()
     do throws(Refusal) {
       response.changedCount = Int32(clamping: try await apply(command, to: selectors, requestID: requestID))
-    } catch { throw ["job", "task", "user", "what"].contains(error.field) ? error.at("selectors") : error }
+    } catch {
+      if error.field == "what" { throw error.at("selectors") }
+      throw ["job", "task", "user"].contains(error.field) ? error.withRequestField.below("selectors") : error
+    }
     return response
   }
 
@@ -56,7 +59,7 @@ extension UserCall {
     let reply: Reeve_V1_ResizeReply
     do throws(Refusal) { reply = try await resize(wire) } catch {
       // The node only reports that it has too little free. Trying again can't help if it is too small.
-      if error.code == .unavailable { try await check(change, of: task) }
+      if error.code == .unavailable { try await check(change, of: task, rejection: error) }
       throw error.field == "attempt" ? error.at("task_id") : error.withRequestField
     }
     var response = Reeve_Api_V1_ResizeTaskResponse()
@@ -65,7 +68,7 @@ extension UserCall {
   }
 
   /// Rejects a change after which the task would be larger than its whole node.
-  private func check(_ change: ResourceChange, of task: TaskView) async throws(Refusal) {
+  private func check(_ change: ResourceChange, of task: TaskView, rejection: Refusal) async throws(Refusal) {
     guard case .nodes(let nodes) = await cluster.answer(.nodes),
       let total = nodes.first(where: { $0.status.name == task.node })?.status.total
     else { return }
@@ -79,8 +82,9 @@ extension UserCall {
       throw Refusal(
         .conflict,
         field: field,
-        "node \(task.node.quoted) has only \(amount) in total",
-        hint: "request less, or submit the task again with the larger request"
+        rejection.message,
+        hint:
+          "node \(task.node.quoted) has only \(amount) in total, so request less, or submit the task again"
       )
     }
   }
@@ -149,20 +153,28 @@ extension TaskSelector {
 
 extension ResourceChange {
   fileprivate init(_ request: Reeve_Api_V1_ResizeTaskRequest) throws(Refusal) {
-    func amount(_ value: Int64, _ field: String) throws(Refusal) -> Amount {
-      let value = try Refusal.check(
-        value,
-        in: request.relative ? Limits.freeAmounts : Limits.amounts,
-        field: field
-      )
-      return request.relative ? .by(value) : .to(value)
+    func amount(_ field: String, to value: Int64?, by added: Int64?) throws(Refusal) -> Amount? {
+      if value != nil, added != nil { throw .both("added_\(field)", and: field) }
+      if let added { return .by(try Refusal.check(added, in: Limits.freeAmounts, field: "added_\(field)")) }
+      guard let value else { return nil }
+      return .to(try Refusal.check(value, in: Limits.amounts, field: field))
     }
     self.init()
-    if request.hasCpus {
-      cpuMillis = try amount(Quantity.cpuMillis(cpus: request.cpus, field: "cpus"), "cpus")
-    }
-    if request.hasMemoryBytes { memory = try amount(request.memoryBytes, "memory_bytes") }
-    if request.hasDiskBytes { disk = try amount(request.diskBytes, "disk_bytes") }
+    cpuMillis = try amount(
+      "cpus",
+      to: request.hasCpus ? Quantity.cpuMillis(cpus: request.cpus, field: "cpus") : nil,
+      by: request.hasAddedCpus ? Quantity.cpuMillis(cpus: request.addedCpus, field: "added_cpus") : nil
+    )
+    memory = try amount(
+      "memory_bytes",
+      to: request.hasMemoryBytes ? request.memoryBytes : nil,
+      by: request.hasAddedMemoryBytes ? request.addedMemoryBytes : nil
+    )
+    disk = try amount(
+      "disk_bytes",
+      to: request.hasDiskBytes ? request.diskBytes : nil,
+      by: request.hasAddedDiskBytes ? request.addedDiskBytes : nil
+    )
     guard self != ResourceChange() else {
       throw Refusal(.invalid, field: "cpus", "no amount is set", hint: "set cpus, memory_bytes or disk_bytes")
     }
@@ -179,9 +191,12 @@ extension Reeve_Api_V1_StreamLogsResponse {
       stream = isStderr ? .stderr : .stdout
       attemptID = piece.attempt.description
       offset = Int64(clamping: piece.offset)
+      sizeBytes = Int64(clamping: piece.size)
     case .ended(let view, let missing):
       task = Reeve_Api_V1_Task(view)
-      warning = missing?.text ?? ""
+      if let missing {
+        (warning, warningError) = (missing.text, Reeve_Api_V1_ApiError(missing.withRequestField))
+      }
     }
   }
 }

@@ -4,7 +4,8 @@ package import ReeveModel
 extension Reeve_Api_V1_Explanation {
   package init(_ explanation: Explanation) {
     self.init()
-    task = Reeve_Api_V1_Task(explanation.task)
+    task = Reeve_Api_V1_Task(explanation.task, withSettings: true)
+    prioritySource = explanation.prioritySource?.task ?? ""
     code = Reeve_Api_V1_ExplanationCode(explanation.code)
     message = explanation.sentence
     queuePosition = Int32(clamping: explanation.ahead)

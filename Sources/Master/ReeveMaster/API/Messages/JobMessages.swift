@@ -17,6 +17,11 @@ extension Reeve_Api_V1_Job {
     if job.ended != .none { endTime = Google_Protobuf_Timestamp(job.ended) }
     if job.keptUntil != .none { filesExpireTime = Google_Protobuf_Timestamp(job.keptUntil) }
     cancellingUsers = job.cancelledBy
+    (stopped, powerCutTaskCount) = (job.isStopped, Int32(clamping: job.hitByPowerCut))
+    reason = Reeve_Api_V1_FailureReason(job.reason)
+    let exit = ExitReport(job)
+    if let code = exit.code { exitCode = code }
+    if let number = exit.signal { signal = number }
     guard !job.locality.isEmpty else { return }
     locality.nodeLocalStarts = job.locality.nodeLocal
     locality.rackLocalStarts = job.locality.rackLocal
@@ -47,6 +52,7 @@ extension Reeve_Api_V1_TaskCounts {
     failed = Int32(clamping: counts[.failed])
     cancelled = Int32(clamping: counts.shownCancelled)
     blocked = Int32(clamping: counts[.blocked])
+    queued = Int32(clamping: counts[.queued])
     notNeeded = Int32(clamping: counts[.skipped])
   }
 }
@@ -57,6 +63,6 @@ extension JobProgress {
     let texts = cancelledBy.reduce(id.text.utf8.count + name.utf8.count + user.utf8.count) {
       $0 + $1.utf8.count + 3
     }
-    return 128 + texts + JobSpec.bytesMax(of: labels)
+    return 208 + texts + JobSpec.bytesMax(of: labels)
   }
 }

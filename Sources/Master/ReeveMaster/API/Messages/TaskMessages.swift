@@ -1,15 +1,15 @@
 import Foundation
 package import ReeveAPI
 package import ReeveModel
-import ReeveOutput
 import SwiftProtobuf
 
 extension Reeve_Api_V1_Task {
   /// Converts a task. Private data must have been redacted before.
-  package init(_ view: TaskView) {
+  package init(_ view: TaskView, withSettings: Bool = false) {
     self.init()
     jobID = view.job.text
     taskID = view.name
+    arrayValuePreview = view.shortValue
     if let index = view.index { arrayIndex = Int32(clamping: index) }
     state = Reeve_Api_V1_TaskState(view.state)
     pendingPhase = Reeve_Api_V1_PendingPhase(view)
@@ -30,7 +30,12 @@ extension Reeve_Api_V1_Task {
     if view.started != .none { startTime = Google_Protobuf_Timestamp(view.started) }
     if view.ended != .none { endTime = Google_Protobuf_Timestamp(view.ended) }
     if view.usage != TaskEnd.Usage() { usage = Reeve_Api_V1_TaskUsage(view.usage) }
-    if let own = view.details { details = Reeve_Api_V1_TaskDetails(own, of: view) }
+    if let own = view.details {
+      details = Reeve_Api_V1_TaskDetails(own, of: view)
+    } else if withSettings, view.hasSettings {
+      details.settingsOnly = true
+      details.addSettings(of: view)
+    }
   }
 }
 
@@ -113,6 +118,20 @@ extension Reeve_Api_V1_TaskDetails {
     cancellingUser = details.cancelledBy
     if let limit = view.timeLimit { timeLimit = Google_Protobuf_Duration(limit) }
     if let time = view.beginTime { beginTime = Google_Protobuf_Timestamp(time) }
+    if let source = details.prioritySource {
+      (prioritySource, inheritedPriority) = (source.task, source.priority)
+    }
+    if details.durable != .none { commitTime = Google_Protobuf_Timestamp(details.durable) }
+    if details.queued != .none { queueTime = Google_Protobuf_Timestamp(details.queued) }
+    failureHint = view.failureHint ?? ""
+    addSettings(of: view)
+  }
+
+  fileprivate mutating func addSettings(of view: TaskView) {
+    if let rule = view.placement.rule { placement = Reeve_Api_V1_PlacementRule(rule) }
+    (exclusive, apart) = (view.placement.isExclusive, view.placement.antiAffinity)
+    if !apart.isEmpty { apartBy = view.placement.antiAffinityDomain == .rack ? .rack : .node }
+    appendOutput = view.outputFiles.appends
     maxMemoryBytes = view.memoryMax ?? 0
     gpus = Double(view.placement.units[CustomResourceAmount.gpuName]?.millis ?? 0) / 1_000
     for unit in view.placement.units where !unit.isFraction { customResources[unit.name] = unit.count }
@@ -128,7 +147,11 @@ extension Reeve_Api_V1_Attempt {
     attemptID = view.attempt.description
     (node, rack) = (view.node, view.rack)
     ended = view.isOver
-    placementMessage = AttemptFields.why(view.placement)
+    placementMessage = Self.why(view.placement)
+    (placementCause, fittingNodeCount) = (view.placement.cause.code, Int32(view.placement.choices))
+    if view.assigned != .none { assignTime = Google_Protobuf_Timestamp(view.assigned) }
+    let sent = view.placement.sent(before: view.started)
+    if sent != .none { sendTime = Google_Protobuf_Timestamp(sent) }
     if let use = view.image { (driver, imageDigest) = (use.driver, use.digest) }
     reason = Reeve_Api_V1_FailureReason(view.reason)
     let exit = ExitReport(view)
@@ -137,15 +160,48 @@ extension Reeve_Api_V1_Attempt {
     if view.started != .none { startTime = Google_Protobuf_Timestamp(view.started) }
     if view.ended != .none { endTime = Google_Protobuf_Timestamp(view.ended) }
   }
+
+  /// Explains the choice of the node to people.
+  private static func why(_ placement: PlacementReason) -> String {
+    let nodes = Int(placement.choices)
+    let most = Int(PlacementReason.choicesMax)
+    return switch placement.cause {
+    case .unknown: ""
+    case .bestFit where nodes == 1: "the only node with enough free resources"
+    case .bestFit: "best fit of \(nodes)\(nodes == most ? " or more" : "") nodes with enough free resources"
+    case .beside: "backfilled: it ends before the node's reservation starts"
+    case .ahead: "sent ahead to a node where a task was about to end"
+    case .gathered: "resources were reserved for it"
+    case .pinned: "its framework chose the node from an offer"
+    case .nearData: "the node has most of its inputs, or its image"
+    case .leastLoaded where nodes == 1: "the only node with enough free resources"
+    case .leastLoaded:
+      "least loaded of \(nodes)\(nodes == most ? " or more" : "") nodes with enough free resources"
+    }
+  }
 }
 
 extension TaskView {
+  fileprivate var hasSettings: Bool {
+    memoryMax != nil || placement != .none || outputFiles != .none
+      || !(constraints.isEmpty && inputs.isEmpty && outputs.isEmpty)
+  }
+
+  /// Upper bound of the bytes that the settings add to the task's message.
+  var settingsBytesMax: Int {
+    guard hasSettings else { return 0 }
+    func bytes(_ texts: [String]) -> Int { texts.reduce(0) { $0 + $1.utf8.count + 5 } }
+    let files = bytes(inputs) + bytes(outputs) + bytes([outputFiles.stdout ?? "", outputFiles.stderr ?? ""])
+    let conditions = constraints.reduce(0) { $0 + 16 + $1.attribute.utf8.count + bytes($1.values) }
+    return 128 + 48 * placement.units.count + files + conditions
+  }
+
   /// Upper bound of the size of the task's message in bytes.
   var messageBytesMax: Int {
     guard details == nil else {
       return 8 + ((try? Reeve_Api_V1_Task(self).serializedBytes() as [UInt8])?.count ?? 0)
     }
     let texts = job.text.utf8.count + name.utf8.count + node.utf8.count + rack.utf8.count
-    return 224 + texts + JobSpec.bytesMax(of: labels)
+    return 232 + texts + shortValue.utf8.count + JobSpec.bytesMax(of: labels)
   }
 }

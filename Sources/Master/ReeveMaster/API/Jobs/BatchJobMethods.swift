@@ -1,0 +1,82 @@
+import GRPCCore
+import ReeveAPI
+import ReeveCore
+import ReeveGateway
+import ReeveModel
+import ReeveRuntime
+import SwiftProtobuf
+
+/// The methods of `JobService` for several jobs.
+enum BatchJobMethods {
+  private typealias Method = Reeve_Api_V1_JobService.Method
+  private typealias Request = Reeve_Api_V1_BatchJobsRequest
+
+  static let all: [PublicMethod] = [
+    .unary(Method.BatchGetJobs.descriptor, .view) { try await getJobs($0, $1) },
+    .serverStream(Method.WatchJobs.descriptor, .view) { try await watchJobs($0, $1, $2) },
+    .unary(Method.BatchCloseJobs.descriptor, .manageJob) { try await apply(.close, $0, $1) },
+    .unary(Method.BatchDeleteJobs.descriptor, .manageJob) { try await apply(.deleteFiles, $0, $1) },
+  ]
+
+  /// The core resolves all jobs of a request in one turn.
+  private static let jobsMax = 100_000
+
+  private static func getJobs(_ request: Request, _ call: UserCall) async throws
+    -> Reeve_Api_V1_BatchGetJobsResponse
+  {
+    // All queries are posted first, so that they share a turn of the core. Jobs have no private data.
+    let answers = try ids(of: request, limit: ListLimits.defaultPageSize).map { id in
+      call.runtime.look(call.runtime.answers) { .asked($0, .jobs(Query.JobFilter(job: id))) }
+    }
+    var response = Reeve_Api_V1_BatchGetJobsResponse()
+    for answer in answers {
+      switch await answer.value {
+      case .jobs(let jobs, _): response.jobs += jobs.map { Reeve_Api_V1_Job($0) }
+      case .refused(let refusal): throw withRequestField(refusal)
+      default: throw Refusal.unexpectedAnswer
+      }
+    }
+    return response
+  }
+
+  private static func watchJobs(_ request: Request, _ call: UserCall, _ writer: RPCWriter<Reeve_Api_V1_Job>)
+    async throws
+  {
+    var seen: Set<JobID> = []
+    do {
+      try await call.watch(try ids(of: request).filter { seen.insert($0).inserted }) { progress in
+        try await writer.write(Reeve_Api_V1_Job(progress))
+        return true
+      }
+    } catch let refusal as Refusal { throw withRequestField(refusal) }
+  }
+
+  private static func apply(_ command: OperatorCommand, _ request: Request, _ call: UserCall) async throws
+    -> Reeve_Api_V1_ChangeJobsResponse
+  {
+    let selectors = try ids(of: request).map { TaskSelector(job: $0) }
+    do throws(Refusal) {
+      let count = try await call.cluster.order(command, selectors)
+      return .with { $0.taskCount = Int64(count) }
+    } catch { throw withRequestField(error) }
+  }
+
+  private static func ids(of request: Request, limit: Int = jobsMax) throws -> [JobID] {
+    let ids = request.jobIds.map { JobID($0) }
+    guard !ids.isEmpty else { throw Refusal.missing("job_ids") }
+    guard ids.count <= limit else {
+      throw Refusal(
+        .tooLarge,
+        field: "job_ids",
+        "the request has \(ids.count) jobs",
+        hint: "send at most \(limit)"
+      )
+    }
+    for id in ids { try id.validate(field: "job_ids") }
+    return ids
+  }
+
+  private static func withRequestField(_ refusal: Refusal) -> Refusal {
+    ["job", "job_id"].contains(refusal.field) ? refusal.at("job_ids") : refusal
+  }
+}
