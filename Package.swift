@@ -229,7 +229,7 @@ let package = Package(
     // Clients and the command line.
     .target(
       name: "ReeveClient",
-      dependencies: ["ReeveModel", "ReeveRuntime", "ReeveWire", "ReeveAPI", "ReeveJobFile", swiftProtobuf]
+      dependencies: ["ReeveModel", "ReeveRuntime", "ReeveAPI", "ReeveJobFile", swiftProtobuf]
         + grpc,
       swiftSettings: strict
     ),
@@ -245,13 +245,24 @@ let package = Package(
       swiftSettings: strict,
       linkerSettings: selfContained
     ),
-    .target(name: "ReeveOutput", dependencies: ["ReeveModel"], swiftSettings: strict),
+    .target(
+      name: "ReeveOutput",
+      dependencies: ["ReeveModel", "ReeveAPI", swiftProtobuf],
+      swiftSettings: strict
+    ),
+    .target(
+      name: "ReeveCommandClient",
+      dependencies: [
+        "ReeveModel", "ReeveRuntime", "ReeveWire", "ReeveAPI", "ReeveClient", "ReeveOutput", swiftProtobuf,
+      ] + grpc,
+      swiftSettings: strict
+    ),
     .target(
       name: "ReeveCLI",
       dependencies: [
         "ReeveModel", "ReeveCore", "ReeveJobFile", "ReeveMaster", "ReeveRack", "ReeveAgent", "ReeveRuntime",
         "ReeveClient", "ReeveOutput", "ReeveReplication", "ReeveEtcd", "ReeveGateway", "ReeveProcess",
-        "ReeveCloud", "CGlibc", arguments, log,
+        "ReeveAPI", "ReeveCommandClient", "ReeveCloud", "CGlibc", arguments, log, swiftProtobuf,
       ],
       swiftSettings: strict
     ),
@@ -275,6 +286,7 @@ let package = Package(
       dependencies: [
         "ReeveModel", "ReeveCore", "ReeveRuntime", "ReeveFaults", "ReeveClient", "ReeveAPI",
         "ReeveFramework", "ReeveMaster", "ReeveProcess", "ReeveReplication", "ReeveSimulation", "ReeveCloud",
+        "ReeveCommandClient", "ReeveOutput", swiftProtobuf,
       ] + collections + nio,
       swiftSettings: strict
     ),
@@ -311,7 +323,7 @@ let package = Package(
     ),
     .testTarget(
       name: "ReeveOutputTests",
-      dependencies: ["ReeveModel", "ReeveOutput"],
+      dependencies: ["ReeveModel", "ReeveOutput", "ReeveAPI", "ReeveMaster", "ReeveTestSupport"],
       swiftSettings: tests
     ),
     .testTarget(
@@ -361,7 +373,7 @@ let package = Package(
       dependencies: [
         "ReeveAPI",
         "ReeveModel", "ReeveProcess", "ReeveRuntime", "ReeveClient", "ReeveFaults", "ReeveFramework",
-        "ReeveWire", "ReeveTestSupport", "ReeveMaster", "ReeveAgent",
+        "ReeveWire", "ReeveTestSupport", "ReeveMaster", "ReeveAgent", "ReeveCommandClient",
         // These two are not imported. Listing them compiles the programs in parallel with the tests.
         "ReeveCLI", "ReeveBench",
       ] + grpc + protobuf,
@@ -373,6 +385,7 @@ let package = Package(
       dependencies: [
         "ReeveModel", "ReeveCore", "ReeveProcess", "ReeveRuntime", "ReeveClient", "ReeveWire",
         "ReeveReplication", "ReeveFaults", "ReeveSimulation", "ReeveTestSupport",
+        "ReeveAPI", "ReeveCommandClient", "ReeveOutput", swiftProtobuf,
       ],
       exclude: ["TrackRecord.md"],
       swiftSettings: tests
@@ -393,7 +406,7 @@ let folders = [
   "Sources/Rack": ["ReeveRack"],
   "Sources/Node": ["ReeveAgent", "ReeveNode", "ReeveSpawn", "ReeveDriver"],
   "Sources/Clients": ["ReeveAPI", "ReeveClient", "ReeveFramework"],
-  "Sources/CommandLine": ["ReeveCLI", "ReeveProgram"],
+  "Sources/CommandLine": ["ReeveCLI", "ReeveCommandClient", "ReeveProgram"],
   "Sources/Shared": [
     "ReeveRuntime", "ReeveWire", "ReeveJobFile", "ReeveOutput", "ReeveProcess", "ReeveCloud", "ReeveStorage",
   ],

@@ -194,7 +194,7 @@ extension Record {
     )
     record.faults.absences = [.master: [(from: 61_000_000, to: 62_000_000)]]
     record.entries = entries(spec)
-    var job = JobProgress(id: "a")
+    var job = (id: JobID("a"), counts: TaskCounts())
     job.counts[.succeeded] = 3
     job.counts[.failed] = 1
     job.counts[.cancelled] = 1

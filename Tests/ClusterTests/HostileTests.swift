@@ -1,10 +1,11 @@
-import ReeveTestSupport
 import Foundation
 import GRPCCore
 import Glibc
+import ReeveAPI
 import ReeveFaults
 import ReeveModel
 import ReeveRuntime
+import ReeveTestSupport
 import ReeveWire
 import Testing
 
@@ -36,7 +37,7 @@ extension ClusterTests.ParallelTests {
           for token in [nil, "", "0123456789abcdef0123456789abcdef"] {
             let error = await failure {
               try await withGRPC(port, token: token) { client in
-                _ = try await Reeve_V1_Scheduler.Client(wrapping: client).ask(Reeve_V1_Query())
+                _ = try await Reeve_Api_V1_ClusterService.Client(wrapping: client).getPolicy(.init())
               }
             }
             // A port without this service may also answer that it doesn't implement the call.
@@ -45,7 +46,7 @@ extension ClusterTests.ParallelTests {
         }
         let error = await failure {
           try await withGRPC(try API.port(cluster.address)) { client in
-            _ = try await Reeve_V1_Scheduler.Client(wrapping: client).ask(Reeve_V1_Query())
+            _ = try await Reeve_Api_V1_ClusterService.Client(wrapping: client).getPolicy(.init())
           }
         }
         #expect(error?.code == .unauthenticated)

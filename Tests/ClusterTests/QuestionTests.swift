@@ -1,9 +1,10 @@
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 import Testing
 
 extension ClusterTests.ParallelTests {
-  /// All queries share one stream, whose answers arrive in order.
+  /// All queries share one connection.
   @Suite("Queries of one client", .timeLimit(.minutes(2))) struct QuestionTests {
     @Test func `each query gets its own answer, even if others are cancelled and the master restarts`()
       async throws
@@ -20,14 +21,14 @@ extension ClusterTests.ParallelTests {
           try await askAll(ids, client)
           try await cluster.killRole("master")
           try await waitUntil("the master answers", within: .seconds(20)) {
-            (try? await client.job(ids[0])) != nil
+            (try? await client.job(ids[0].text)) != nil
           }
           try await askAll(ids, client)
         }
       }
     }
 
-    private func askAll(_ ids: [JobID], _ client: ReeveClient) async throws {
+    private func askAll(_ ids: [JobID], _ client: ClusterClient) async throws {
       try await withThrowingTaskGroup(of: Void.self) { group in
         for id in ids + ids {
           group.addTask { try await ask(id, client) }
@@ -36,12 +37,12 @@ extension ClusterTests.ParallelTests {
       }
     }
 
-    private func ask(_ id: JobID, _ client: ReeveClient) async throws {
-      let givenUp = Task { try await client.job(id) }
+    private func ask(_ id: JobID, _ client: ClusterClient) async throws {
+      let givenUp = Task { try await client.job(id.text) }
       givenUp.cancel()
-      let job = try await client.job(id)
-      #expect(job.id == id)
-      await #expect(throws: Refusal.self) { try await client.job(JobID("no-\(id)")) }
+      let job = try await client.job(id.text)
+      #expect(job.jobID == id.text)
+      await #expect(throws: Refusal.self) { try await client.job("no-\(id)") }
       _ = try? await givenUp.value
     }
   }

@@ -58,7 +58,7 @@ extension ClusterTests.ParallelTests {
           try cluster.certificate(ProcessName(.node, "node-0")), try cluster.certificate(.rack)
         )
         let ofUsers =
-          Reeve_V1_Scheduler.Method.descriptors + Reeve_V1_Masters.Method.descriptors
+          Reeve_V1_Scheduler.Method.descriptors + Reeve_Api_V1_ClusterService.Method.descriptors
           + Reeve_Api_V1_FrameworkService.Method.descriptors
         let (ofRacks, ofNodes) = (
           Reeve_V1_RackSession.Method.descriptors, Reeve_V1_Directory.Method.descriptors

@@ -49,10 +49,8 @@ import Testing
       direct[target, default: []].reduce([]) { $0.union(all(of: $1)).union([$1]) }
     }
     #expect(direct["ReeveAPI"] == [])
-    // The command line calls the internal protocol through ReeveClient.
-    #expect(
-      all(of: "ReeveClient") == ["ReeveAPI", "ReeveJobFile", "ReeveModel", "ReeveRuntime", "ReeveWire"]
-    )
+    #expect(all(of: "ReeveClient") == ["ReeveAPI", "ReeveJobFile", "ReeveModel", "ReeveRuntime"])
+    #expect(all(of: "ReeveOutput") == ["ReeveAPI", "ReeveModel"])
     #expect(direct["ReeveFramework"]?.sorted() == ["ReeveAPI", "ReeveClient", "ReeveModel", "ReeveRuntime"])
   }
 

@@ -19,7 +19,7 @@ package struct OutagePolicy: Sendable {
 }
 
 /// Measures how long a call has reached no master.
-final class Outage: Sendable {
+package final class Outage: Sendable {
   private struct OutageState {
     var outagePolicy: OutagePolicy
     var began: ContinuousClock.Instant?
@@ -29,10 +29,10 @@ final class Outage: Sendable {
   private let state: Mutex<OutageState>
 
   /// Shorter outages aren't announced, because a master's restart takes less.
-  static let silentMax = Duration.seconds(1)
+  package static let silentMax = Duration.seconds(1)
   private static let pauses = Duration.milliseconds(20)...Duration.seconds(2)
 
-  init(_ outagePolicy: OutagePolicy) { state = Mutex(OutageState(outagePolicy: outagePolicy)) }
+  package init(_ outagePolicy: OutagePolicy) { state = Mutex(OutageState(outagePolicy: outagePolicy)) }
 
   var outagePolicy: OutagePolicy {
     get { state.withLock { $0.outagePolicy } }
@@ -40,7 +40,7 @@ final class Outage: Sendable {
   }
 
   /// Ends the outage, because a master has answered.
-  func end() { state.withLock { $0 = OutageState(outagePolicy: $0.outagePolicy) } }
+  package func end() { state.withLock { $0 = OutageState(outagePolicy: $0.outagePolicy) } }
 
   /// Starts the outage, unless it has already started.
   func begin(at start: ContinuousClock.Instant) { state.withLock { $0.began = $0.began ?? start } }
@@ -72,7 +72,7 @@ final class Outage: Sendable {
   /// - Returns: the time to the next try, about a tenth of the outage so far. Short outages therefore
   ///   cost little.
   /// - Throws: the failure, if the outage has lasted too long.
-  func pause(after failure: Refusal) throws(Refusal) -> Duration {
+  package func pause(after failure: Refusal) throws(Refusal) -> Duration {
     begin(at: .now)
     let left = left
     if let left, left == .zero { throw failure }

@@ -1,24 +1,20 @@
 import GRPCCore
 import GRPCNIOTransportHTTP2
+import ReeveAPI
 import ReeveModel
 import ReeveRuntime
-import ReeveWire
 import Synchronization
 
-/// Calls a cluster's masters for the command line and other programs.
+/// The connection of a `ClusterClient` to the leader among the masters.
 ///
 /// The first call opens the connection. Calls that reach no master are repeated as long as the `OutagePolicy`
 /// allows. Every method throws a `Refusal` if the cluster rejects the call or can't be reached.
 package final class ReeveClient: Sendable {
-  typealias Stub = Reeve_V1_Scheduler.Client<HTTP2ClientTransport.Posix>
 
   struct Connection {
     fileprivate let address: Address
     fileprivate let opened: OpenChannel
-    let stub: Stub
-    let masters: Reeve_V1_Masters.Client<HTTP2ClientTransport.Posix>
-    let access: Reeve_V1_Access.Client<HTTP2ClientTransport.Posix>
-    let questions: QueryStream
+    let services: ClusterClient.Services
     /// Whether a call has reached a server.
     fileprivate let contact: Contact
 
@@ -61,17 +57,6 @@ package final class ReeveClient: Sendable {
   /// Starts to connect before the first call. If that fails, the first call reports it.
   package func connect() { _ = try? connection() }
 
-  /// Runs `body` with a client, and closes its connection afterwards.
-  @concurrent package static func with<R: Sendable>(
-    _ cluster: ClusterAddress,
-    outagePolicy: OutagePolicy = OutagePolicy(limit: OutagePolicy.usualLimit),
-    body: @Sendable (ReeveClient) async throws -> R
-  ) async throws -> R {
-    let client = ReeveClient(cluster, outagePolicy: outagePolicy)
-    defer { client.close() }
-    return try await body(client)
-  }
-
   /// Closes the connection. Calls in progress throw an error.
   package func close() {
     let connection = state.withLock { state -> Connection? in state.connection.take() }
@@ -81,22 +66,7 @@ package final class ReeveClient: Sendable {
   /// Makes a call, and tries each address until one can be reached.
   ///
   /// The call may arrive several times, so it must be idempotent, unless `once` is set.
-  func call<R: Sendable>(
-    once: Bool = false,
-    _ body: @escaping @Sendable (Stub) async throws -> R
-  ) async throws -> R {
-    try await callOnConnection(once: once) { try await body($0.stub) }
-  }
-
   func callOnConnection<R: Sendable>(
-    once: Bool = false,
-    _ body: @escaping @Sendable (Connection) async throws -> R
-  ) async throws -> R {
-    try await atEachAddress(once: once) { [self] in try await run(body, on: $0) }
-  }
-
-  /// Like `callOnConnection`, but for calls that detect a silent master themselves.
-  func atEachAddress<R: Sendable>(
     once: Bool = false,
     _ body: @escaping @Sendable (Connection) async throws -> R
   ) async throws -> R {
@@ -104,7 +74,9 @@ package final class ReeveClient: Sendable {
     while true {
       var mayHaveArrived = false
       do {
-        let result = try await tryEachAddress(outage, once: once, &mayHaveArrived, body)
+        let result = try await tryEachAddress(outage, once: once, &mayHaveArrived) { [self] in
+          try await run(body, on: $0)
+        }
         state.withLock { $0.isKnown = true }
         return result
       } catch {
@@ -118,7 +90,7 @@ package final class ReeveClient: Sendable {
   /// - Parameters:
   ///   - outagePolicy: the longest outage after a master has answered once.
   ///   - heard: the number of messages received so far. If it grows, an outage is over.
-  ///   - body: the call, made with `callNow`.
+  ///   - body: the call, made with `callNowOnConnection`.
   /// - Returns: the result of the call.
   /// - Throws: the error, if waiting doesn't help or the outage has lasted too long.
   func persist<R>(
@@ -150,13 +122,6 @@ package final class ReeveClient: Sendable {
   }
 
   /// Makes a call without repeating it. For use in `persist`.
-  func callNow<R: Sendable>(
-    _ outage: Outage,
-    _ body: @escaping @Sendable (Stub) async throws -> R
-  ) async throws -> R {
-    try await callNowOnConnection(outage) { try await body($0.stub) }
-  }
-
   func callNowOnConnection<R: Sendable>(
     _ outage: Outage,
     _ body: @escaping @Sendable (Connection) async throws -> R
@@ -241,7 +206,7 @@ package final class ReeveClient: Sendable {
       group.addTask { try await body(connection) }
       group.addTask {
         try await Task.sleep(for: Self.answerTime)
-        try await connection.stub.checkPresence(within: Self.answerTime)
+        try await connection.services.checkPresence(within: Self.answerTime)
         return nil
       }
       defer { group.cancelAll() }
@@ -287,17 +252,8 @@ package final class ReeveClient: Sendable {
         distrust: contact.distrust,
         interceptors: [contact]
       )
-      let channel = opened.channel
-      let stub = Stub(wrapping: channel)
-      let connection = Connection(
-        address: address,
-        opened: opened,
-        stub: stub,
-        masters: Reeve_V1_Masters.Client(wrapping: channel),
-        access: Reeve_V1_Access.Client(wrapping: channel),
-        questions: QueryStream(stub, noticesSilence: endpoints.addresses.count > 1),
-        contact: contact
-      )
+      let services = ClusterClient.Services(opened.channel)
+      let connection = Connection(address: address, opened: opened, services: services, contact: contact)
       state.connection = connection
       return connection
     }
@@ -337,12 +293,12 @@ private final class Contact: ClientInterceptor {
   }
 }
 
-extension ReeveClient.Stub {
-  /// Sends a cheap query to check that the master responds.
+extension ClusterClient.Services {
+  /// Sends a cheap query to check that the master's core responds.
   /// - Throws: if no answer comes within `time`.
   func checkPresence(within time: Duration) async throws {
     var options = callOptions
     options.timeout = time
-    _ = try await ask(Reeve_V1_Query(.policy), options: options)
+    _ = try await cluster.getPolicy(Reeve_Api_V1_GetPolicyRequest(), options: options)
   }
 }

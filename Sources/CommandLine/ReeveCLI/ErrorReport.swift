@@ -1,5 +1,7 @@
 import ArgumentParser
 import Glibc
+import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
 import ReeveRuntime
@@ -57,9 +59,6 @@ struct ErrorReport {
   private var message: String
   private var hint = ""
 
-  /// The command line's names for fields of the public API.
-  private static let argumentsOfFields = ["job_id": "job", "task_id": "task", "attempt_id": "attempt"]
-
   /// - Parameters:
   ///   - error: the reason why the command has ended. The parser also throws if help is requested.
   ///   - root: the root of all commands.
@@ -68,7 +67,7 @@ struct ErrorReport {
     let path = CommandPath(root, words)
     if let refusal = Refusal(error) {
       (status, code) = (ExitStatus.of(refusal), refusal.code.rawValue)
-      field = Self.argumentsOfFields[refusal.field] ?? refusal.field
+      field = ClusterClient.namingArgument(refusal).field
       (message, hint) = (refusal.message, refusal.hint)
     } else if Reeve.exitCode(for: error).isSuccess {
       let text = root.fullMessage(for: error)

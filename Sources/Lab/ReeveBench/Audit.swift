@@ -1,8 +1,11 @@
 import Foundation
 import Glibc
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveMaster
 import ReeveModel
+import ReeveOutput
 import ReeveSimulation
 import Synchronization
 
@@ -76,10 +79,10 @@ extension BenchCluster {
   }
 
   private func waitForStillness() async throws {
-    var (last, since) = (TaskCounts(), ContinuousClock.now)
+    var (last, since) = (Reeve_Api_V1_TaskCounts(), ContinuousClock.now)
     while ContinuousClock.now - since < Self.timeout {
       try await Task.sleep(for: .seconds(1))
-      guard let counts = try? await client.overview().tasks else { continue }
+      guard let counts = try? await client.overview().taskCounts else { continue }
       if counts != last || counts.unfinished == 0 { (last, since) = (counts, .now) }
     }
   }
@@ -89,8 +92,8 @@ extension BenchCluster {
 final class ClientObservations: Sendable {
   private struct ReceivedAnswers {
     var acknowledged: [JobID: Int] = [:]
-    var latest: JobID?
-    var shown: [JobProgress] = []
+    var latest: [String] = []
+    var shown: [Reeve_Api_V1_Job] = []
   }
 
   private let told = Mutex(ReceivedAnswers())
@@ -98,19 +101,19 @@ final class ClientObservations: Sendable {
   func note(_ answer: Submitted) {
     told.withLock { told in
       told.acknowledged[answer.id] = answer.tasks
-      told.latest = answer.id
+      told.latest = told.latest.suffix(ClientLoad.jobsPerQuery - 1) + [answer.id.text]
     }
   }
 
-  /// The job that was acknowledged last.
-  var latest: JobID? { told.withLock { $0.latest } }
+  /// The IDs of the jobs that were acknowledged last.
+  var latest: [String] { told.withLock { $0.latest } }
 
-  func note(_ ends: [JobProgress]) { told.withLock { $0.shown += ends } }
+  func note(_ ends: [Reeve_Api_V1_Job]) { told.withLock { $0.shown += ends } }
 
   /// Compares a journal with these answers.
   fileprivate func close(_ audit: inout RecordAudit) {
     let told = told.withLock { $0 }
-    audit.close(acknowledged: told.acknowledged, shown: told.shown)
+    audit.close(acknowledged: told.acknowledged, shown: told.shown.map(\.journalCounts))
   }
 }
 

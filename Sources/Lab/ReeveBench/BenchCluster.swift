@@ -1,11 +1,13 @@
 import Glibc
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 import ReeveRuntime
 
 /// A cluster of processes in a directory of its own.
 struct BenchCluster: Sendable {
-  let client: ReeveClient
+  let client: ClusterClient
   /// The variables with which other processes find the cluster.
   let variables: [String: String]
   let directory: String
@@ -104,7 +106,7 @@ struct BenchCluster: Sendable {
     relayedBytes: @escaping @Sendable () -> Int = { 0 },
     stop: @escaping @Sendable () -> Void
   ) throws(Refusal) {
-    client = ReeveClient(try ClusterAddress.find { variables[$0] })
+    client = ClusterClient(try ClusterAddress.find { variables[$0] })
     (executable, realNodes) = (setting.executable, setting.isVirtual ? 0 : setting.nodes)
     (self.directory, self.variables) = (directory, variables)
     (self.starter, self.relayedBytes, self.stop) = (starter, relayedBytes, stop)
@@ -175,14 +177,17 @@ struct BenchCluster: Sendable {
   func waitForEnds(of jobs: [JobSpec], mayFail: Bool = false) async throws {
     let ends = try await client.watch(jobs.map(\.id))
     promises.note(ends)
-    for (job, end) in zip(jobs, ends) where !mayFail && end.counts[.succeeded] != job.count {
-      throw Refusal(.unavailable, "not all \(job.count) tasks of job \(job.id) completed: \(end.counts)")
+    for (job, end) in zip(jobs, ends) where !mayFail && end.taskCounts.completed != job.count {
+      throw Refusal(
+        .unavailable,
+        "not all \(job.count) tasks of job \(job.id) completed: \(end.taskCounts.completed) did"
+      )
     }
   }
 
   /// Opens a separate connection, like another program.
-  func connect() throws(Refusal) -> ReeveClient {
-    ReeveClient(try ClusterAddress.find { [variables] in variables[$0] })
+  func connect() throws(Refusal) -> ClusterClient {
+    ClusterClient(try ClusterAddress.find { [variables] in variables[$0] })
   }
 
   /// Runs `reeve` with these arguments to its end.
@@ -208,7 +213,7 @@ extension BenchCluster {
     var spans: [Double] = []
     while spans.count < times, !Task.isCancelled {
       let start = ContinuousClock.now
-      do { _ = try await client.job(job) } catch is CancellationError { break }
+      do { _ = try await client.job(job.text) } catch is CancellationError { break }
       spans.append((ContinuousClock.now - start).milliseconds)
     }
     return Samples(spans)
@@ -216,6 +221,6 @@ extension BenchCluster {
 
   /// Cancels all tasks that haven't started.
   func cancelAll() async throws {
-    _ = try await client.order(.cancel, [TaskSelector(job: "", state: "pending")])
+    _ = try await client.apply(.cancel, to: [TaskSelector(job: "", state: "pending")])
   }
 }

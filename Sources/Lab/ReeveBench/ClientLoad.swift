@@ -1,5 +1,8 @@
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
+import ReeveOutput
 import Synchronization
 
 /// Simulates many clients at once, each with its own connection.
@@ -11,7 +14,7 @@ struct ClientLoad: Sendable {
   struct Result: Sendable {
     /// The time until the last task was accepted, and the time until all had ended.
     var accepting, ending: Duration
-    /// The time of each query, in milliseconds.
+    /// The time of the query for each job, in milliseconds.
     var questions: [Double]
   }
 
@@ -21,7 +24,10 @@ struct ClientLoad: Sendable {
   private static let submitters = 100
   private static let askers = 20
   static let jobSize = 100
-  /// The time between two queries of a client. All clients together send 2,500 queries per second.
+  static let jobsPerQuery = 10
+  /// The time between two queries of a client. All clients together ask for 2,500 jobs per second.
+  private static let queryInterval = Duration.milliseconds(80)
+  /// The time before a failed stream is opened again.
   private static let pause = Duration.milliseconds(8)
 
   /// Runs the load until all tasks have ended.
@@ -70,33 +76,33 @@ struct ClientLoad: Sendable {
     }
   }
 
-  /// Queries the counts of the last acknowledged job, until this is cancelled.
-  /// - Returns: the time of each answer, in milliseconds.
+  /// Queries the counts of the last acknowledged jobs, until this is cancelled.
+  /// - Returns: the time of the answer for each job, in milliseconds.
   private func ask() async throws -> [Double] {
     let client = try cluster.connect()
     defer { client.close() }
     var times: [Double] = []
     while !Task.isCancelled {
       let start = ContinuousClock.now
-      if let job = cluster.promises.latest {
+      if case let jobs = cluster.promises.latest, !jobs.isEmpty {
         do {
-          _ = try await client.job(job)
-          times.append((ContinuousClock.now - start).milliseconds)
+          _ = try await client.jobs(withIDs: jobs)
+          times += repeatElement((ContinuousClock.now - start).milliseconds, count: jobs.count)
         } catch let refusal as Refusal where refusal.code == .unavailable {
           // There is no leader at the moment.
         } catch is CancellationError { break }
       }
-      try? await Task.sleep(until: start + Self.pause, clock: .continuous)
+      try? await Task.sleep(until: start + Self.queryInterval, clock: .continuous)
     }
     return times
   }
 
   private func waitForEnd() async throws {
     while true {
-      if let overview = try? await cluster.client.overview(), overview.tasks.unfinished == 0 { break }
+      if let overview = try? await cluster.client.overview(), overview.taskCounts.unfinished == 0 { break }
       try await Task.sleep(for: .milliseconds(20))
     }
-    cluster.promises.note(try await cluster.client.jobs(Query.JobFilter(all: true, limit: .max)))
+    cluster.promises.note(try await cluster.client.jobs())
   }
 }
 

@@ -1,4 +1,5 @@
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 
 /// Measures the cost of dependencies, and many workflows at once, on virtual nodes.

@@ -1,5 +1,7 @@
 import Glibc
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 
 /// Measures how fast another master replaces the leader of a large, busy cluster.
@@ -42,9 +44,9 @@ struct FailoverScenario: Scenario {
   private func measure(
     _ name: String,
     _ count: Int,
-    on client: ReeveClient,
+    on client: ClusterClient,
     _ report: @Sendable (Figure) -> Void,
-    end: (MasterView) async throws -> Void
+    end: (Reeve_Api_V1_Master) async throws -> Void
   ) async throws {
     var times: [Double] = []
     for _ in 0..<count {
@@ -61,11 +63,11 @@ struct FailoverScenario: Scenario {
 
   /// Waits until all masters are up and have read the journal.
   /// - Returns: the leader.
-  private func settled(_ client: ReeveClient) async throws -> MasterView {
+  private func settled(_ client: ClusterClient) async throws -> Reeve_Api_V1_Master {
     let end = ContinuousClock.now + Self.timeout
     while ContinuousClock.now < end {
       let masters = try await client.masters()
-      if masters.count == 3, masters.allSatisfy({ $0.behind <= 1 }), let leader = masters.first {
+      if masters.count == 3, masters.allSatisfy({ $0.lag <= 1 }), let leader = masters.first {
         return leader
       }
       try await Task.sleep(for: .milliseconds(50))
@@ -74,11 +76,11 @@ struct FailoverScenario: Scenario {
   }
 
   /// Submits tasks, and waits until all of them have started.
-  private func start(_ count: Int, on client: ReeveClient) async throws {
+  private func start(_ count: Int, on client: ClusterClient) async throws {
     let job = JobSpec.trues(count)
     _ = try await client.submit(job)
     let end = ContinuousClock.now + Self.timeout
-    while try await client.job(job.id).counts[.running] < count {
+    while try await client.job(job.id.text).taskCounts.running < count {
       guard ContinuousClock.now < end else {
         throw Refusal(.unavailable, "not all \(count) tasks started within \(Self.timeout)")
       }

@@ -1,5 +1,8 @@
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
+import ReeveOutput
 import Synchronization
 
 /// Measures a single task on an idle cluster, and on a cluster with half of its maximum load.
@@ -43,12 +46,12 @@ struct LatencyScenario: Scenario {
     _ report: @Sendable (Figure) -> Void
   ) async throws -> Double {
     let accounts = ProcessCosts(cluster)
-    let (start, before) = (ContinuousClock.now, try await cluster.client.overview().tasks.ended)
+    let (start, before) = (ContinuousClock.now, try await cluster.client.overview().taskCounts.ended)
     var times: [Double] = []
     try await accounts.during {
       for _ in 0..<tries { times.append(try await cluster.run(.trues(1)).milliseconds) }
     }
-    let ended = try await cluster.client.overview().tasks.ended - before
+    let ended = try await cluster.client.overview().taskCounts.ended - before
     let rate = Double(ended) / (ContinuousClock.now - start).seconds
     tell(times, name, report)
     accounts.tell(name, tasks: ended, report)

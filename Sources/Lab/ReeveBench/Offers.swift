@@ -1,7 +1,9 @@
 import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveFramework
 import ReeveModel
+import ReeveOutput
 import ReeveRuntime
 
 /// Measures how soon a framework is offered a free slot, and how many offers it can answer.
@@ -113,7 +115,7 @@ struct OffersScenario: Scenario {
         let inHands = BootClock().now().wall
         held = next
         let what = TaskSelector(job: from == 0 ? "three" : "four", task: task.taskID)
-        let end = try await cluster.client.task(what, details: false).ended
+        let end = try await cluster.client.task(what, details: false).endTime.wall
         waits.append(Double(inHands.microseconds - end.microseconds) / 1e6)
       }
       return Samples(waits)

@@ -1,7 +1,11 @@
 import Glibc
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveCore
 import ReeveModel
+import ReeveOutput
+import SwiftProtobuf
 
 /// Measures the submission, storage, listing and reordering of a long queue.
 struct QueueScenario: Scenario {
@@ -119,7 +123,7 @@ struct QueueScenario: Scenario {
     report(Figure("queue.counts_p50", try await cluster.counts(of: job.id).median, "ms"))
     var start = ContinuousClock.now
     let seen = Countdown(0)
-    try await cluster.client.tasks(Query.TaskFilter(what: TaskSelector(job: job.id), limit: 5_000)) {
+    try await cluster.client.tasks(.init(TaskSelector(job: job.id), pageSize: 5_000)) {
       seen.add($0.count)
     }
     report(Figure("queue.list_api", (ContinuousClock.now - start).milliseconds, "ms"))
@@ -131,10 +135,10 @@ struct QueueScenario: Scenario {
 
   private func measureMillion(_ cluster: BenchCluster, _ report: @Sendable (Figure) -> Void) async throws {
     _ = try await cluster.client.submit(.distinct(Self.million))
-    for order in [QueueOrder.priority, .sjf, .fair, .fcfs] {
+    for order in [Reeve_Api_V1_QueueOrder.priority, .sjf, .fair, .fcfs] {
       let start = ContinuousClock.now
-      _ = try await cluster.client.order(.policy(PolicySetting(order)), [])
-      report(Figure("queue.million_to_\(order.word)", (ContinuousClock.now - start).milliseconds, "ms"))
+      _ = try await cluster.client.setPolicy(.with { $0.order = order })
+      report(Figure("queue.million_to_\(order.shown)", (ContinuousClock.now - start).milliseconds, "ms"))
     }
     try await cluster.cancelAll()
   }

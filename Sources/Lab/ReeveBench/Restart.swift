@@ -1,8 +1,11 @@
 import Glibc
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveMaster
 import ReeveModel
 import ReeveReplication
+import SwiftProtobuf
 
 /// Measures the time from the start of a master with a long history to its first answer.
 struct RestartScenario: Scenario {
@@ -89,9 +92,9 @@ struct RestartScenario: Scenario {
       default: nil
       }
     }
-    let client = ReeveClient(address)
+    let client = ClusterClient(address)
     defer { client.close() }
-    let jobs = try await client.jobs(Query.JobFilter())
+    let jobs = try await client.jobs(.with { $0.recent = true }, limit: 1_000)
     let time = ContinuousClock.now - start
     guard !jobs.isEmpty else { throw Refusal(.unavailable, "the master lost its jobs in the restart") }
     return time

@@ -1,5 +1,6 @@
 import Glibc
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 import ReeveRuntime
 
@@ -65,7 +66,7 @@ struct SubmitScenario: Scenario {
   }
 
   private func cancel(_ id: JobID, _ cluster: BenchCluster) async throws {
-    _ = try await cluster.client.order(.cancel, [TaskSelector(job: id)])
+    _ = try await cluster.client.apply(.cancel, to: [TaskSelector(job: id)])
     _ = try await cluster.client.watch([id])
   }
 

@@ -1,9 +1,12 @@
 import Glibc
 import OrderedCollections
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 import ReeveRuntime
 import ReeveSimulation
+import SwiftProtobuf
 
 /// Measures the cost of sharing the cluster between users.
 struct UsersScenario: Scenario {
@@ -12,14 +15,15 @@ struct UsersScenario: Scenario {
 
   @concurrent func run(_ setting: BenchSetting, report: @escaping @Sendable (Figure) -> Void) async throws {
     try await BenchCluster.audited(setting.virtual(), name, report) { cluster in
-      var clients: [ReeveClient] = []
+      var clients: [ClusterClient] = []
       defer { for client in clients { client.close() } }
       var address = try ClusterAddress.find { cluster.variables[$0] }
       for i in 0..<10 {
-        let user = Caller(user: "user-\(i)", access: .user)
-        let token = try await cluster.client.createToken(for: user, lifetime: .seconds(86_400))
-        address.credentials = Credentials(token.login)
-        clients.append(ReeveClient(address))
+        let login = try await cluster.client.change {
+          try await $0.cluster.createToken(.with { $0.user = "user-\(i)" }, options: $0.options).login
+        }
+        address.credentials = Credentials(try ClusterLogin(parsing: login, from: "the answer"))
+        clients.append(ClusterClient(address))
         // Connects before the measurement.
         _ = try await clients[i].policy()
       }
@@ -49,8 +53,10 @@ struct ShapesScenario: Scenario {
         withExtendedLifetime(pipe) { for agent in agents { agent.wait() } }
       }
       if let nodes = setting.inventory {
-        let names = try await cluster.client.nodes().map(\.status.name)
-        _ = try await cluster.client.order(.drain(names, within: nil), [])
+        let names = try await cluster.client.nodes().map(\.name)
+        try await cluster.client.change {
+          try await $0.nodes.drainNodes(.with { $0.nodes = names }, options: $0.options)
+        }
         let log = "\(cluster.directory)/agents.log"
         for arguments in Self.agentArguments(for: nodes, racks: racks) {
           agents.append(
@@ -90,7 +96,9 @@ struct ShapesScenario: Scenario {
 
   private static func waitForNodes(_ count: Int, in cluster: BenchCluster, log: String) async throws {
     let deadline = ContinuousClock.now + joinTimeout
-    while try await cluster.client.nodes().count(where: { $0.status.state == .up }) < count {
+    while try await cluster.client.nodes().count(where: { [.up, .draining, .drained].contains($0.state) })
+      < count
+    {
       guard ContinuousClock.now < deadline else {
         throw Refusal(.unavailable, "the recorded nodes weren't up within \(joinTimeout)", hint: "see \(log)")
       }
@@ -105,7 +113,7 @@ extension BenchCluster {
     _ scenario: String,
     with many: Int,
     _ report: @Sendable (Figure) -> Void,
-    jobs: (Int) -> [(job: JobSpec, client: ReeveClient)]
+    jobs: (Int) -> [(job: JobSpec, client: ClusterClient)]
   ) async throws {
     _ = try await run(.array(20_000))
     var rates: [Double] = []

@@ -1,8 +1,11 @@
 import Glibc
 import NIOCore
 import NIOPosix
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
+import ReeveOutput
 import ReeveRuntime
 import Synchronization
 
@@ -65,9 +68,9 @@ struct WatchScenario: Scenario {
 
   /// Measures the number of tasks that end per second.
   private func rate(_ cluster: BenchCluster) async throws -> Double {
-    let (start, before) = (ContinuousClock.now, try await cluster.client.overview().tasks.ended)
+    let (start, before) = (ContinuousClock.now, try await cluster.client.overview().taskCounts.ended)
     try await Task.sleep(for: Self.time)
-    let after = try await cluster.client.overview().tasks.ended
+    let after = try await cluster.client.overview().taskCounts.ended
     return Double(after - before) / (ContinuousClock.now - start).seconds
   }
 }
@@ -80,7 +83,7 @@ private final class Audience: Sendable {
     guard let master = try await cluster.client.masters().first else {
       throw Refusal(.unavailable, "no leader found")
     }
-    let address = try Address(parsing: master.http)
+    let address = try Address(parsing: master.httpAddress)
     let token = try Token.read(cluster.variables["REEVE_TOKEN_FILE"] ?? "")
     var connections: [any NIOCore.Channel] = []
     for topic in topics {

@@ -200,7 +200,9 @@ struct FileCleaner: Sendable {
     var rest = jobs.filter { (try? $0.validate(field: "")) != nil }[...]
     var needs = FileNeeds(keptFor: .zero)
     repeat {
-      let part = try await ask(.fileNeeds(Array(rest.prefix(Self.jobsMax)), withInputs: withInputs))
+      var request = Reeve_V1_FindFileNeedsRequest()
+      (request.jobs, request.inputs) = (rest.prefix(Self.jobsMax).map(\.text), withInputs)
+      let part = try await ask(request)
       needs.keptFor = part.keptFor
       needs.unfinished += part.unfinished
       needs.recent += part.recent
@@ -212,19 +214,12 @@ struct FileCleaner: Sendable {
     return needs
   }
 
-  private func ask(_ query: Query) async throws -> FileNeeds {
+  private func ask(_ request: Reeve_V1_FindFileNeedsRequest) async throws -> FileNeeds {
     try await membership.masters.withChannel(credentials: membership.credentials) { channel in
       var options = callOptions
       options.timeout = .seconds(10)
-      let answer = try await Reeve_V1_Scheduler.Client(wrapping: channel).ask(
-        Reeve_V1_Query(query),
-        options: options
-      )
-      switch try Answer(wire: answer, to: query) {
-      case .fileNeeds(let needs): return needs
-      case .refused(let refusal): throw refusal
-      default: throw RPCError(code: .internalError, message: "the master sent the wrong type of answer")
-      }
+      let directory = Reeve_V1_Directory.Client(wrapping: channel)
+      return try FileNeeds(wire: try await directory.findFileNeeds(request, options: options))
     }
   }
 }

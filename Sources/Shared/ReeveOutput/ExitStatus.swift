@@ -56,15 +56,15 @@ package enum ExitStatus {
   /// Returns the exit code after waiting for jobs.
   package static func of(_ jobs: [Reeve_Api_V1_Job]) -> Int32 {
     if let job = jobs.first, jobs.count == 1, job.taskCounts.total == 1 { return ofOneTask(job) }
-let areDone = jobs.allSatisfy { $0.hasEndTime && !$0.stopped && hasOnlySuccesses($0.taskCounts) }
-return areDone ? done : someFailed
+    let areDone = jobs.allSatisfy { $0.hasEndTime && !$0.stopped && hasOnlySuccesses($0.taskCounts) }
+    return areDone ? done : someFailed
   }
 
   private static func ofOneTask(_ job: Reeve_Api_V1_Job) -> Int32 {
     of(task: hasOnlySuccesses(job.taskCounts) ? .succeeded : .failed, reason: job.failure, status: job.status)
-}
+  }
 
-private static func hasOnlySuccesses(_ counts: Reeve_Api_V1_TaskCounts) -> Bool {
-counts.completed + counts.notNeeded == counts.total
+  private static func hasOnlySuccesses(_ counts: Reeve_Api_V1_TaskCounts) -> Bool {
+    counts.completed + counts.notNeeded == counts.total
   }
 }

@@ -8,10 +8,10 @@ package struct ExplanationSheet: Sendable {
   package init(_ explanation: Reeve_Api_V1_Explanation) { self.explanation = explanation }
 
   private var selector: String { explanation.task.fullName }
-private var memoryMax: Int64? {
-let bytes = explanation.task.details.maxMemoryBytes
-return bytes > 0 ? bytes : nil
-}
+  private var memoryMax: Int64? {
+    let bytes = explanation.task.details.maxMemoryBytes
+    return bytes > 0 ? bytes : nil
+  }
 
   package var fields: [Field] {
     [
@@ -85,7 +85,7 @@ return bytes > 0 ? bytes : nil
       lines.append("  \(ancestor.selector)  \(ancestor.shown)")
     }
     let omitted = Int(explanation.unmetDependencyCount) - explanation.unmetDependencies.count
-if omitted > 0 {
+    if omitted > 0 {
       lines.append("  … and \(omitted) more")
     }
     // A table isn't needed if the priority is the only term.

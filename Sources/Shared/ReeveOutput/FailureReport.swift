@@ -36,7 +36,7 @@ package struct FailureReport: Sendable {
     let hasOwnWords = task.reason == .exitCode || task.reason == .signal
     let words = (hasOwnWords ? [lastLine, message] : [message, lastLine]).first { !$0.isEmpty }
     let details = [words ?? "", task.details.failureHint].filter { !$0.isEmpty }.joined(separator: " ")
-return "failed (\(task.failureWords))" + (details.isEmpty ? "" : ": \(details)")
+    return "failed (\(task.failureWords))" + (details.isEmpty ? "" : ": \(details)")
   }
 
   private static func command(showing task: Reeve_Api_V1_Task) -> String {

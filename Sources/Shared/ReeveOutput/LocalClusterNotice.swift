@@ -51,7 +51,8 @@ package enum LocalClusterNotice {
   ]
 
   /// Says which limits of tasks the nodes can't enforce, and the reason in their words. Empty: none.
-  package static func missingLimits(of nodes: [Reeve_Api_V1_Node], reason: String?, isRoot: Bool) -> [String] {
+  package static func missingLimits(of nodes: [Reeve_Api_V1_Node], reason: String?, isRoot: Bool) -> [String]
+  {
     let missing = nodes.lazy.compactMap { $0.attributes["unlimited"] }.first
     guard let missing else { return [] }
     let names = missing.split(separator: "-").map { $0 == "cores" ? "CPUs" : String($0) }

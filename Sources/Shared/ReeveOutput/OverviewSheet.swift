@@ -12,7 +12,7 @@ package struct OverviewSheet: Sendable {
     let (total, free) = (overview.total, overview.free)
     let used = Amounts.cpus(total.cpuMillis - free.cpuMillis)
     let memory = Amounts.size(total.memoryBytes - free.memoryBytes)
-return """
+    return """
       nodes   \(overview.upNodeCount) of \(overview.nodeCount) up
       in use  \(used) of \(Amounts.cpus(total.cpuMillis)) CPUs, \(memory) of \
       \(Amounts.size(total.memoryBytes)) memory

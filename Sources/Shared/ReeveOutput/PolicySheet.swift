@@ -26,7 +26,10 @@ package struct PolicySheet: Sendable {
     if term.factor == .label {
       fields = [
         Field("label", .text(term.label)),
-        Field("values", .object(term.labelValues.sortedByKey.map { Field($0.key, .millionths(rounding: $0.value)) })),
+        Field(
+          "values",
+          .object(term.labelValues.sortedByKey.map { Field($0.key, .millionths(rounding: $0.value)) })
+        ),
         Field("otherwise", .millionths(rounding: term.labelDefault)),
       ]
     } else {
@@ -51,15 +54,18 @@ package struct PolicySheet: Sendable {
       }
     }
     if policy.order == .priority || policy.order == .fair {
-      lines += policy.userShares.sortedByKey.map { "  user \($0.key) has a share of \(Amounts.points($0.value))" }
+      lines += policy.userShares.sortedByKey.map {
+        "  user \($0.key) has a share of \(Amounts.points($0.value))"
+      }
     }
     return lines.joined(separator: "\n")
   }
 
   /// Whether only the priority counts, as in a new cluster.
-private var hasPlainTerms: Bool {
-policy.terms.count == 1 && policy.terms.allSatisfy { $0.factor == .priority && $0.weight == 1 && $0.unit == 1 }
-}
+  private var hasPlainTerms: Bool {
+    policy.terms.count == 1
+      && policy.terms.allSatisfy { $0.factor == .priority && $0.weight == 1 && $0.unit == 1 }
+  }
 
   private static func unit(of term: Reeve_Api_V1_PriorityTerm) -> String {
     switch term.factor {

@@ -41,7 +41,9 @@ package struct Progress: Sendable {
 
   /// The number of tasks in each state that occurs, such as `3 failed`.
   static func states(of jobs: some Collection<Reeve_Api_V1_Job>) -> [String] {
-    func sum(_ count: (Reeve_Api_V1_TaskCounts) -> Int) -> Int { jobs.reduce(0) { $0 + count($1.taskCounts) } }
+    func sum(_ count: (Reeve_Api_V1_TaskCounts) -> Int) -> Int {
+      jobs.reduce(0) { $0 + count($1.taskCounts) }
+    }
     let words: [(Int, String)] = [
       (sum { Int($0.running) }, "running"), (sum { Int($0.pending) }, "pending"),
       (sum { Int($0.completed) }, "completed"), (sum(\.ownFailures), "failed"),

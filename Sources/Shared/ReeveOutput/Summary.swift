@@ -42,7 +42,7 @@ package struct Summary: Sendable {
     add("hint", retry ? "Repeat it with `reeve retry \(task.fullName.shellWord)`." : details.failureHint)
     addCancellers([details.cancellingUser].filter { !$0.isEmpty })
     if details.hasProgress {
-let message = details.progressMessage
+      let message = details.progressMessage
       add(
         "progress",
         "\(Int(details.progress * 100))%" + (message.isEmpty ? "" : " \(message)")
@@ -98,11 +98,13 @@ let message = details.progressMessage
     add("resources", parts.joined(separator: ", "))
     add("time limit", details.hasTimeLimit ? Amounts.span(details.timeLimit.span) : "")
     // The container implies one constraint, which the user hasn't written.
-let container = ContainerSpec(image: details.image, driver: details.driver.isEmpty ? nil : details.driver)
-let implied = details.hasContainer ? container.constraint.text : ""
-fields.append(Field("constraints", .strings(details.constraints.map(\.text).filter { $0 != implied })))
+    let container = ContainerSpec(image: details.image, driver: details.driver.isEmpty ? nil : details.driver)
+    let implied = details.hasContainer ? container.constraint.text : ""
+    fields.append(Field("constraints", .strings(details.constraints.map(\.text).filter { $0 != implied })))
     add("priority", task.priority == 0 ? "" : "\(task.priority)")
-    if !details.prioritySource.isEmpty { add("inherits", "priority \(details.inheritedPriority) from \(details.prioritySource)") }
+    if !details.prioritySource.isEmpty {
+      add("inherits", "priority \(details.inheritedPriority) from \(details.prioritySource)")
+    }
     addTime("begin", details.beginTime.wall)
     add("after", Self.list(details.dependencies))
     add("inputs", Self.list(details.inputs))
@@ -118,12 +120,12 @@ fields.append(Field("constraints", .strings(details.constraints.map(\.text).filt
 
   private static func use(of task: Reeve_Api_V1_Task) -> String {
     let live = task.details.liveUsage
-if let cpus = live.cpus.last?.millis, let memory = live.memoryBytes.last {
+    if let cpus = live.cpus.last?.millis, let memory = live.memoryBytes.last {
       return "\(Amounts.cpuCount(cpus)), \(Amounts.size(memory)) memory"
     }
     let (time, peak) = (task.usage.cpuTime.span, task.usage.peakMemoryBytes)
-guard time != .zero || peak > 0 else { return "" }
-return "\(Amounts.span(time)) CPU time, \(Amounts.size(peak)) peak memory"
+    guard time != .zero || peak > 0 else { return "" }
+    return "\(Amounts.span(time)) CPU time, \(Amounts.size(peak)) peak memory"
   }
 
   private static func imageWords(of attempt: Reeve_Api_V1_Attempt) -> String {
@@ -133,7 +135,7 @@ return "\(Amounts.span(time)) CPU time, \(Amounts.size(peak)) peak memory"
   /// Lists the known attempts if there was more than one.
   private mutating func addAttempts(of task: Reeve_Api_V1_Task) {
     guard task.attemptCount > 1 else { return }
-let known = task.details.attempts
+    let known = task.details.attempts
     let first = max(1, Int(task.attemptCount) - known.count + 1)
     let lines = known.enumerated().map { index, attempt in
       let outcome = AttemptFields.outcome(of: attempt)
@@ -146,17 +148,20 @@ let known = task.details.attempts
   }
 
   private mutating func addCheckpoint(_ checkpoint: Reeve_Api_V1_CheckpointStatus) {
-let saved = "\(Amounts.size(checkpoint.sizeBytes)) saved at \(Timestamp.text(checkpoint.saveTime.wall))"
-let resumed = "resumed from \(Timestamp.text(checkpoint.resumedSaveTime.wall))"
-let lines = [checkpoint.hasSaveTime ? saved : "", checkpoint.hasResumedSaveTime ? resumed : "", checkpoint.problem].filter { !$0.isEmpty }
+    let saved = "\(Amounts.size(checkpoint.sizeBytes)) saved at \(Timestamp.text(checkpoint.saveTime.wall))"
+    let resumed = "resumed from \(Timestamp.text(checkpoint.resumedSaveTime.wall))"
+    let lines = [
+      checkpoint.hasSaveTime ? saved : "", checkpoint.hasResumedSaveTime ? resumed : "", checkpoint.problem,
+    ].filter { !$0.isEmpty }
     add("checkpoint", lines.joined(separator: "\n"))
   }
 
   private mutating func addLocality(of job: Reeve_Api_V1_Job) {
-guard job.hasLocality else { return }
-let counts = job.locality
+    guard job.hasLocality else { return }
+    let counts = job.locality
     let starts = [
-      (counts.nodeLocalStarts, "node-local"), (counts.rackLocalStarts, "rack-local"), (counts.remoteStarts, "remote"),
+      (counts.nodeLocalStarts, "node-local"), (counts.rackLocalStarts, "rack-local"),
+      (counts.remoteStarts, "remote"),
     ]
     add("starts", starts.map { "\(Amounts.count(Int($0.0))) \($0.1)" }.joined(separator: ", "))
     guard counts.remoteBytes > 0 else { return }

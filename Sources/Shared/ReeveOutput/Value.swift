@@ -30,9 +30,9 @@ package enum Value: Hashable, Sendable {
     .object(variables.sortedByKey.map { Field($0.key, .text($0.value)) })
   }
   static func counts(_ counts: [String: Int64]) -> Value {
-.object(counts.sortedByKey.map { Field($0.key, .integer($0.value)) })
-}
-package static func counts(_ units: [CustomResourceAmount]) -> Value {
+    .object(counts.sortedByKey.map { Field($0.key, .integer($0.value)) })
+  }
+  package static func counts(_ units: [CustomResourceAmount]) -> Value {
     .object(units.map { Field($0.name, $0.isFraction ? .thousandths($0.millis) : .integer($0.count)) })
   }
 }

@@ -1,5 +1,6 @@
 import Foundation
 import ReeveClient
+import ReeveCommandClient
 import ReeveFaults
 import ReeveModel
 import ReeveReplication
@@ -83,7 +84,7 @@ final class ChaosRun: Sendable {
     let healed = clock.now().wall
     let (shown, isAtRest) = try await client.rest(within: Self.restMax)
     var record = client.told
-    record.shown = shown
+    record.shown = shown.map(\.journalCounts)
     record.faults = log.withLock { $0 }
     for (role, process) in cluster.roles {
       record.faults.absences[role] = process.absences.map {

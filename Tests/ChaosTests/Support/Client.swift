@@ -1,13 +1,17 @@
 import Foundation
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
+import ReeveOutput
 import ReeveRuntime
+import SwiftProtobuf
 import Synchronization
 
 /// Submits the workload through the real API. Repeats each call until there is an answer.
 final class Client: Sendable {
   private let address: ClusterAddress
-  private let connection: Mutex<ReeveClient>
+  private let connection: Mutex<ClusterClient>
   private let record = Mutex(Record())
   private let unanswered = Mutex<[String: String]>([:])
 
@@ -16,7 +20,7 @@ final class Client: Sendable {
 
   init(_ address: ClusterAddress) {
     self.address = address
-    connection = Mutex(ReeveClient(address))
+    connection = Mutex(ClusterClient(address))
   }
 
   /// All requests and answers so far.
@@ -43,7 +47,7 @@ final class Client: Sendable {
     let id = job.spec.id
     record.withLock { _ = $0.cancelsSent.insert(id) }
     let ordered = try await insist("cancel \(id)") {
-      try await $0.order(.cancel, [TaskSelector(job: id, task: task)])
+      try await $0.apply(.cancel, to: [TaskSelector(job: id, task: task)])
     }
     record.withLock { $0.cancelsAnswered.append((id, ordered)) }
   }
@@ -52,14 +56,14 @@ final class Client: Sendable {
     guard let read = job.read else { return }
     try await Task.sleep(for: .milliseconds(read))
     let name = job.spec.taskNames[0]
-    let wanted = LogsWanted(job: job.spec.id, task: name, stdout: true, stderr: true, follow: false)
+    let wanted = Reeve_Api_V1_StreamLogsRequest.with { ($0.jobID, $0.taskID) = (job.spec.id.text, name) }
     let (text, end) = try await insist("logs \(job.spec.id)/\(name)") { client in
       let output = Shared<[UInt8]>([])
       let end = try await client.logs(wanted) { piece in output.withLock { $0 += piece.bytes } }
       return (String(decoding: output.withLock { $0 }, as: UTF8.self), end)
     }
     // Output on an unreachable node is reported as missing.
-    guard end.task?.state == .succeeded, end.missing == nil, text != "out \(name)\n" else { return }
+    guard end.task?.state == .completed, end.missing == nil, text != "out \(name)\n" else { return }
     record.withLock {
       $0.wrongAnswers.append("\(job.spec.id)/\(name) is done, and its output is \"\(text)\"")
     }
@@ -84,11 +88,11 @@ final class Client: Sendable {
   /// Waits until all jobs have ended.
   ///
   /// - Returns: The jobs as shown then, or at the deadline.
-  @concurrent func rest(within limit: Duration) async throws -> (jobs: [JobProgress], isOver: Bool) {
+  @concurrent func rest(within limit: Duration) async throws -> (jobs: [Reeve_Api_V1_Job], isOver: Bool) {
     let deadline = ContinuousClock.now + limit
     while true {
-      let jobs = try await insist("jobs") { try await $0.jobs(Query.JobFilter(all: true, limit: 1_000_000)) }
-      let isOver = jobs.allSatisfy { $0.counts.unfinished == 0 }
+      let jobs = try await insist("jobs") { try await $0.jobs() }
+      let isOver = jobs.allSatisfy { $0.taskCounts.unfinished == 0 }
       if isOver || ContinuousClock.now > deadline { return (jobs, isOver) }
       try await Task.sleep(for: .milliseconds(200))
     }
@@ -96,14 +100,14 @@ final class Client: Sendable {
 
   /// Number of tasks that have not ended. `nil`: there is no answer.
   @concurrent func unfinished() async -> Int? {
-    let jobs = try? await attempt { try await $0.jobs(Query.JobFilter(all: false, limit: 100_000)) }
-    return jobs.map { $0.reduce(0) { $0 + $1.counts.unfinished } }
+    let jobs = try? await attempt { try await $0.jobs(.with { $0.recent = true }) }
+    return jobs.map { $0.reduce(0) { $0 + $1.taskCounts.unfinished } }
   }
 
   /// Number of nodes that are up.
   @concurrent func nodesUp() async -> Int {
     let nodes = try? await attempt { try await $0.nodes() }
-    return nodes?.count { $0.status.state == .up } ?? 0
+    return nodes?.count { $0.state == .up } ?? 0
   }
 
   /// Calls without an answer, each with its last error.
@@ -112,7 +116,7 @@ final class Client: Sendable {
   /// Repeats a call until there is an answer, even if it is a refusal.
   private func insist<R: Sendable>(
     _ what: String,
-    _ body: @escaping @concurrent @Sendable (ReeveClient) async throws -> R
+    _ body: @escaping @concurrent @Sendable (ClusterClient) async throws -> R
   ) async throws -> R {
     unanswered.withLock { $0[what] = "nothing yet" }
     defer { _ = unanswered.withLock { $0.removeValue(forKey: what) } }
@@ -127,7 +131,7 @@ final class Client: Sendable {
   }
 
   private func attempt<R: Sendable>(
-    _ body: @escaping @concurrent @Sendable (ReeveClient) async throws -> R
+    _ body: @escaping @concurrent @Sendable (ClusterClient) async throws -> R
   ) async throws -> R {
     let client = connection.withLock { $0 }
     do {
@@ -147,10 +151,10 @@ final class Client: Sendable {
     }
   }
 
-  private func replace(_ client: ReeveClient) {
+  private func replace(_ client: ClusterClient) {
     let isOurs = connection.withLock { current in
       guard current === client else { return false }
-      current = ReeveClient(address)
+      current = ClusterClient(address)
       return true
     }
     if isOurs { client.close() }

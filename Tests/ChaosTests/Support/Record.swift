@@ -11,7 +11,7 @@ struct Record {
   /// Answers that can't be right, as sentences.
   var wrongAnswers: [String] = []
   /// The jobs as the last master showed them, after all had ended.
-  var shown: [JobProgress] = []
+  var shown: [(id: JobID, counts: TaskCounts)] = []
   /// The journal's entries with their times.
   var entries: [(entry: JournalEntry, at: Int64)] = []
   var history = History()

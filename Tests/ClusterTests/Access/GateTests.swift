@@ -1,7 +1,6 @@
 import Foundation
 import GRPCCore
 import GRPCNIOTransportHTTP2
-import ReeveClient
 import ReeveModel
 import ReeveRuntime
 import ReeveWire
@@ -15,6 +14,7 @@ extension ClusterTests.ParallelTests {
       #"{"id":"done","tasks":[{"id":"task","array":"0-0","command":["echo","hunter2"]}]}"#,
       #"{"id":"busy","tasks":[{"id":"task","command":["sh","-c","sleep 300 # hunter2"],"env":{"A":"hunter2"}}]}"#,
       #"{"id":"broken","tasks":[{"id":"task","command":["hunter2 | cat"]}]}"#,
+      #"{"id":"files","hold":true,"tasks":[{"id":"task","command":["true"],"outputs":["hunter2"]}]}"#,
     ]
 
     /// `Tests/Integration/api/test_access.py` calls each method of the public API.
@@ -34,7 +34,7 @@ extension ClusterTests.ParallelTests {
         }
         for user in users {
           try await checkPrivacy(for: user, web)
-          try await checkCalls(of: user, cluster)
+          try await checkCalls(of: user)
           for path in ["/metrics", "openapi.json"] { #expect(try await user.ask(web, path).status == 200) }
         }
         try await checkAttacks(of: other, on: owner, web)
@@ -42,16 +42,13 @@ extension ClusterTests.ParallelTests {
       }
     }
 
-    private func checkCalls(of user: GateUser, _ cluster: TemporaryCluster) async throws {
-      let busy = try await cluster.withClient { try await $0.task(TaskSelector(job: "busy"), details: false) }
-      let calls = GateCall.all(attempt: busy.attempt)
-      let methods =
-        Reeve_V1_Scheduler.Method.descriptors + Reeve_V1_Masters.Method.descriptors
-      #expect(Set(calls.map(\.method)) == Set(methods.map(\.method)), "add each method to GateCall")
+    private func checkCalls(of user: GateUser) async throws {
+      let (calls, methods) = (GateCall.all, Reeve_V1_Scheduler.Method.descriptors)
+      #expect(Set(calls.map(\.method)).isSuperset(of: methods.map(\.method)), "add each method to GateCall")
       try await user.connect { channel in
         for call in calls {
           let isDenied = try await call.isDenied(on: channel)
-          #expect(isDenied == !user.isAtLeast(call.needs), "\(user.rank): \(call.method) \(call.detail)")
+          #expect(isDenied == !user.isAtLeast(call.needs), "\(user.rank): \(call.method)")
         }
       }
     }
@@ -72,24 +69,9 @@ extension ClusterTests.ParallelTests {
         event.contains("TASK_STATE_FAILED") && event.contains(secret) == mayRead,
         "\(user.rank): \(event)"
       )
-      let task = TaskSelector(job: "broken", task: "task")
-      try await user.connect { channel in
-        let scheduler = Reeve_V1_Scheduler.Client(wrapping: channel)
-        var messages: [[UInt8]] = []
-        for query in [Query.tasks(Query.TaskFilter(what: task, details: true)), .explain(task)] {
-          messages.append(try await scheduler.ask(Reeve_V1_Query(query)).serializedBytes())
-          messages += try await scheduler.queries(
-            requestProducer: { try await $0.write(Reeve_V1_Query(query)) },
-            onResponse: {
-              try await $0.messages.reduce(into: [[UInt8]]()) { $0.append(try $1.serializedBytes()) }
-            }
-          )
-        }
-        messages += try await scheduler.events(.with { $0.tasks = [Reeve_V1_TaskSelector(task)] }) {
-          [try await $0.messages.first { _ in true }?.serializedBytes() ?? [UInt8]()]
-        }
-        let leaks = messages.map { String(decoding: $0, as: UTF8.self).contains(secret) }
-        #expect(leaks == Array(repeating: mayRead, count: 5), "\(user.rank)")
+      for (command, job) in [("show", "broken/task"), ("explain", "broken"), ("ps", "files")] {
+        let shown = try await user.reeve(command, job, "--json")
+        #expect(shown.status == 0 && shown.stdout.contains(secret) == mayRead, "\(user.rank): \(shown)")
       }
     }
 

@@ -1,8 +1,9 @@
-import ReeveTestSupport
 import Foundation
 import GRPCCore
+import ReeveAPI
 import ReeveModel
 import ReeveRuntime
+import ReeveTestSupport
 import ReeveWire
 import SwiftProtobuf
 import Testing
@@ -140,52 +141,6 @@ extension BadRequest {
     }
   }
 
-  /// Sends a bad query: alone, and between two good ones on a stream.
-  static func ask(
-    _ description: String,
-    _ code: Refusal.Code,
-    _ field: String,
-    _ says: String...,
-    change: @escaping @Sendable (inout Reeve_V1_Query) -> Void
-  ) -> BadRequest {
-    BadRequest(description: description, status: .ok, code: code, field: field, says: says) { api in
-      let bad = Reeve_V1_Query.with(change)
-      let nodes = Reeve_V1_Query.with { $0.nodes = Reeve_V1_NodesQuery() }
-      let answers = try await api.ask([nodes, bad, nodes])
-      #expect(answers.map(\.hasProblem) == [false, true, false], "\(description): \(answers)")
-      return [try await api.scheduler.ask(bad).problem, answers[1].problem]
-    }
-  }
-
-  static func order(
-    _ description: String,
-    _ code: Refusal.Code,
-    _ field: String,
-    _ says: String...,
-    change: @escaping @Sendable (inout Reeve_V1_OrderRequest) -> Void
-  ) -> BadRequest {
-    BadRequest(description: description, status: .ok, code: code, field: field, says: says) { api in
-      [try await api.scheduler.order(.with(change)).problem]
-    }
-  }
-
-  /// Cancels the tasks of a bad selector.
-  static func cancel(
-    _ description: String,
-    _ code: Refusal.Code,
-    _ field: String,
-    _ says: String...,
-    what: @escaping @Sendable (inout Reeve_V1_TaskSelector) -> Void
-  ) -> BadRequest {
-    BadRequest(description: description, status: .ok, code: code, field: field, says: says) { api in
-      let order = Reeve_V1_OrderRequest.with {
-        $0.cancel = Reeve_V1_CancelOrder()
-        $0.what = [.with(what)]
-      }
-      return [try await api.scheduler.order(order).problem]
-    }
-  }
-
   static func stage(
     _ description: String,
     _ code: Refusal.Code,
@@ -220,24 +175,18 @@ extension BadRequest {
 
 extension API {
   /// Everything that a bad request could change.
-  func state() async throws -> [Reeve_V1_Answer] {
-    try await ask([
-      .with { $0.jobs.all = true }, .with { $0.tasks = Reeve_V1_TasksQuery() },
-      .with { $0.racks = Reeve_V1_RacksQuery() }, .with { $0.policy = Reeve_V1_PolicyQuery() },
-    ])
+  func state() async throws -> [String] {
+    [
+      try await jobService.listJobs(.init()).textFormatString(),
+      try await taskService.listTasks(.init()).textFormatString(),
+      try await nodeService.listRacks(.init()).textFormatString(),
+      try await clusterService.getPolicy(.init()).textFormatString(),
+    ]
   }
 
   func submit(_ jobs: [Reeve_V1_JobSpec]) async throws -> [Reeve_V1_SubmitReply] {
     try await scheduler.submissions { writer in
       for job in jobs { try await writer.write(.with { $0.job = job }) }
-    } onResponse: { response in
-      try await response.messages.reduce(into: []) { $0.append($1) }
-    }
-  }
-
-  func ask(_ queries: [Reeve_V1_Query]) async throws -> [Reeve_V1_Answer] {
-    try await scheduler.queries { writer in
-      for query in queries { try await writer.write(query) }
     } onResponse: { response in
       try await response.messages.reduce(into: []) { $0.append($1) }
     }

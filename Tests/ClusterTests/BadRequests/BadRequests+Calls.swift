@@ -1,5 +1,6 @@
 import Foundation
 import GRPCCore
+import ReeveAPI
 import ReeveModel
 import ReeveRuntime
 import ReeveWire
@@ -40,118 +41,7 @@ extension BadRequest {
     },
   ]
 
-  static let questions: [BadRequest] = [
-    ask("no question", .invalid, "question", "missing, or unknown to this version") { _ in },
-    ask("jobs by an id that is none", .invalid, "job", #"invalid job ID "a/b""#) { $0.jobs.job = "a/b" },
-    ask("jobs by an id of 5,000 letters", .invalid, "job", "1 to 64") { $0.jobs.job = long },
-    ask("a job that there is not", .notFound, "job", "\"nothing\"", "reeve ps") { $0.jobs.job = "nothing" },
-    ask("jobs of a user with a control character", .invalid, "user", "\\u{1B}") { $0.jobs.user = "\u{1b}c" },
-    ask("a page of jobs that there is not", .invalid, "jobs.before", "too large") { $0.jobs.before = .max },
-    ask("tasks of a job that there is not", .notFound, "job", "\"nothing\"") {
-      $0.tasks.what.job = "nothing"
-    },
-    ask("tasks of a job that is none", .invalid, "job", "\\u{07}") { $0.tasks.what.job = "a\u{7}" },
-    ask("a task of no job", .invalid, "job", "without a job") { $0.tasks.what.task = "a" },
-    ask("a task that there is not", .notFound, "task", "task \"z\" not found") {
-      ($0.tasks.what.job, $0.tasks.what.task) = ("good", "z")
-    },
-    ask("a task that is none", .invalid, "task", #"invalid task name "a/b""#) {
-      ($0.tasks.what.job, $0.tasks.what.task) = ("good", "a/b")
-    },
-    ask("an index that there is not", .notFound, "task", "index 9") {
-      ($0.tasks.what.job, $0.tasks.what.task) = ("good", "c.9")
-    },
-    ask("tasks in a state that there is not", .invalid, "state", "\"done\"", "completed") {
-      $0.tasks.what.state = "done"
-    },
-    ask("tasks with a label without a name", .invalid, "label", "no name") { $0.tasks.what.label = .init() },
-    ask("tasks of a user of 5,000 letters", .invalid, "user", "5000 bytes") { $0.tasks.what.user = long },
-    ask("a page of tasks that there is not", .invalid, "tasks.after", "too large") { $0.tasks.after = .max },
-    ask("why nothing waits", .invalid, "job", "no job given") { $0.explain = .init() },
-    ask("why a job that there is not waits", .notFound, "job", "\"nothing\"") { $0.explain.job = "nothing" },
-    ask("why several tasks wait", .invalid, "task", "5 tasks", "good/a") { $0.explain.job = "good" },
-  ]
-
-  static let orders: [BadRequest] = [
-    order("no order", .invalid, "order", "command is missing") { $0.what = [.with { $0.job = "good" }] },
-    order("an order of nothing", .invalid, "what", "no job or task given") { $0.cancel = .init() },
-    order("a priority to set that is out of range", .invalid, "priority", "1000001 is out of range") {
-      $0.priority.priority = 1_000_001
-    },
-    order(
-      "a rule of placement that there is not",
-      .invalid,
-      "placement",
-      #"unknown placement rule "tight""#,
-      "pack, spread"
-    ) {
-      $0.placement.rule = "tight"
-    },
-    order("a policy that there is not", .invalid, "policy", #"unknown policy "lifo""#, "fcfs, priority") {
-      $0.policy.name = "lifo"
-    },
-    order("a term that there is not", .invalid, "terms[1].factor", #"unknown term "sise""#, "\"size\"") {
-      $0.policy.name = "priority"
-      $0.policy.criteria.terms = [.with { $0.factor = "age" }, .with { $0.factor = "sise" }]
-    },
-    order("a term by nothing", .invalid, "terms[0].per", "can't be 0", "1h") {
-      $0.policy.name = "priority"
-      $0.policy.criteria.terms = [.with { ($0.factor, $0.per) = ("age", 0) }]
-    },
-    order("a user who is due nothing", .invalid, "shares.ada", "can't be 0") {
-      $0.policy.name = "fair"
-      $0.policy.criteria.terms = [.with { ($0.factor, $0.per) = ("priority", 1) }]
-      $0.policy.criteria.shares = [.with { $0.user = "ada" }]
-    },
-    order("a policy of 5,000 letters", .invalid, "policy", "aaa…") { $0.policy.name = long },
-    order("a policy of one job", .invalid, "what", "the whole cluster") {
-      $0.policy.name = "priority"
-      $0.what = [.with { $0.job = "good" }]
-    },
-    order("a job to close that is not open", .conflict, "job", #""good" wasn't submitted with --open"#) {
-      $0.close = .init()
-      $0.what = [.with { $0.job = "good" }]
-    },
-    order("a part of a job to close", .invalid, "job", #""good/a" isn't a whole job"#) {
-      $0.close = .init()
-      $0.what = [.with { ($0.job, $0.task) = ("good", "a") }]
-    },
-    order("one job that is, and one that is not", .notFound, "job", "\"nothing\"") {
-      $0.hold = .init()
-      $0.what = [.with { $0.job = "good" }, .with { $0.job = "nothing" }]
-    },
-    cancel("a job that there is not to cancel", .notFound, "job", "\"nothing\"") { $0.job = "nothing" },
-    cancel("a job that is none to cancel", .invalid, "job", "\"a/b\"") { $0.job = "a/b" },
-    cancel("an index that there is not to cancel", .notFound, "task", "index 7") { $0.job = "good.7" },
-    cancel("indices backwards to cancel", .notFound, "job", "\"good.3-1\"") { $0.job = "good.3-1" },
-    cancel("all of the cluster to cancel", .invalid, "job", "no job given") { _ in },
-    cancel("a task of no job to cancel", .invalid, "job", "without a job") { $0.task = "a" },
-    cancel("a state that there is not to cancel", .invalid, "state", "\"ended\"", "failed") {
-      $0.state = "ended"
-    },
-    cancel("a state that nothing is in to cancel", .notFound, "task", "is failed") { $0.state = "failed" },
-    cancel("a label that nothing bears to cancel", .notFound, "task", "a=b") { $0.label = .of("a", "b") },
-    cancel("a user who has nothing to cancel", .notFound, "task", "nobody") { $0.user = "nobody" },
-    cancel("a user of two lines to cancel", .invalid, "user", "one line") { $0.user = "a\nb" },
-    forget("a node to forget without a name", .invalid, #"invalid node name """#, node: ""),
-    forget("a node that is none", .invalid, #"invalid node name "a/b""#, node: "a/b"),
-    forget("a node of 5,000 letters", .invalid, "5000 bytes", node: long),
-    forget("a node that there is not", .notFound, "\"nobody\"", "reeve nodes", node: "nobody"),
-    forget("a node that is not lost", .conflict, #""node-0" isn't lost"#, node: "node-0"),
-    logs("output of nothing", .invalid, "job", "no job given"),
-    logs("output of a task of no job", .invalid, "job", "without a job", task: "a"),
-    logs("output of a job that is none", .invalid, "job", "\"a/b\"", job: "a/b"),
-    logs("output of a job that there is not", .notFound, "job", "\"nothing\"", job: "nothing"),
-    logs("output of several tasks", .invalid, "task", "3 tasks", job: "good", task: "c"),
-  ]
-
   static let calls: [BadRequest] = [
-    call("a watch of a job that there is not", .notFound, .notFound, "job", "\"nothing\"") {
-      try await $0.watch("good", "nothing")
-    },
-    call("a watch of a job that is none", .invalidArgument, .invalid, "jobs[1]", "\"a/b\"") {
-      try await $0.watch("good", "a/b")
-    },
     call(
       "garbage for a job",
       .invalidArgument,
@@ -173,9 +63,6 @@ extension BadRequest {
     call("a field of the wrong type", .invalidArgument, .syntax, "", "Submit", "can't read") {
       try await $0.send([[0x0a, 4, 0x0a, 0xff, 0xff, 0xff]], to: "Submit")
     },
-    call("garbage among questions", .invalidArgument, .syntax, "", "Queries", "can't read") {
-      try await $0.send([[], [7, 7, 7]], to: "Queries")
-    },
     call("garbage among jobs", .invalidArgument, .syntax, "", "Submissions", "can't read") {
       try await $0.send([[], [7, 7, 7]], to: "Submissions")
     },
@@ -184,20 +71,24 @@ extension BadRequest {
       try await $0.send([head, [7, 7, 7]], to: "SubmitLarge")
     },
     call("a question without a token", .unauthenticated, .denied, "token", "REEVE_TOKEN_FILE") {
-      _ = try await Reeve_V1_Scheduler.Client(wrapping: $0.stranger).ask(.init())
+      _ = try await Reeve_Api_V1_ClusterService.Client(wrapping: $0.stranger).getPolicy(.init())
     },
     call("a job without a token", .unauthenticated, .denied, "token", "REEVE_TOKEN_FILE") {
       _ = try await Reeve_V1_Scheduler.Client(wrapping: $0.stranger).submit(.with { $0.job = job })
     },
     call("an order without a token", .unauthenticated, .denied, "token", "REEVE_TOKEN_FILE") {
-      let order = Reeve_V1_OrderRequest.with { $0.policy.name = "priority" }
-      _ = try await Reeve_V1_Scheduler.Client(wrapping: $0.stranger).order(order)
+      _ = try await Reeve_Api_V1_ClusterService.Client(wrapping: $0.stranger).setPolicy(
+        .with { $0.policy.order = .fcfs }
+      )
     },
     call("a location without a token", .unauthenticated, .denied, "token", "REEVE_TOKEN_FILE") {
       _ = try await Reeve_V1_Directory.Client(wrapping: $0.stranger).locate(.with { $0.node = "x" })
     },
     call("checkpoints for a node that is none", .invalidArgument, .invalid, "node", "\"a/b\"") {
       _ = try await Reeve_V1_Directory.Client(wrapping: $0.asNode).findHolders(.with { $0.node = "a/b" })
+    },
+    call("needed files of a job that is none", .invalidArgument, .invalid, "jobs", "\"a/b\"") {
+      _ = try await Reeve_V1_Directory.Client(wrapping: $0.asNode).findFileNeeds(.with { $0.jobs = ["a/b"] })
     },
     locate("a location for a node that is none", .invalid, "node", "\"a/b\"") { $0.node = "a/b" },
     locate("a location in a rack that is none", .invalid, "rack", "\"a b\"") { $0.rack = "a b" },
@@ -268,29 +159,6 @@ extension BadRequest {
     },
     node("a generation that is none", .invalid, "obeyed.term", "4294967295") { $0.obeyed.term = .max },
   ]
-
-  private static func forget(_ description: String, _ code: Refusal.Code, _ says: String..., node: String)
-    -> BadRequest
-  {
-    BadRequest(description: description, status: .ok, code: code, field: "node", says: says) { api in
-      [try await api.scheduler.forgetNode(.with { $0.node = node }).problem]
-    }
-  }
-
-  private static func logs(
-    _ description: String,
-    _ code: Refusal.Code,
-    _ field: String,
-    _ says: String...,
-    job: String = "",
-    task: String = ""
-  ) -> BadRequest {
-    BadRequest(description: description, status: .ok, code: code, field: field, says: says) { api in
-      try await api.scheduler.logs(.with { ($0.job, $0.task, $0.stdout) = (job, task, true) }) { response in
-        try await response.messages.reduce(into: []) { $0.append($1.problem) }
-      }
-    }
-  }
 
   /// The status of a failed call or stream.
   private static func status(of code: Refusal.Code) -> Status.Code {
@@ -372,14 +240,6 @@ extension BadRequest {
       try await api.open(node: up)
       Issue.record("\(description): is taken")
       return []
-    }
-  }
-}
-
-extension API {
-  fileprivate func watch(_ jobs: String...) async throws {
-    try await scheduler.watch(.with { $0.jobs = jobs }) { response in
-      for try await _ in response.messages {}
     }
   }
 }

@@ -186,10 +186,10 @@ extension ClusterTests.ParallelTests {
         try await hold(labels.map { "{'jobId': 'held', \($0)}" })
       }
       // Duplicates, and one filter for many names, pass the limit and reach the core.
-      await JobAPI.expect(.notFound, "selectors") {
+      await JobAPI.expect(.notFound, "selectors.task_id") {
         try await hold(Array(repeating: "{'label': 'team=none'}", count: 1_000))
       }
-      await JobAPI.expect(.notFound, "selectors") {
+      await JobAPI.expect(.notFound, "selectors.task_id") {
         try await hold((0..<100).map { "{'jobId': 'held', 'taskId': 't.\($0)', 'label': 'team=none'}" })
       }
     }
@@ -221,8 +221,11 @@ extension ClusterTests.ParallelTests {
         ("", .invalidArgument, "selectors"),
         ("{'jobId': 'held'}, {}", .invalidArgument, "selectors[1].job_id"),
         ("{'state': 42}", .invalidArgument, "selectors[0].state"),
-        ("{'jobId': 'held'}, {'jobId': 'held', 'state': 'TASK_STATE_RUNNING'}", .notFound, "selectors"),
-        ("{'user': 'ada'}", .permissionDenied, "selectors"),
+        (
+          "{'jobId': 'held'}, {'jobId': 'held', 'state': 'TASK_STATE_RUNNING'}", .notFound,
+          "selectors.task_id"
+        ),
+        ("{'user': 'ada'}", .permissionDenied, "selectors.user"),
       ]
       for (list, code, path) in selectors {
         await JobAPI.expect(code, path) {

@@ -134,7 +134,7 @@ extension ClusterTests.ParallelTests {
       try await waitUntil("the task has written its line") { try await api.output(task) == "up\n" }
       let node = try await api.task("busy", "0").node
       #expect(try await api.list("'node': '\(node)'").map(\.jobID) == ["busy"])
-      let resized = try await api.tasks.resizeTask(JobAPI.request("\(task), 'cpus': 0.5, 'relative': true"))
+      let resized = try await api.tasks.resizeTask(JobAPI.request("\(task), 'addedCpus': 0.5"))
       #expect(resized.resources.cpus == 1.5)
       await JobAPI.expect(.failedPrecondition, "cpus") {
         try await api.tasks.resizeTask(JobAPI.request("\(task), 'cpus': 999"))

@@ -2,6 +2,7 @@ import Foundation
 import GRPCCore
 import GRPCNIOTransportHTTP2
 import GRPCProtobuf
+import ReeveAPI
 import ReeveModel
 import ReeveRuntime
 import ReeveWire
@@ -25,6 +26,12 @@ struct API: Sendable {
   let cluster: Data
 
   var scheduler: Reeve_V1_Scheduler.Client<HTTP2ClientTransport.Posix> { .init(wrapping: master) }
+  var jobService: Reeve_Api_V1_JobService.Client<HTTP2ClientTransport.Posix> { .init(wrapping: master) }
+  var taskService: Reeve_Api_V1_TaskService.Client<HTTP2ClientTransport.Posix> { .init(wrapping: master) }
+  var nodeService: Reeve_Api_V1_NodeService.Client<HTTP2ClientTransport.Posix> { .init(wrapping: master) }
+  var clusterService: Reeve_Api_V1_ClusterService.Client<HTTP2ClientTransport.Posix> {
+    .init(wrapping: master)
+  }
 
   /// Runs `body` with connections to a cluster of one rack.
   static func run(_ cluster: TemporaryCluster, _ body: @Sendable (API) async throws -> Void) async throws {

@@ -1,11 +1,14 @@
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
+import SwiftProtobuf
 import Synchronization
 import Testing
 
 extension TemporaryCluster {
   /// Runs `body` with a client in this process. Otherwise, a thousand calls would start a thousand programs.
-  func withClient<R: Sendable>(_ body: @Sendable (ReeveClient) async throws -> R) async throws -> R {
+  func withClient<R: Sendable>(_ body: @Sendable (ClusterClient) async throws -> R) async throws -> R {
     let cluster = try ClusterAddress.find { name in
       switch name {
       case "REEVE_ADDRESS": address
@@ -13,7 +16,7 @@ extension TemporaryCluster {
       default: nil
       }
     }
-    return try await ReeveClient.with(cluster, body: body)
+    return try await ClusterClient.with(cluster, body: body)
   }
 
   /// Expects that each task has written `out ID` and nothing else.
@@ -22,8 +25,8 @@ extension TemporaryCluster {
       var wrong: [String] = []
       for task in tasks {
         let output = Mutex<[UInt8]>([])
-        let job = JobID(String(task.id.prefix { $0 != "/" }))
-        let wanted = LogsWanted(job: job, task: task.name, stdout: true, stderr: true, follow: false)
+        let job = String(task.id.prefix { $0 != "/" })
+        let wanted = Reeve_Api_V1_StreamLogsRequest.with { ($0.jobID, $0.taskID) = (job, task.name) }
         _ = try await client.logs(wanted) { piece in output.withLock { $0 += piece.bytes } }
         let text = String(decoding: output.withLock { $0 }, as: UTF8.self)
         if text != "out \(task.name)\n" { wrong.append("\(task.name): \(text)") }

@@ -1,4 +1,7 @@
+import ReeveAPI
+import ReeveMaster
 import ReeveModel
+import ReeveOutput
 import ReeveTestSupport
 import Testing
 
@@ -25,14 +28,16 @@ import Testing
   )
   func `an attempt is named by its number or its ID`(text: String, found: String?) throws {
     let choice = try #require(AttemptChoice(text: text))
-    #expect(choice.find(in: task(attempts: 3, known: 3))?.description == found)
+    #expect(choice.find(in: .init(task(attempts: 3, known: 3)))?.attemptID == found)
   }
 
   @Test func `numbers count attempts that are not known any more`() {
     let task = task(attempts: 40, known: 32)
-    #expect(AttemptChoice.number(8).find(in: task) == nil)
-    #expect(AttemptChoice.number(9).find(in: task)?.number == 19)
-    #expect(AttemptChoice.number(40).exists(in: task) && !AttemptChoice.number(41).exists(in: task))
+    #expect(AttemptChoice.number(8).find(in: .init(task)) == nil)
+    #expect(AttemptChoice.number(9).find(in: .init(task))?.attemptID == "1.19")
+    #expect(
+      AttemptChoice.number(40).exists(in: .init(task)) && !AttemptChoice.number(41).exists(in: .init(task))
+    )
   }
 
   @Test(arguments: ["", "0", "-1", "x", "1.", "1.2.3"]) func `other texts name no attempt`(text: String) {

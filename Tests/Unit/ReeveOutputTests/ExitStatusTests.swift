@@ -1,3 +1,5 @@
+import ReeveAPI
+import ReeveMaster
 import ReeveModel
 import ReeveOutput
 import Testing
@@ -49,15 +51,17 @@ import Testing
     _ count: Int,
     reason: FailureReason = .none,
     status: Int32 = 0
-  ) -> JobProgress {
+  ) -> Reeve_Api_V1_Job {
     var counts = TaskCounts()
     counts[state] = count
-    return JobProgress(
-      id: JobID("j"),
-      ended: WallTime(microseconds: 1),
-      counts: counts,
-      reason: reason,
-      status: status
+    return .init(
+      JobProgress(
+        id: JobID("j"),
+        ended: WallTime(microseconds: 1),
+        counts: counts,
+        reason: reason,
+        status: status
+      )
     )
   }
 }

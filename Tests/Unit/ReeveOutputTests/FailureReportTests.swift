@@ -1,3 +1,5 @@
+import ReeveAPI
+import ReeveMaster
 import ReeveModel
 import ReeveOutput
 import Testing
@@ -9,13 +11,14 @@ import Testing
     stderr: String = "",
     stdout: String = "",
     message: String = ""
-  ) -> TaskView {
+  ) -> Reeve_Api_V1_Task {
     var task = TaskView(number: TaskNumber(1), name: name, job: JobID("j"), state: .failed)
     (task.reason, task.status) = (reason, 5)
     task.attempts = reason == .dependencyFailed ? 0 : 1
     let end = TaskEnd.Detail(message: message, stdoutTail: Array(stdout.utf8), stderrTail: Array(stderr.utf8))
     task.details = TaskView.Details(command: ["x"], environment: [], after: [], end: end)
-    return task
+    task.started = WallTime(microseconds: 1)
+    return .init(task)
   }
 
   @Test func `a failed task is named with its last line of errors`() {

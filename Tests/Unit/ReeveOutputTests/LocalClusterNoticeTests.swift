@@ -1,3 +1,5 @@
+import ReeveAPI
+import ReeveMaster
 import ReeveModel
 import ReeveOutput
 import Testing
@@ -5,17 +7,19 @@ import Testing
 @Suite("Messages of reeve up") struct LocalClusterNoticeTests {
   private static let share = Resources(cpuMillis: 1_000, memory: 2 << 30, disk: 5 << 30)
 
-  private func node(_ name: String, unlimited: String? = nil, problem: String = "") -> NodeView {
+  private func node(_ name: String, unlimited: String? = nil, problem: String = "") -> Reeve_Api_V1_Node {
     let attributes = unlimited.map { [TaskTemplate.Variable(name: "unlimited", value: $0)] } ?? []
-    return NodeView(
-      status: NodeStatus(
-        number: NodeNumber(1),
-        name: name,
-        state: .up,
-        attributes: attributes,
-        health: NodeHealth(problem: problem)
-      ),
-      rack: "rack-0"
+    return .init(
+      NodeView(
+        status: NodeStatus(
+          number: NodeNumber(1),
+          name: name,
+          state: .up,
+          attributes: attributes,
+          health: NodeHealth(problem: problem)
+        ),
+        rack: "rack-0"
+      )
     )
   }
 

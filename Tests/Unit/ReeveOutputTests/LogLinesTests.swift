@@ -1,3 +1,5 @@
+import ReeveAPI
+import ReeveMaster
 import ReeveModel
 import ReeveOutput
 import Testing
@@ -87,30 +89,31 @@ import Testing
     TaskView(number: TaskNumber(number), name: "t\(number)", job: JobID("j"), state: state)
   }
 
-  /// Passes a list of tasks to the search. Tasks have output if they have started.
+  /// Passes a list of tasks to the search, each as a page. Tasks have output if they have started.
   /// - Returns: the numbers of the tasks to follow.
   private func list(_ tasks: [TaskView], in search: inout LogSearch, hasRoom: Bool = true) -> [UInt64] {
     search.begin()
     return tasks.filter { task in
       let hasOutput = [.running, .succeeded, .failed].contains(task.state)
-      return search.take(task, hasOutput: hasOutput, hasRoom: hasRoom)
+      defer { search.endPage(nextToken: "after \(task.name)") }
+      return search.take(.init(task), hasOutput: hasOutput, hasRoom: hasRoom)
     }.map(\.number.rawValue)
   }
 
   @Test func `each task is followed once, and ended ones are not listed again`() {
     var search = LogSearch()
     #expect(list([task(1, .running), task(2, .queued), task(3, .succeeded)], in: &search) == [1, 3])
-    #expect(!search.isComplete && search.settledUpTo == 0)
+    #expect(!search.isComplete && search.firstPageToken == "")
     #expect(list([task(1, .succeeded), task(2, .running), task(3, .succeeded)], in: &search) == [2])
-    #expect(!search.isComplete && search.settledUpTo == 1)
+    #expect(!search.isComplete && search.firstPageToken == "after t1")
     #expect(list([task(2, .cancelled), task(3, .succeeded)], in: &search) == [])
-    #expect(search.isComplete && search.settledUpTo == 3)
+    #expect(search.isComplete && search.firstPageToken == "after t3")
   }
 
   @Test func `a task that finds no room is followed later`() {
     var search = LogSearch()
     #expect(list([task(1, .succeeded), task(2, .running)], in: &search, hasRoom: false) == [])
-    #expect(search.isFull && !search.isComplete && search.settledUpTo == 0)
+    #expect(search.isFull && !search.isComplete && search.firstPageToken == "")
     #expect(list([task(1, .succeeded), task(2, .succeeded)], in: &search) == [1, 2])
     #expect(!search.isFull && search.isComplete)
   }

@@ -1,3 +1,5 @@
+import ReeveAPI
+import ReeveMaster
 import ReeveModel
 import ReeveOutput
 import Testing
@@ -23,9 +25,9 @@ import Testing
       "id job name index state phase reason node rack attempts exitCode signal priority cpus memory disk "
       + "submitted started ended cpuSeconds memoryPeak readBytes writeBytes labels inputs outputs constraints "
       + "placement exclusive apart apartBy resources memoryMax powerCut"
-    #expect(TaskRow(task).fields.map(\.name).joined(separator: " ") == names)
+    #expect(TaskRow(.init(task)).fields.map(\.name).joined(separator: " ") == names)
     #expect(
-      JSON.line(.object(TaskRow(task, labels: [TaskTemplate.Variable(name: "team", value: "x")]).fields))
+      JSON.line(.object(TaskRow(.init(task), labels: ["team": "x"]).fields))
         == #"{"id":"j/tile","job":"j","name":"tile","index":null,"state":"failed","phase":"failed","#
         + #""reason":"signal","node":"node-1","rack":null,"attempts":2,"exitCode":null,"signal":9,"#
         + #""priority":0,"cpus":0.5,"memory":67108864,"disk":0,"submitted":"1970-01-01T00:00:01.000Z","#
@@ -40,10 +42,12 @@ import Testing
   func `only a completed task has the exit code 0`(reason: FailureReason) {
     var task = task
     (task.state, task.reason, task.status) = (reason.outcome, reason, 0)
-    #expect(TaskRow(task).exit == (reason == .none ? "0" : "-"))
-    #expect(JSON.line(.object(TaskRow(task).fields)).contains(#""exitCode":null"#) == (reason != .none))
+    #expect(TaskRow(.init(task)).exit == (reason == .none ? "0" : "-"))
+    #expect(
+      JSON.line(.object(TaskRow(.init(task)).fields)).contains(#""exitCode":null"#) == (reason != .none)
+    )
     task.status = 3
-    #expect(TaskRow(task).exit == "3")
+    #expect(TaskRow(.init(task)).exit == "3")
   }
 
   @Test func `a list of files shows directories, links and unreadable names`() {
@@ -61,7 +65,7 @@ import Testing
 
   @Test(arguments: TaskState.allCases)
   func `the phase is the one of the model`(state: TaskState) {
-    let row = TaskRow(TaskView(number: TaskNumber(1), name: "t", job: JobID("j"), state: state))
+    let row = TaskRow(.init(TaskView(number: TaskNumber(1), name: "t", job: JobID("j"), state: state)))
     #expect(row.fields.contains(Field("phase", .text(state.phase))))
   }
 
@@ -86,7 +90,7 @@ import Testing
       end: nil,
       attempts: [placed, waiting]
     )
-    let fields = TaskRow(shown).fields
+    let fields = TaskRow(.init(shown)).fields
     #expect(
       Sheet.text(fields).hasSuffix(
         """
@@ -112,7 +116,7 @@ import Testing
       "id name user labels state submitted ended tasks pending running completed failed cancelled "
       + "blocked queued assigned open reason exitCode signal skipped keptUntil dependencyFailed "
       + "nodeLocalStarts rackLocalStarts remoteStarts remoteBytes powerCutTasks"
-    #expect(JobRow(JobProgress(id: JobID("j"))).fields.map(\.name).joined(separator: " ") == names)
+    #expect(JobRow(.init(JobProgress(id: JobID("j")))).fields.map(\.name).joined(separator: " ") == names)
   }
 
   @Test func `every format lists the same tasks`() {
@@ -120,7 +124,7 @@ import Testing
     for format in Format.allCases {
       var listing = Listing<TaskRow>(format, colours: false, now: Self.second)
       var bytes: [UInt8] = []
-      for _ in 0..<2 { listing.page([TaskRow(task)], into: &bytes) }
+      for _ in 0..<2 { listing.page([TaskRow(.init(task))], into: &bytes) }
       listing.end(into: &bytes)
       text[format] = String(decoding: bytes, as: UTF8.self)
     }
@@ -143,9 +147,9 @@ import Testing
     task.name = "a\"\\\u{1b}ü"
     task.inputs = ["x y", "z"]
     var listing = Listing<TaskRow>(.json, colours: false, now: Self.second)
-    let labels = [TaskTemplate.Variable(name: "team", value: "x")]
+    let labels = ["team": "x"]
     var bytes: [UInt8] = []
-    listing.page([TaskRow(task, labels: labels)], into: &bytes)
+    listing.page([TaskRow(.init(task), labels: labels.byName)], into: &bytes)
     listing.page([], into: &bytes)
     listing.end(into: &bytes)
     #expect(
@@ -212,9 +216,9 @@ import Testing
 @Suite("Progress") struct ProgressTests {
   @Test func `rate and time left ignore tasks that completed before the display`() {
     var progress = Progress(at: Instant(microseconds: 0))
-    progress.note(job(completed: 100, running: 10, queued: 390))
+    progress.note(.init(job(completed: 100, running: 10, queued: 390)))
     progress.start()
-    progress.note(job(completed: 300, running: 10, queued: 190))
+    progress.note(.init(job(completed: 300, running: 10, queued: 190)))
     let now = Instant(microseconds: 2_000_000)
     #expect(
       progress.plainLine(at: now) == "300/500  100/s, 2s left  10 running, 190 pending, 300 completed"
@@ -230,7 +234,7 @@ import Testing
     job.counts[.skipped] = 1
     job.counts[.cancelled] = 3
     var progress = Progress(at: Instant(microseconds: 0))
-    progress.note(job)
+    progress.note(.init(job))
     let line = progress.plainLine(at: Instant(microseconds: 0))
     #expect(line == "11/11  2 completed, 1 failed, 5 skipped, 3 cancelled")
   }

@@ -1,3 +1,5 @@
+import ReeveAPI
+import ReeveMaster
 import ReeveModel
 import ReeveOutput
 import Testing
@@ -13,6 +15,7 @@ import Testing
     (task.reason, task.status, task.attempts) = (reason, status, 1)
     let end = TaskEnd.Detail(message: message)
     task.details = TaskView.Details(command: [program], environment: [], after: [], end: end)
+    task.started = WallTime(microseconds: 1)
     return task
   }
 
@@ -21,24 +24,26 @@ import Testing
     let named = "couldn't be started: No such file or directory."
     let missing = task("calc.py", .couldNotStart, status: 127, message)
     let start = "job 3: could-not-start: The program \"calc.py\" \(named)"
-    #expect(RunNotice.end(of: missing) == start)
-    #expect(RunNotice.end(of: missing, file: .executable).hasSuffix("use ./calc.py"))
-    #expect(RunNotice.end(of: missing, file: .notExecutable).hasSuffix("+x calc.py`, and then ./calc.py"))
+    #expect(RunNotice.end(of: .init(missing)) == start)
+    #expect(RunNotice.end(of: .init(missing), file: .executable).hasSuffix("use ./calc.py"))
+    #expect(
+      RunNotice.end(of: .init(missing), file: .notExecutable).hasSuffix("+x calc.py`, and then ./calc.py")
+    )
     let denied = task("./calc.py", .couldNotStart, status: 126, message)
-    #expect(RunNotice.end(of: denied, file: .notExecutable).hasSuffix("`chmod +x ./calc.py`"))
-    #expect(RunNotice.end(of: denied, file: .executable).hasSuffix(named))
+    #expect(RunNotice.end(of: .init(denied), file: .notExecutable).hasSuffix("`chmod +x ./calc.py`"))
+    #expect(RunNotice.end(of: .init(denied), file: .executable).hasSuffix(named))
   }
 
   @Test func `other reasons have their own message`() {
     let killed = task("x", .outOfMemory, status: -9, "It was killed.")
-    #expect(RunNotice.end(of: killed, file: .executable) == "job 3: out-of-memory: It was killed.")
-    #expect(RunNotice.end(of: task("x", .signal, status: -9, "")) == "job 3: signal")
+    #expect(RunNotice.end(of: .init(killed), file: .executable) == "job 3: out-of-memory: It was killed.")
+    #expect(RunNotice.end(of: .init(task("x", .signal, status: -9, ""))) == "job 3: signal")
   }
 
   @Test func `only a task that hasn't started is queued`() {
     var task = TaskView(number: TaskNumber(1), name: "t", job: JobID("3"), state: .queued)
-    #expect(RunNotice.queue(task) == "job 3 is queued\nhint: see why with `reeve explain 3`")
+    #expect(RunNotice.queue(.init(task)) == "job 3 is queued\nhint: see why with `reeve explain 3`")
     (task.state, task.attempts) = (.running, 1)
-    #expect(RunNotice.queue(task) == nil)
+    #expect(RunNotice.queue(.init(task)) == nil)
   }
 }

@@ -1,3 +1,5 @@
+import ReeveAPI
+import ReeveMaster
 import ReeveModel
 import ReeveOutput
 import Testing
@@ -20,10 +22,10 @@ import Testing
 
   @Test func `only a job with inputs shows their sources`() {
     var job = job
-    #expect(!Summary(job).text.contains("node-local"))
+    #expect(!Summary(.init(job)).text.contains("node-local"))
     job.locality = LocalityCounts(nodeLocal: 1, rackLocal: 2, remote: 3, remoteBytes: 4_096)
-    #expect(Summary(job).text.contains(" 1 node-local, 2 rack-local, 3 remote\n"))
-    #expect(Summary(job).text.contains(" 4KiB from other racks or storage\n"))
+    #expect(Summary(.init(job)).text.contains(" 1 node-local, 2 rack-local, 3 remote\n"))
+    #expect(Summary(.init(job)).text.contains(" 4KiB from other racks or storage\n"))
   }
 
   @Test func `a failed task shows its state first, each attempt, and its last lines without escapes`() {
@@ -52,7 +54,7 @@ import Testing
       attempts: attempts
     )
     #expect(
-      Summary(task, of: job, at: Self.time(9)).text == """
+      Summary(.init(task), of: .init(job), at: Self.time(9)).text == """
         task       pack/gzip.8
         state      failed (exit code 2)
         command    gzip 'a b'
@@ -71,8 +73,10 @@ import Testing
   }
 
   @Test func `a job shows only the states that its tasks have`() {
-    #expect(Summary(job).text.contains("state      failed\ntasks      58 completed, 2 failed\n"))
-    #expect(JobRow(job).cells(at: Self.time(11)) == ["pack", "gzip", "failed", "58/60", "2", "10s", "2s"])
+    #expect(Summary(.init(job)).text.contains("state      failed\ntasks      58 completed, 2 failed\n"))
+    #expect(
+      JobRow(.init(job)).cells(at: Self.time(11)) == ["pack", "gzip", "failed", "58/60", "2", "10s", "2s"]
+    )
   }
 
   @Test func `a part of a size repeats the unit only if it differs`() {

@@ -1,3 +1,5 @@
+import ReeveAPI
+import ReeveMaster
 import ReeveModel
 import ReeveOutput
 import Testing
@@ -10,7 +12,7 @@ import Testing
     let rows = values.map { value in
       var task = task
       task.shortValue = TaskView.shortened(value)
-      return TaskRow(task)
+      return TaskRow(.init(task))
     }
     listing.page(rows, into: &bytes)
     return String(decoding: bytes, as: UTF8.self).split(separator: "\n")
@@ -38,6 +40,6 @@ import Testing
     explanation.racks = [
       .init(rack: "r", isConnected: true, nodes: 1, matching: 1, largeEnough: 1, fitsNow: 0, free: .zero)
     ]
-    #expect(ExplanationSheet(explanation).text.ranges(of: "2 tasks ahead").count == 1)
+    #expect(ExplanationSheet(.init(explanation)).text.ranges(of: "2 tasks ahead").count == 1)
   }
 }

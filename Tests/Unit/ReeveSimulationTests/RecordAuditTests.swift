@@ -52,15 +52,17 @@ import Testing
     TaskEnd(attempt: id(n), task: TaskNumber(task), reason: reason)
   }
 
-  private static func findings(in entries: [JournalEntry], shown: [JobProgress] = [shown]) -> [String] {
+  private static func findings(in entries: [JournalEntry], shown: [(id: JobID, counts: TaskCounts)] = [shown])
+    -> [String]
+  {
     var audit = RecordAudit()
     for entry in entries { audit.take(entry) }
     audit.close(acknowledged: ["job": 3], shown: shown)
     return audit.findings
   }
 
-  private static let shown: JobProgress = {
-    var job = JobProgress(id: "job")
+  private static let shown: (id: JobID, counts: TaskCounts) = {
+    var job = (id: JobID("job"), counts: TaskCounts())
     (job.counts[.succeeded], job.counts[.failed]) = (2, 1)
     return job
   }()

@@ -44,7 +44,7 @@ struct Form: Sendable, CustomTestStringConvertible {
   /// Views of tasks leave this field out, because they list all attempts by name.
   private static let untold = ".details.end.past"
 
-  static let all: [Form] = jobs + columns + sessions + views + journal + poolCommands
+  static let all: [Form] = jobs + columns + sessions + views + journal
 }
 
 extension Form {
@@ -122,37 +122,9 @@ extension Form {
   static let views: [Form] =
     [
       Form("Refusal", { $0.refusal() }, Reeve_V1_Problem.init(_:), Refusal.init(wire:)),
-      Form("TaskSelector", { $0.selector() }, Reeve_V1_TaskSelector.init(_:), TaskSelector.init(wire:)),
-      Form("JobProgress", { $0.jobProgress() }, Reeve_V1_JobProgress.init(_:), JobProgress.init(wire:)),
-      Form(
-        "TaskViews",
-        { $0.list(0...50) { $0.taskView() } },
-        Reeve_V1_TaskViewColumns.init(_:),
-        [TaskView].init(wire:)
-      ),
-      Form("NodeView", { $0.nodeView() }, Reeve_V1_NodeView.init(_:), NodeView.init(wire:)),
-      Form("RackView", { $0.rackView() }, Reeve_V1_RackView.init(_:), RackView.init(wire:)),
       Form("Upload", { $0.upload() }, Reeve_V1_Upload.init(_:), UploadedArchive.init(wire:)),
       Form("TaskFile", { $0.taskFile() }, Reeve_V1_TaskFile.init(_:), TaskFile.init(wire:)),
     ]
-    + RandomValues.queryKinds.map { kind in
-      Form("Query \(kind)", { $0.query(kind) }, Reeve_V1_Query.init(_:), Query.init(wire:))
-    }
-    + RandomValues.answerKinds.map { kind in
-      Form("Answer \(kind)", { $0.answer(kind) }, Reeve_V1_Answer.init(_:)) { wire in
-        var random = RandomValues(seed: 1)
-        return try Answer(wire: wire, to: random.query(kind))
-      }
-    }
-
-  static let poolCommands: [Form] = (0..<3).map { (kind: Int) -> Form in
-    Form(
-      "PoolCommand \(kind)",
-      { OperatorCommand.pools($0.poolCommand(kind)) },
-      { Reeve_V1_OrderRequest($0, of: []) },
-      OperatorCommand.init(wire:)
-    )
-  }
 
   static let journal: [Form] =
     RandomValues.factKinds.map { kind in

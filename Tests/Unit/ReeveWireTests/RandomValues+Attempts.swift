@@ -50,11 +50,4 @@ extension RandomValues {
     metadata.locality = some { $0.locality() }
     return metadata
   }
-
-  mutating func attemptView() -> AttemptView {
-    var view = AttemptView(pastAttempt(), node: word(), rack: word())
-    view.isOver = bool()
-    view.assigned = WallTime(microseconds: amount())
-    return view
-  }
 }

@@ -48,25 +48,6 @@ extension RandomValues {
     )
   }
 
-  mutating func liveUse() -> LiveUse {
-    var use = LiveUse(
-      cpuMillis: list { $0.amount() },
-      memory: list { $0.amount() },
-      processes: Int(u32())
-    )
-    use.checkpoint = some { random in
-      CheckpointStatus(
-        saved: random.some { WallTime(microseconds: max(1, $0.amount())) },
-        bytes: random.amount(),
-        resumedFrom: random.some { WallTime(microseconds: max(1, $0.amount())) },
-        problem: random.word()
-      )
-    }
-    use.progress =
-      some { try? TaskProgress(fraction: Double($0.bits(10)) / 1_024, message: $0.word()) } ?? nil
-    return use
-  }
-
   mutating func dataFigures() -> DataFigures {
     var figures = DataFigures()
     figures.files = amount()

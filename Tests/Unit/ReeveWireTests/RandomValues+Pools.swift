@@ -56,14 +56,6 @@ extension RandomValues {
     return machine
   }
 
-  mutating func poolCommand(_ kind: Int) -> PoolCommand {
-    switch kind {
-    case 0: .set(list { $0.machinePool() })
-    case 1: .remove(word())
-    default: .limit(machines: some { Int($0.u32()) }, machineTime: some { $0.span() })
-    }
-  }
-
   mutating func poolChange(_ kind: Int) -> PoolChange {
     switch kind {
     case 0: .poolSet(poolRecord())
@@ -90,27 +82,5 @@ extension RandomValues {
       return files
     }
     return snapshot
-  }
-
-  mutating func poolsView() -> PoolsView {
-    var view = PoolsView()
-    view.pools = list { $0.poolView() }
-    (view.limit, view.machineTime) = (poolLimit(), span())
-    return view
-  }
-
-  private mutating func poolView() -> PoolView {
-    var view = PoolView(machinePool())
-    (view.isRemoved, view.ordered, view.neverJoined) = (bool(), Int(u32()), Int(u32()))
-    view.machines = list {
-      var machine = MachineView(id: $0.word(), node: $0.word(), phase: $0.phase(), since: $0.wall())
-      (machine.keptBecause, machine.isInterrupted) = ($0.word(), $0.bool())
-      return machine
-    }
-    (view.machineTime, view.retryIn, view.sentence) = (span(), span(), word())
-    view.interruptions = Int(u32())
-    view.cost = some { $0.price() }
-    view.failure = some { ProviderFailure($0.one(of: ProviderFailure.FailureClass.allCases), $0.word()) }
-    return view
   }
 }

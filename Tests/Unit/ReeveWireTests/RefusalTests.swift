@@ -65,45 +65,6 @@ struct RefusalTests {
     #expect(refusal { try [TaskEnd](wire: wire) } == "details[1].place: 3 is not between 1 and 2")
   }
 
-  @Test func `damaged columns of tasks are refused`() {
-    let damages: [(String, (inout Reeve_V1_TaskViewColumns) -> Void)] = [
-      ("states: found 2 entries, but the first column has 3", { $0.states.removeLast() }),
-      ("states[1]: unknown value 8", { $0.states[1] = 8 }),
-      (
-        "names: found 2 entries, but the first column has 3", { $0.names = .init(PackedStrings(["a", "b"])) }
-      ),
-      ("names.ends[1]: decreases from 2 to 1", { $0.names.ends = [2, 1, 6] }),
-      ("kinds: missing, although the message has tasks", { $0.kinds = [] }),
-      (
-        "kinds[0].resources.memory: -1 is not between 0 and 1152921504606846976",
-        {
-          $0.kinds[0].resources.memory = -1
-        }
-      ),
-      ("kind_places: index 1 is out of range for 1 entries", { $0.kindPlaces = [0, 1, 0] }),
-      ("kind_places: found 1 entries, but the first column has 3", { $0.kindPlaces = [0] }),
-      ("marks[2]: 32 is not between 0 and 2^5", { $0.marks = Data([1, 2, 32]) }),
-      ("nodes: index 2 is out of range for 2 entries", { ($0.nodeNames, $0.nodes) = (["n"], [0, 1, 2]) }),
-      ("racks: index 1 is out of range for 1 entries", { $0.racks = [0, 1, 0] }),
-      ("reasons[0]: unknown reason 99", { $0.reasons = [99, 0, 0] }),
-      ("ended_micros[1]: -1 is not between 0 and 1152921504606846976", { $0.endedMicros = [0, -1, 0] }),
-      (
-        "details[0].place: 3 is not between 0 and 2",
-        {
-          $0.details = [.init()]
-          $0.details[0].place = 3
-        }
-      ),
-    ]
-    for (words, damage) in damages {
-      var wire = Reeve_V1_TaskViewColumns(tasks)
-      damage(&wire)
-      #expect(refusal { try [TaskView](wire: wire) } == words)
-    }
-    let wire = Reeve_V1_TaskViewColumns(tasks)
-    #expect(refusal { try TaskView(wire: wire) } == "numbers: expected one task, found 3")
-  }
-
   @Test func `unknown reasons, states and kinds are refused`() {
     var wire = Reeve_V1_EndColumns(ends)
     wire.reasons[1] = 257
@@ -121,7 +82,6 @@ struct RefusalTests {
     #expect(
       refusal { try JournalEntry(wire: Reeve_V1_Fact()) } == "fact: missing, or unknown to this version"
     )
-    #expect(refusal { try Query(wire: Reeve_V1_Query()) } == "question: missing, or unknown to this version")
   }
 
   @Test func `absurd figures and long messages of a result are limited, not refused`() throws {
@@ -169,17 +129,6 @@ struct RefusalTests {
     #expect(
       refusal { try JournalEntry(wire: wire) } == "assigned.first_attempt: too large for 1 attempts"
     )
-  }
-
-  @Test func `an answer to another query is refused`() {
-    let wire = Reeve_V1_Answer(.racks([RackView(number: RackNumber(1), name: "r", state: .away)]))
-    #expect(
-      refusal { try Answer(wire: wire, to: .nodes) } == "racks: unexpected in an answer with nodes"
-    )
-  }
-
-  private var tasks: [TaskView] {
-    (1...3).map { TaskView(number: TaskNumber($0), name: "t\($0)", job: JobID("j"), state: .running) }
   }
 
   private var ends: [TaskEnd] { (1...3).map { TaskEnd(attempt: AttemptID($0), task: TaskNumber($0)) } }

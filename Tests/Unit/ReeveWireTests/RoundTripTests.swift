@@ -104,21 +104,6 @@ struct RoundTripTests {
     #expect(Reeve_V1_RackOffer(offer).backlogCounts == [UInt32.max])
   }
 
-  @Test func `common fields of tasks are sent once, and empty columns are omitted`() throws {
-    let tasks = (1...100 as ClosedRange<UInt64>).map { number in
-      var task = TaskView(number: TaskNumber(number), name: "t\(number)", job: JobID("j"), state: .queued)
-      task.labels = [TaskTemplate.Variable(name: "k", value: number > 50 ? "w" : "v")]
-      task.submitted = WallTime(microseconds: 5)
-      return task
-    }
-    let wire = Reeve_V1_TaskViewColumns(tasks)
-    #expect(wire.kinds.count == 2 && wire.kindPlaces.count == 100)
-    #expect(wire.nodes.isEmpty && wire.racks.isEmpty && wire.attempts.isEmpty && wire.marks.isEmpty)
-    #expect(wire.startedMicros.isEmpty && wire.memoryPeak.isEmpty && wire.details.isEmpty)
-    #expect(try [TaskView](wire: wire) == tasks)
-    #expect(Reeve_V1_TaskViewColumns(Array(tasks[..<50])).kindPlaces.isEmpty)
-  }
-
   @Test func `an empty list of reserved nodes differs from an unchanged one`() throws {
     var orders = RackCommands()
     #expect(try RackCommands(wire: Reeve_V1_RackOrders(orders)).reservedNodes == nil)

@@ -22,11 +22,11 @@ extension ClusterClient {
       var checksums: [String] = []
       for files in try source.files().dividedIntoArchives() {
         let archive = try source.pack(files)
-        try await client.upload(archive)
+        try await connection.upload(archive)
         checksums.append(archive.checksum.description)
       }
       return checksums
-    } catch { throw ClusterError.wrapping(error) }
+    } catch { throw converted(error) }
   }
 
   /// Lists the files that the latest attempt of a task has written to its sandbox, like `reeve ls`.
@@ -41,8 +41,8 @@ extension ClusterClient {
     -> [Reeve_Api_V1_TaskFile]
   {
     let sandbox = AttemptSandbox(job: job, task: task, attempt: "")
-    do { return try await client.listFiles(in: sandbox, path: path).files } catch {
-      throw ClusterError.wrapping(error)
+    do { return try await connection.listFiles(in: sandbox, path: path).files } catch {
+      throw converted(error)
     }
   }
 
@@ -74,7 +74,7 @@ extension ClusterClient {
         )
       }
       var sandbox = AttemptSandbox(job: job, task: task, attempt: "")
-      let list = try await client.listFiles(in: sandbox, path: path)
+      let list = try await connection.listFiles(in: sandbox, path: path)
       sandbox.attempt = list.attemptID
       let hint = "set overwrite, or choose another directory"
       let target = try TargetDirectory(
@@ -83,7 +83,7 @@ extension ClusterClient {
         overwrites: overwrite,
         conflictHint: hint
       )
-      try await client.copy(sandbox, to: target, outagePolicy: outagePolicy)
+      try await connection.copy(sandbox, to: target, outagePolicy: outagePolicy)
       let omitted = target.result.unreadable + target.plan.omitted
       if let file = omitted.first(where: \.isFailure) {
         let hint = "the readable files were copied, so try again or choose a path"
@@ -95,6 +95,6 @@ extension ClusterClient {
       throw ClusterError(
         Refusal(.invalid, field: "to", error.message, hint: "fix that, or choose another directory")
       )
-    } catch { throw ClusterError.wrapping(error) }
+    } catch { throw converted(error) }
   }
 }

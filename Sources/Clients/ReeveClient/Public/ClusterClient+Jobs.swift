@@ -169,7 +169,7 @@ extension ClusterClient {
   }
 
   /// Requests pages until the last. `page` gets a token, and returns the items and the next token.
-  @concurrent func allPages<Item: Sendable>(
+  @concurrent package func allPages<Item: Sendable>(
     _ page: @escaping @Sendable (String, Services) async throws -> ([Item], String)
   ) async throws -> [Item] {
     var (all, token) = ([Item](), "")

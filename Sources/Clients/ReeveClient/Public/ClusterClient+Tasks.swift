@@ -57,7 +57,10 @@ extension ClusterClient {
   /// Returns all nodes.
   @concurrent public func nodes() async throws -> [Reeve_Api_V1_Node] {
     try await allPages { token, services in
-      let page = try await services.nodes.listNodes(.with { $0.pageToken = token }, options: services.options)
+      let page = try await services.nodes.listNodes(
+        .with { ($0.pageToken, $0.pageSize) = (token, .max) },
+        options: services.options
+      )
       return (page.nodes, page.nextPageToken)
     }
   }

@@ -1,9 +1,9 @@
 import Foundation
 public import GRPCCore
-import GRPCNIOTransportHTTP2
+package import GRPCNIOTransportHTTP2
 public import ReeveAPI
 package import ReeveModel
-import ReeveRuntime
+package import ReeveRuntime
 
 /// Submits and follows jobs through the public API.
 ///
@@ -25,7 +25,10 @@ public final class ClusterClient: Sendable {
     public let cluster: any Reeve_Api_V1_ClusterService.ClientProtocol
     public let options = callOptions
 
-    fileprivate init(_ channel: Channel) {
+    package let channel: Channel
+
+    init(_ channel: Channel) {
+      self.channel = channel
       jobs = Reeve_Api_V1_JobService.Client(wrapping: channel)
       tasks = Reeve_Api_V1_TaskService.Client(wrapping: channel)
       files = Reeve_Api_V1_FileService.Client(wrapping: channel)
@@ -34,7 +37,9 @@ public final class ClusterClient: Sendable {
     }
   }
 
-  let client: ReeveClient
+  package let connection: ReeveClient
+  /// Converts the errors of calls. The command line names its options in them.
+  private let convert: @Sendable (Refusal) -> any Error
   let outagePolicy: OutagePolicy
   /// The variables that tasks take over.
   let inherited: [String: String]
@@ -58,15 +63,22 @@ public final class ClusterClient: Sendable {
     }
     outagePolicy = OutagePolicy(limit: outageLimit)
     inherited = environment.filter { SubmitterContext.isUsual(variable: $0.key) }
+    convert = { ClusterError($0) }
     do {
-      client = ReeveClient(try ClusterAddress.find { variables[$0] }, outagePolicy: outagePolicy)
+      connection = ReeveClient(try ClusterAddress.find { variables[$0] }, outagePolicy: outagePolicy)
     } catch { throw ClusterError(error) }
   }
 
-  deinit { client.close() }
+  /// Creates a client for Reeve's own programs, whose calls throw the results of `convert`.
+  package init(_ connection: ReeveClient, convert: @escaping @Sendable (Refusal) -> any Error) {
+    (self.connection, self.convert) = (connection, convert)
+    (outagePolicy, inherited) = (OutagePolicy(), [:])
+  }
+
+  deinit { connection.close() }
 
   /// Closes the connection. Jobs keep running.
-  public func close() { client.close() }
+  public func close() { connection.close() }
 
   /// Calls any method of the API on the leader.
   ///
@@ -74,27 +86,40 @@ public final class ClusterClient: Sendable {
   @concurrent public func call<Response: Sendable>(
     _ body: @escaping @Sendable (Services) async throws -> Response
   ) async throws -> Response {
-    do { return try await client.callOnConnection { try await body(Services($0.channel)) } } catch {
-      throw ClusterError.wrapping(error)
+    try await call(once: false, body)
+  }
+
+  /// With `once`, a call that may have reached a master isn't repeated.
+  @concurrent package func call<Response: Sendable>(
+    once: Bool,
+    _ body: @escaping @Sendable (Services) async throws -> Response
+  ) async throws -> Response {
+    do { return try await connection.callOnConnection(once: once) { try await body($0.services) } } catch {
+      throw converted(error)
     }
   }
+
+  /// Leaves a cancellation and the errors of callbacks as they are.
+  package func converted(_ error: any Error) -> any Error { Refusal(error).map(convert) ?? error }
 
   /// Reads a stream, and opens it again after an outage.
   ///
   /// `body` calls its second argument for each message. It returns `nil` if the stream ended too early.
-  @concurrent func stream<Result: Sendable>(
+  @concurrent package func stream<Result: Sendable>(
+    outagePolicy: OutagePolicy? = nil,
     _ body: @escaping @Sendable (Services, _ heard: @escaping @Sendable () -> Void) async throws -> Result?
   ) async throws -> Result {
     let messages = LatestValue<Int>()
     do {
-      return try await client.persist(outagePolicy, heard: { messages.value ?? 0 }) { [client] outage in
-        let result = try await client.callNowOnConnection(outage) { connection in
-          try await body(Services(connection.channel)) { messages.value = (messages.value ?? 0) + 1 }
+      let policy = outagePolicy ?? self.outagePolicy
+      return try await connection.persist(policy, heard: { messages.value ?? 0 }) { [connection] outage in
+        let result = try await connection.callNowOnConnection(outage) {
+          try await body($0.services) { messages.value = (messages.value ?? 0) + 1 }
         }
         guard let result else { throw Refusal(.unavailable, "the master ended the stream") }
         return result
       }
-    } catch { throw ClusterError.wrapping(error) }
+    } catch { throw converted(error) }
   }
 }
 
@@ -119,10 +144,5 @@ public struct ClusterError: Error, Hashable, Sendable, CustomStringConvertible {
 
   package init(_ refusal: Refusal) {
     (code, field, message, hint) = (refusal.code.rawValue, refusal.field, refusal.message, refusal.hint)
-  }
-
-  /// Leaves a cancellation and the errors of callbacks as they are.
-  static func wrapping(_ error: any Error) -> any Error {
-    Refusal(error).map(ClusterError.init) ?? error
   }
 }

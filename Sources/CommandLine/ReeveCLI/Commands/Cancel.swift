@@ -1,7 +1,10 @@
 import ArgumentParser
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
+import SwiftProtobuf
 
 struct Cancel: Verb {
   static let configuration = CommandConfiguration(
@@ -97,7 +100,7 @@ struct Retry: Verb {
   @OptionGroup var output: JSONOption
 
   @concurrent func perform() async throws -> Int32 {
-    let order = OperatorCommand.retry(alsoCancelled: cancelled)
+    let order = TaskChange.retry(alsoCancelled: cancelled)
     return try await selection.order(
       order,
       output,
@@ -137,7 +140,10 @@ struct Close: Verb {
   @concurrent func perform() async throws -> Int32 {
     for job in jobs.unpacked { try job.checkWholeJob("close") }
     let count = try await connection.with { client in
-      try await client.order(.close, try await jobs.resolve(client))
+      let ids = try await jobs.resolve(client).map(\.job)
+      return try await client.change {
+        Int(try await $0.jobs.batchCloseJobs(.with { $0.jobIds = ids }, options: $0.options).taskCount)
+      }
     }
     output.report(
       [Field("ordered", .integer(count))],
@@ -160,7 +166,11 @@ struct SelectionOptions: ParsableArguments {
 
   @OptionGroup var connection: ConnectionOptions
 
-  func validate() throws { for one in what.unpacked { try one.check() } }
+  func validate() throws {
+    for one in what.unpacked { try one.check() }
+    // The API takes an empty name for all users.
+    if user == "" { throw UsageError("--user is empty", hint: "name a user, or leave the option out") }
+  }
 
   /// The selection in a message, such as `job 12` or `job 12 and 3 others`.
   var names: String {
@@ -171,14 +181,14 @@ struct SelectionOptions: ParsableArguments {
 
   /// Sends the command, and prints how many tasks it applies to.
   func order(
-    _ order: OperatorCommand,
+    _ order: TaskChange,
     _ output: JSONOption,
     nothing: String,
     _ line: (_ tasks: String) -> String
   ) async throws -> Int32 {
     let count = try await connection.with { client in
       let selectors = try await what.resolve(client, state: state, user: user)
-      let count = try await client.order(order, selectors)
+      let count = try await client.apply(order, to: selectors)
       if case .priority = order, count > 0, !output.json { await client.noticeIgnoredPriorities() }
       return count
     }

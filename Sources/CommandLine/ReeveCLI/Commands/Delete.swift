@@ -1,7 +1,10 @@
 import ArgumentParser
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
+import SwiftProtobuf
 
 struct Delete: Verb {
   static let configuration = CommandConfiguration(
@@ -32,7 +35,10 @@ struct Delete: Verb {
   @concurrent func perform() async throws -> Int32 {
     for job in jobs.unpacked { try job.checkWholeJob("delete") }
     let count = try await connection.with { client in
-      try await client.order(.deleteFiles, try await jobs.resolve(client))
+      let ids = try await jobs.resolve(client).map(\.job)
+      return try await client.change {
+        Int(try await $0.jobs.batchDeleteJobs(.with { $0.jobIds = ids }, options: $0.options).taskCount)
+      }
     }
     output.report(
       [Field("ordered", .integer(count))],

@@ -1,7 +1,10 @@
 import ArgumentParser
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
+import Synchronization
 
 struct Explain: Verb {
   static let configuration = CommandConfiguration(
@@ -35,38 +38,55 @@ struct Explain: Verb {
   @concurrent func perform() async throws -> Int32 {
     try await connection.with { client in
       let selector = try await what.resolve(client)
-      do {
-        show(try await client.explain(selector))
-      } catch let refusal as Refusal where refusal.code == .invalid && what.isWholeJob {
-        // The master explains only single tasks.
-        let job = try await client.job(JobID(selector.job))
-        guard job.counts.total > 1 else { throw refusal }
-        show(try await client.explain(TaskSelector(job: job.id, task: try await Self.task(of: job, client))))
-        if !output.json {
-          StandardError.notice(
-            "job \(job.id) has \(Amounts.count(job.counts.total - 1, "other task"))",
-            hint: "list all tasks with `reeve ps \(job.id)`"
-          )
-        }
+      let first = try await client.firstTasks(2, of: selector)
+      guard first.count > 1 else {
+        show(try await client.explain(first[0].taskID, in: first[0].jobID))
+        return ExitStatus.done
+      }
+      guard what.isWholeJob else { throw try await Self.severalTasks(selector, first: first[0], client) }
+      let job = try await client.job(selector.job)
+      show(try await client.explain(try await Self.task(of: job, client), in: job.jobID))
+      if !output.json {
+        StandardError.notice(
+          "job \(job.jobID) has \(Amounts.count(Int(job.taskCounts.total) - 1, "other task"))",
+          hint: "list all tasks with `reeve ps \(job.jobID)`"
+        )
       }
       return ExitStatus.done
     }
   }
 
-  private func show(_ explanation: Explanation) {
+  private static func severalTasks(
+    _ selector: TaskSelector,
+    first: Reeve_Api_V1_Task,
+    _ client: ClusterClient
+  ) async throws -> Refusal {
+    let count = Mutex(0)
+    try await client.tasks(.init(selector, pageSize: .max)) { page in count.withLock { $0 += page.count } }
+    return Refusal(
+      .invalid,
+      field: "task",
+      "\(selector.description.quoted) selects \(count.withLock { $0 }) tasks",
+      hint: "name one, such as \(first.fullName), or list them with `reeve ps \(first.jobID)`"
+    )
+  }
+
+  private func show(_ explanation: Reeve_Api_V1_Explanation) {
     let sheet = ExplanationSheet(explanation)
     StandardOutput.write(output.json ? JSON.pretty(.object(sheet.fields)) + "\n" : sheet.text)
     StandardOutput.flush()
   }
 
   /// The name of the first task that failed by itself, or else of the first pending task, or else of the first.
-  private static func task(of job: JobProgress, _ client: ReeveClient) async throws -> String {
-    if job.ownFailures > 0, let name = try await FailureReport.names(1, of: job, client).first { return name }
+  private static func task(of job: Reeve_Api_V1_Job, _ client: ClusterClient) async throws -> String {
+    if job.taskCounts.ownFailures > 0, let name = try await FailureReport.names(1, of: job, client).first {
+      return name
+    }
     do {
-      let pending = TaskSelector(job: job.id.text, state: ShownState.pending.rawValue)
-      return try await client.firstTasks(1, of: pending)[0].name
+      let pending = TaskSelector(job: job.jobID, state: ShownState.pending.rawValue)
+      return try await client.firstTasks(1, of: pending)[0].taskID
     } catch let refusal as Refusal where refusal.code == .notFound {
-      return try await client.firstTasks(1, of: TaskSelector(job: job.id))[0].name
+      return try await client.firstTasks(1, of: TaskSelector(job: job.jobID))[0].taskID
     }
   }
 }

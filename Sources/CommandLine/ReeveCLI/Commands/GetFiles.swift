@@ -1,5 +1,7 @@
 import ArgumentParser
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
 
@@ -58,7 +60,7 @@ struct GetFiles: Verb {
         outagePolicy: try connection.outagePolicy
       )
       let selector = try await what.resolve(client)
-      let first: [TaskView]
+      let first: [Reeve_Api_V1_Task]
       do { first = try await client.firstTasks(2, of: selector) } catch var refusal as Refusal {
         if refusal.code == .notFound, ["nodes", "jobs", "pods"].contains(what.text) {
           refusal.hint =
@@ -75,13 +77,14 @@ struct GetFiles: Verb {
     }
   }
 
-  private func fetchAll(_ what: TaskSelector, with fetch: SandboxFetch, _ client: ReeveClient) async throws {
-    try await client.tasks(Query.TaskFilter(what: what, limit: Self.page)) { tasks in
+  private func fetchAll(_ what: TaskSelector, with fetch: SandboxFetch, _ client: ClusterClient) async throws
+  {
+    try await client.tasks(.init(what, pageSize: Self.page)) { tasks in
       try await withThrowingTaskGroup(of: Void.self) { group in
         for (i, task) in tasks.enumerated() {
           if i >= Self.parallelMax { try await group.next() }
           // A label can select tasks of several jobs.
-          let name = what.job.isEmpty ? task.fullName : task.name
+          let name = what.job.isEmpty ? task.fullName : task.taskID
           group.addTask { try await fetch.fetch(task, into: "\(to)/\(name)") }
         }
         try await group.waitForAll()

@@ -11,7 +11,7 @@ struct InputPump: Sendable {
     case clock
   }
 
-  let client: ReeveClient
+  let client: ClusterClient
   let job: JobID
   let task: String
   private let events = Outbox<PumpEvent>()
@@ -23,7 +23,7 @@ struct InputPump: Sendable {
   /// How often to check whether another attempt needs the input again.
   private static let interval = Duration.seconds(5)
 
-  init(client: ReeveClient, job: JobID, task: String) {
+  init(client: ClusterClient, job: JobID, task: String) {
     (self.client, self.job, self.task) = (client, job, task)
   }
 
@@ -72,6 +72,6 @@ struct InputPump: Sendable {
 
   private func send(_ piece: InputPiece) async throws -> InputBuffer.InputReceipt {
     // `reeve run` announces outages itself.
-    try await client.write(piece, to: task, of: job, outagePolicy: OutagePolicy())
+    try await client.connection.write(piece, to: task, of: job, outagePolicy: OutagePolicy())
   }
 }

@@ -1,8 +1,11 @@
 import ArgumentParser
+import ReeveAPI
 import ReeveClient
+import ReeveMaster
 import ReeveModel
 import ReeveOutput
 import ReeveRuntime
+import SwiftProtobuf
 
 struct InviteNodes: Verb {
   static let configuration = CommandConfiguration(
@@ -32,11 +35,19 @@ struct InviteNodes: Verb {
   @OptionGroup var connection: ConnectionOptions
 
   @concurrent func perform() async throws -> Int32 {
-    let (record, invitation) = try await connection.with {
-      try await $0.invite(count: count, lifetime: lifetime ?? .seconds(3_600))
+    guard count > 0 else {
+      throw Refusal(.invalid, field: "count", "invalid number of machines 0", hint: "use 1 or more")
     }
+    let request = Reeve_Api_V1_CreateInvitationRequest.with {
+      $0.machineCount = Int32(clamping: count)
+      if let lifetime { $0.lifetime = Google_Protobuf_Duration(lifetime) }
+    }
+    let response = try await connection.change(once: true, fields: ["lifetime": "for"]) {
+      try await $0.cluster.createInvitation(request, options: $0.options)
+    }
+    let invitation = try Invitation(parsing: response.invitation)
     output.report(
-      TokenRow(record).fields + [Field("invitation", .text(invitation.text))],
+      TokenRow(response.token).fields + [Field("invitation", .text(invitation.text))],
       line: "reeve agent --join \(invitation.text.shellWord)"
     )
     if !output.json { warnIfLocal(invitation.addresses) }
@@ -69,7 +80,10 @@ struct RemoveNode: Verb {
   @OptionGroup var connection: ConnectionOptions
 
   @concurrent func perform() async throws -> Int32 {
-    let running = try await connection.with { try await $0.order(.removeNode(node), []) }
+    let request = Reeve_Api_V1_RemoveNodeRequest.with { $0.node = node }
+    let running = try await connection.change {
+      Int(try await $0.nodes.removeNode(request, options: $0.options).runningTaskCount)
+    }
     output.report(
       [Field("node", .text(node)), Field("running", .integer(running))],
       line: "removed node \(node)" + (running > 0 ? ", \(Amounts.count(running, "task")) ran there" : "")

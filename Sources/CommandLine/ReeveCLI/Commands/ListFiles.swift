@@ -1,5 +1,6 @@
 import ArgumentParser
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
 
@@ -35,7 +36,10 @@ struct ListFiles: Verb {
     try await connection.with { client in
       // `sandbox` asks for the details if it needs them. For running tasks, they cost a call to the node.
       let task = try await client.task(try await what.resolve(client), details: attempt != nil)
-      let files = try await client.files(in: try await client.sandbox(of: task, attempt), path: path?.text)
+      let files = try await client.connection.files(
+        in: try await client.sandbox(of: task, attempt),
+        path: path?.text
+      )
       guard !files.isEmpty else { throw task.emptySandbox }
       let output = ListOutput<TaskFileRow>(list.format)
       output.page(files.map { TaskFileRow($0) })

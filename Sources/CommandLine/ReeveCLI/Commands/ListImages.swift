@@ -1,5 +1,7 @@
 import ArgumentParser
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
 
@@ -26,8 +28,8 @@ struct ListImages: Verb {
   @OptionGroup var connection: ConnectionOptions
 
   @concurrent func perform() async throws -> Int32 {
-    let all = try await connection.with { try await $0.nodesWithImages() }
-    let (named, known) = (Set(nodes.unpacked), Set(all.map(\.status.name)))
+    let (all, images) = try await connection.with { (try await $0.nodes(), try await $0.images()) }
+    let (named, known) = (Set(nodes.unpacked), Set(all.map(\.name)))
     if let unknown = nodes.unpacked.first(where: { !known.contains($0) }) {
       throw Refusal(
         .notFound,
@@ -37,7 +39,7 @@ struct ListImages: Verb {
       )
     }
     let output = ListOutput<ImageRow>(list.format)
-    output.page(ImageRow.rows(of: all.filter { named.isEmpty || named.contains($0.status.name) }))
+    output.page(ImageRow.rows(of: images.filter { named.isEmpty || named.contains($0.node) }))
     output.end()
     return ExitStatus.done
   }

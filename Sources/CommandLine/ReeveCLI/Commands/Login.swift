@@ -1,6 +1,7 @@
 import ArgumentParser
 import Foundation
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
 import ReeveRuntime
@@ -42,7 +43,7 @@ struct InstallLogin: Verb {
   @concurrent func perform() async throws -> Int32 {
     let login = try ClusterLogin(parsing: try read(), from: file == "-" ? "standard input" : file)
     let cluster = ClusterAddress(addresses: login.addresses, credentials: Credentials(login))
-    _ = try await ReeveClient.with(cluster, outagePolicy: try connection.outagePolicy) {
+    _ = try await ClusterClient.with(cluster, outagePolicy: try connection.outagePolicy) {
       try await $0.racks()
     }
     let (store, name) = (LoginStore(), name ?? LoginStore.usualName(of: login))

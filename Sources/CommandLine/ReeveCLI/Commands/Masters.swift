@@ -1,5 +1,6 @@
 import ArgumentParser
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
 

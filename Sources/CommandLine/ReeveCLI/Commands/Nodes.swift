@@ -1,7 +1,11 @@
 import ArgumentParser
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
+import ReeveMaster
 import ReeveModel
 import ReeveOutput
+import SwiftProtobuf
 
 struct Nodes: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -33,7 +37,7 @@ struct ListNodes: Verb {
   @concurrent func perform() async throws -> Int32 {
     let nodes = try await connection.with { try await $0.nodes() }
     let output = ListOutput<NodeRow>(list.format)
-    output.page(nodes.sorted { byName($0.status.name, $1.status.name) }.map { NodeRow($0) })
+    output.page(nodes.map { NodeRow($0) })
     output.end()
     return ExitStatus.done
   }
@@ -74,8 +78,12 @@ struct DrainNodes: Verb {
   @OptionGroup var connection: ConnectionOptions
 
   @concurrent func perform() async throws -> Int32 {
-    let running = try await connection.with {
-      try await $0.order(.drain(nodes.unpacked, within: deadline), [])
+    let request = Reeve_Api_V1_DrainNodesRequest.with {
+      $0.nodes = nodes.unpacked
+      if let deadline { $0.deadline = Google_Protobuf_Duration(deadline) }
+    }
+    let running = try await connection.change(fields: ["deadline": "within"]) {
+      Int(try await $0.nodes.drainNodes(request, options: $0.options).runningTaskCount)
     }
     output.report(
       [Field("nodes", .strings(nodes.unpacked)), Field("running", .integer(running))],
@@ -113,8 +121,9 @@ struct ResumeNodes: Verb {
   @OptionGroup var connection: ConnectionOptions
 
   @concurrent func perform() async throws -> Int32 {
-    let resumed = try await connection.with {
-      try await $0.order(.resume(nodes.unpacked), [])
+    let request = Reeve_Api_V1_ResumeNodesRequest.with { $0.nodes = nodes.unpacked }
+    let resumed = try await connection.change {
+      Int(try await $0.nodes.resumeNodes(request, options: $0.options).resumedCount)
     }
     output.report(
       [Field("nodes", .strings(nodes.unpacked)), Field("resumed", .integer(resumed))],
@@ -157,8 +166,11 @@ struct MoveNodes: Verb {
   }
 
   @concurrent func perform() async throws -> Int32 {
-    let moved = try await connection.with {
-      try await $0.order(.moveNodes(nodes.unpacked, to: rack), [])
+    let request = Reeve_Api_V1_MoveNodesRequest.with {
+      ($0.nodes, $0.rack, $0.asLabelled) = (nodes.unpacked, rack ?? "", asLabelled)
+    }
+    let moved = try await connection.change {
+      Int(try await $0.nodes.moveNodes(request, options: $0.options).movedCount)
     }
     let target = rack.map { "rack \($0)" } ?? "the racks that their agents name"
     output.report(
@@ -197,7 +209,10 @@ struct ForgetNode: Verb {
   @OptionGroup var connection: ConnectionOptions
 
   @concurrent func perform() async throws -> Int32 {
-    let waited = try await connection.with { try await $0.forget(node: node) }
+    let request = Reeve_Api_V1_ForgetNodeRequest.with { $0.node = node }
+    let waited = try await connection.change {
+      Int(try await $0.nodes.forgetNode(request, options: $0.options).waitingTaskCount)
+    }
     output.report(
       [Field("node", .text(node)), Field("waited", .integer(waited))],
       line: "forgot node \(node)"
@@ -243,12 +258,12 @@ struct MoveRack: Verb {
   @OptionGroup var connection: ConnectionOptions
 
   @concurrent func perform() async throws -> Int32 {
-    let moved = try await connection.with {
-      try await $0.order(.moveRack(rack, to: address), [])
-    }
+    let request = Reeve_Api_V1_MoveRackRequest.with { ($0.rack, $0.address) = (rack, address) }
+    let moved = try await connection.change { try await $0.nodes.moveRack(request, options: $0.options) }
+      .moved
     output.report(
-      [Field("rack", .text(rack)), Field("address", .text(address)), Field("moved", .flag(moved > 0))],
-      line: moved > 0 ? "moving rack \(rack) to \(address)" : "rack \(rack) is already at \(address)"
+      [Field("rack", .text(rack)), Field("address", .text(address)), Field("moved", .flag(moved))],
+      line: moved ? "moving rack \(rack) to \(address)" : "rack \(rack) is already at \(address)"
     )
     return ExitStatus.done
   }
@@ -266,7 +281,7 @@ struct ListRacks: Verb {
   @concurrent func perform() async throws -> Int32 {
     let racks = try await connection.with { try await $0.racks() }
     let output = ListOutput<RackRow>(list.format)
-    output.page(racks.sorted { byName($0.name, $1.name) }.map { RackRow($0) })
+    output.page(racks.map { RackRow($0) })
     output.end()
     return ExitStatus.done
   }

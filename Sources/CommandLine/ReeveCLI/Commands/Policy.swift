@@ -1,8 +1,12 @@
 import ArgumentParser
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveJobFile
+import ReeveMaster
 package import ReeveModel
 import ReeveOutput
+import SwiftProtobuf
 
 struct Policy: Verb {
   static let configuration = CommandConfiguration(
@@ -82,17 +86,17 @@ struct Policy: Verb {
   @OptionGroup var connection: ConnectionOptions
 
   @concurrent func perform() async throws -> Int32 {
-    let wanted = try order()
+    let wanted = try newPolicy()
     return try await connection.with { client in
-      if let wanted { _ = try await client.order(wanted, []) }
-      let sheet = PolicySheet(try await client.policy())
+      let current = if let wanted { try await client.setPolicy(wanted) } else { try await client.policy() }
+      let sheet = PolicySheet(current)
       output.report(sheet.fields, line: sheet.text)
       return ExitStatus.done
     }
   }
 
-  /// The command that changes the policy. `nil`: the policy is only shown.
-  private func order() throws -> OperatorCommand? {
+  /// The policy to set. `nil`: the policy is only shown.
+  private func newPolicy() throws -> Reeve_Api_V1_Policy? {
     guard verb == nil || verb == "set" else {
       throw UsageError(
         "unknown command \((verb ?? "").quoted) for `reeve policy`",
@@ -113,7 +117,7 @@ struct Policy: Verb {
         return nil
       }
       guard let placement else { throw UsageError("missing policy", hint: "use one of: \(QueueOrder.words)") }
-      return .placement(placement)
+      return Reeve_Api_V1_Policy.with { $0.placement = Reeve_Api_V1_PlacementRule(placement) }
     }
     var setting = try PolicySetting(
       word: policy,
@@ -124,7 +128,10 @@ struct Policy: Verb {
     setting.placement = placement
     setting.reservationsMax = reservations
     try setting.validateReservations(field: "--reservations")
-    return .policy(setting)
+    try setting.criteria.validate()
+    var message = Reeve_Api_V1_Policy(setting)
+    if placement == nil { message.placement = .unspecified }
+    return message
   }
 }
 

@@ -1,7 +1,11 @@
 import ArgumentParser
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
+import ReeveMaster
 import ReeveModel
 import ReeveOutput
+import SwiftProtobuf
 
 struct Pools: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -34,11 +38,11 @@ struct ListPools: Verb {
   @OptionGroup var connection: ConnectionOptions
 
   @concurrent func perform() async throws -> Int32 {
-    let view = try await connection.with { try await $0.pools() }
-    if machines { show(MachineRow.all(in: view)) } else { show(view.pools.map { PoolRow($0) }) }
+    let pools = try await connection.with { try await $0.pools() }
+    if machines { show(MachineRow.all(in: pools)) } else { show(pools.map { PoolRow($0) }) }
     guard !machines, [.table, .wide].contains(list.format) else { return ExitStatus.done }
-    for pool in view.pools where !pool.sentence.isEmpty {
-      StandardOutput.line("\(pool.pool.name): \(pool.sentence)")
+    for pool in pools where !pool.reason.isEmpty {
+      StandardOutput.line("\(pool.spec.name): \(pool.reason)")
     }
     return ExitStatus.done
   }
@@ -71,7 +75,10 @@ struct RemovePool: Verb {
 
   @concurrent func perform() async throws -> Int32 {
     try PoolCommand.remove(pool).validate()
-    let machines = try await connection.with { try await $0.order(.pools(.remove(pool)), []) }
+    let request = Reeve_Api_V1_RemovePoolRequest.with { $0.pool = pool }
+    let machines = try await connection.change(fields: ["pool": "name"]) {
+      Int(try await $0.cluster.removePool(request, options: $0.options).machineCount)
+    }
     output.report(
       [Field("pool", .text(pool)), Field("machines", .integer(machines))],
       line: "removed pool \(pool)"
@@ -110,11 +117,17 @@ struct LimitPools: Verb {
     let command =
       machines == nil && hours == nil ? nil : PoolCommand.limit(machines: machines, machineTime: hours)
     try command?.validate()
-    let view = try await connection.with { client in
-      if let command { _ = try await client.order(.pools(command), []) }
-      return try await client.pools()
+    let request = Reeve_Api_V1_UpdatePoolLimitRequest.with {
+      if let machines { $0.maxMachines = Int32(clamping: machines) }
+      if let hours { $0.maxMachineDuration = Google_Protobuf_Duration(hours) }
     }
-    output.report(PoolLimitSheet(view).fields, line: PoolLimitSheet(view).text)
+    let limit = try await connection.change { services -> Reeve_Api_V1_PoolLimit in
+      guard command != nil else {
+        return try await services.cluster.getPoolLimit(.init(), options: services.options)
+      }
+      return try await services.cluster.updatePoolLimit(request, options: services.options)
+    }
+    output.report(PoolLimitSheet(limit).fields, line: PoolLimitSheet(limit).text)
     return ExitStatus.done
   }
 

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ReeveCommandClient
 import ReeveModel
 
 struct Priority: Verb {

@@ -1,7 +1,10 @@
 import ArgumentParser
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
+import SwiftProtobuf
 import Synchronization
 
 struct Ps: Verb {
@@ -51,6 +54,8 @@ struct Ps: Verb {
 
   func validate() throws {
     try what?.check()
+    // The API takes an empty name for all.
+    if user == "" { throw UsageError("--user is empty", hint: "name a user, or leave the option out") }
     guard limit > 0 else { throw UsageError.outOfRange("--limit", limit, use: "1 or more") }
     if queue, node != nil {
       throw UsageError.conflict("--queue", "--node", hint: "leave out --node: queued tasks have no node yet")
@@ -72,10 +77,14 @@ struct Ps: Verb {
     }
   }
 
-  private func show(_ client: ReeveClient) async throws {
+  private func show(_ client: ClusterClient) async throws {
     if queue {
       let output = ListOutput<TaskRow>(list.format)
-      output.page(try await client.queue(limit: limit).map { TaskRow($0) })
+      let request = Reeve_Api_V1_GetQueueRequest.with {
+        ($0.limit, $0.includeSettings) = (Int32(min(limit, Self.queueMax)), showsSettings)
+      }
+      let tasks = try await client.call { try await $0.cluster.getQueue(request, options: $0.options).tasks }
+      output.page(tasks.map { TaskRow($0) })
       output.end()
     } else if what != nil || node != nil {
       try await listTasks(client)
@@ -84,10 +93,12 @@ struct Ps: Verb {
     }
   }
 
-  private func listJobs(_ client: ReeveClient) async throws {
-    let jobs = try await client.jobs(
-      Query.JobFilter(user: user, state: state?.rawValue, all: all, limit: limit)
-    )
+  private func listJobs(_ client: ClusterClient) async throws {
+    let filter = Reeve_Api_V1_ListJobsRequest.with {
+      ($0.user, $0.recent) = (user ?? "", !all)
+      $0.states = Reeve_Api_V1_JobState.allCases.filter { $0.shown == state?.rawValue }
+    }
+    let jobs = try await client.jobs(filter, limit: limit)
     let output = ListOutput<JobRow>(list.format)
     output.page(jobs.map { JobRow($0) })
     output.end()
@@ -99,18 +110,24 @@ struct Ps: Verb {
     }
   }
 
-  private func listTasks(_ client: ReeveClient) async throws {
+  private func listTasks(_ client: ClusterClient) async throws {
     let what =
       try await what?.resolve(client, state: state, user: user)
       ?? TaskSelector(job: "", state: state?.rawValue, user: user)
     let labels = LabelsByJob()
     let output = ListOutput<TaskRow>(list.format)
     let pending = Mutex<String?>(nil)
-    try await client.tasks(Query.TaskFilter(what: what, node: node, limit: Self.page)) { tasks in
-      for job in Set(tasks.map(\.job)) { try await labels.look(up: job, client) }
+    if let node { try TaskName.validate(node, of: "node", field: "node") }
+    var request = Reeve_Api_V1_ListTasksRequest(what, pageSize: Self.page)
+    (request.node, request.includeSettings) = (node ?? "", showsSettings)
+    // With a node, the API rejects the states of ended tasks. Here, they give an empty list.
+    if node != nil { request.states = [] }
+    try await client.tasks(request) { page in
+      let tasks = state == nil ? page : page.filter { $0.state.shown == state?.rawValue }
+      if showsSettings { try await labels.look(up: Set(tasks.lazy.map(\.jobID)), client) }
       let known = labels.known
-      output.page(tasks.map { TaskRow($0, labels: known[$0.job] ?? []) })
-      pending.withLock { $0 = $0 ?? tasks.first { $0.state.shown == ShownState.pending.rawValue }?.fullName }
+      output.page(tasks.map { TaskRow($0, labels: known[$0.jobID] ?? [:]) })
+      pending.withLock { $0 = $0 ?? tasks.first { $0.state == .pending }?.fullName }
     }
     output.end()
     if !watch, list.format == .table, StandardOutput.isTerminal, let name = pending.withLock({ $0 }) {
@@ -119,19 +136,22 @@ struct Ps: Verb {
     }
   }
 
+  private var showsSettings: Bool { list.format != .table && list.format != .name }
+
+  /// The limit of `GetQueue`.
+  private static let queueMax = 10_000
   /// Tasks per page. A page has some hundred KiB.
   private static let page = 5_000
 }
 
 /// The labels of jobs whose tasks are listed. Each job is queried only once.
 private final class LabelsByJob: Sendable {
-  private let labels = Mutex<[JobID: [TaskTemplate.Variable]]>([:])
-  var known: [JobID: [TaskTemplate.Variable]] { labels.withLock { $0 } }
+  private let labels = Mutex<[String: [String: String]]>([:])
+  var known: [String: [String: String]] { labels.withLock { $0 } }
 
-  func look(up job: JobID, _ client: ReeveClient) async throws {
-    guard known[job] == nil else { return }
-    let found = try await client.job(job).labels
-    labels.withLock { $0[job] = found }
+  func look(up jobs: Set<String>, _ client: ClusterClient) async throws {
+    let found = try await client.jobs(withIDs: jobs.filter { known[$0] == nil })
+    labels.withLock { labels in for job in found { labels[job.jobID] = job.labels } }
   }
 }
 

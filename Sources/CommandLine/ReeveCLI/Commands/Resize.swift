@@ -1,7 +1,10 @@
 import ArgumentParser
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
+import SwiftProtobuf
 
 struct Resize: Verb {
   static let configuration = CommandConfiguration(
@@ -30,15 +33,43 @@ struct Resize: Verb {
       var task = try await client.task(selector, details: false)
       // The task may be about to start. A new master may also have to wait for reports from its nodes.
       let end = ContinuousClock.now + .seconds(3)
-      while task.state == .assigned, .now < end {
+      while task.isAssigned, .now < end {
         try await Task.sleep(for: .milliseconds(50))
         task = try await client.task(selector, details: false)
       }
       guard task.state == .running else {
         throw Refusal(.conflict, "\(task.fullName) isn't running", hint: "you can resize only running tasks")
       }
-      StandardOutput.write(try await client.resize(task, size.change).line)
+      let new = try await resize(task, client)
+      StandardOutput.write(
+        Resources(cpuMillis: new.cpuMillis, memory: new.memoryBytes, disk: new.diskBytes).line
+      )
       return ExitStatus.done
+    }
+  }
+
+  private func resize(_ task: Reeve_Api_V1_Task, _ client: ClusterClient) async throws
+    -> Reeve_Api_V1_Resources
+  {
+    let change = size.change
+    let request = Reeve_Api_V1_ResizeTaskRequest.with {
+      ($0.jobID, $0.taskID) = (task.jobID, task.taskID)
+      if case .to(let millis) = change.cpuMillis { $0.cpus = Double(millis) / 1_000 }
+      if case .by(let millis) = change.cpuMillis { $0.addedCpus = Double(millis) / 1_000 }
+      if case .to(let bytes) = change.memory { $0.memoryBytes = bytes }
+      if case .by(let bytes) = change.memory { $0.addedMemoryBytes = bytes }
+      if case .to(let bytes) = change.disk { $0.diskBytes = bytes }
+      if case .by(let bytes) = change.disk { $0.addedDiskBytes = bytes }
+    }
+    do {
+      return try await client.change(once: change.isRelative) {
+        try await $0.tasks.resizeTask(request, options: $0.options).resources
+      }
+    } catch let refusal as Refusal
+      where refusal.code == .conflict && ["cpus", "memory", "disk"].contains(refusal.field)
+    {
+      // The command has one exit code for a node that is too full and for one that is too small.
+      throw Refusal(.unavailable, refusal.message, hint: refusal.hint)
     }
   }
 }

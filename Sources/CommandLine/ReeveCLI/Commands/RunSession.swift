@@ -1,8 +1,11 @@
 import Glibc
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
 import ReeveRuntime
+import SwiftProtobuf
 
 /// The reason why `reeve run` ends before its task.
 enum RunInterruption {
@@ -20,9 +23,9 @@ enum RunInterruption {
   }
 
   /// Whether the exit status of the task doesn't matter any more.
-  fileprivate func replaces(_ end: TaskView) -> Bool {
+  fileprivate func replaces(_ end: Reeve_Api_V1_Task) -> Bool {
     switch self {
-    case .signal: end.state == .cancelled
+    case .signal: end.failure.outcome == .cancelled
     case .outputLost, .inputLost: true
     }
   }
@@ -54,7 +57,7 @@ struct RunSession: Sendable {
   private let input: StandardInput.InputHead
   /// Whether the job continues after an interruption.
   private let keeps: Bool
-  private let client: ReeveClient
+  private let client: ClusterClient
   private let events = Outbox<RunEvent>()
 
   /// How long an interrupted process waits for the answer to its submission. The job may run already.
@@ -67,7 +70,7 @@ struct RunSession: Sendable {
   ///   - input: the beginning of standard input.
   ///   - keeps: whether the job continues after an interruption.
   ///   - client: the connection to the cluster.
-  init(_ job: JobSpec, _ input: StandardInput.InputHead, keeps: Bool, _ client: ReeveClient) {
+  init(_ job: JobSpec, _ input: StandardInput.InputHead, keeps: Bool, _ client: ClusterClient) {
     (self.job, self.input, self.keeps, self.client) = (job, input, keeps, client)
   }
 
@@ -150,7 +153,7 @@ struct RunSession: Sendable {
   /// Cancels the job. Its output ends when all of its processes have ended.
   private func cancel(_ id: JobID) {
     Task {
-      do { _ = try await client.order(.cancel, [TaskSelector(job: id.text)]) } catch {
+      do { _ = try await client.apply(.cancel, to: [TaskSelector(job: id.text)]) } catch {
         events.post(.failed(error))
       }
     }
@@ -167,7 +170,9 @@ struct RunSession: Sendable {
   }
 
   private func follow(_ id: JobID) async throws -> LogsEnd {
-    let wanted = LogsWanted(job: id, task: job.taskNames[0], stdout: true, stderr: true, follow: true)
+    let wanted = Reeve_Api_V1_StreamLogsRequest.with {
+      ($0.jobID, $0.taskID, $0.follow) = (id.text, job.taskNames[0], true)
+    }
     let outagePolicy = OutagePolicy.announced { StandardError.write($0 + "\n") }
     let isLost = LatestValue<Bool>()
     return try await client.logs(wanted, outagePolicy: outagePolicy) { piece in
@@ -198,7 +203,7 @@ struct RunSession: Sendable {
 
   private func status(of end: LogsEnd, _ interruption: RunInterruption?) throws -> Int32 {
     // `explain` says why a task couldn't start.
-    if let missing = end.missing, end.task?.reason.precedesStart != true {
+    if let missing = end.missing, end.task?.failure.precedesStart != true {
       StandardError.write("reeve: \(missing)\n")
     }
     guard let task = end.task else {
@@ -213,13 +218,16 @@ struct RunSession: Sendable {
       return interruption.status
     }
     explain(task)
-    return ExitStatus.of(task: task.state, reason: task.reason, status: task.status)
+    return ExitStatus.of(task: task.failure.outcome, reason: task.failure, status: task.status)
   }
 
   /// Prints the reason of an end that the exit code alone doesn't explain.
-  private func explain(_ task: TaskView) {
-    if let hint = task.pipeHint { StandardError.write("reeve: exit code 141\nhint: \(hint)\n") }
-    guard ![.none, .exitCode].contains(task.reason) else { return }
+  private func explain(_ task: Reeve_Api_V1_Task) {
+    let hint = task.details.failureHint
+    if task.reason == .exitCode, !hint.isEmpty {
+      StandardError.write("reeve: exit code \(task.exitCode)\nhint: \(hint)\n")
+    }
+    guard ![.unspecified, .exitCode].contains(task.reason) else { return }
     let file = RunNotice.failedProgram(of: task).flatMap { programFile($0) }
     StandardError.write("reeve: \(RunNotice.end(of: task, file: file))\n")
   }

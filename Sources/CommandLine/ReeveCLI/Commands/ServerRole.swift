@@ -1,5 +1,6 @@
 import ArgumentParser
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
 import ReeveProcess
@@ -99,7 +100,7 @@ struct ServerRole: Verb {
   /// Returns when the master answers, or when a signal ends the server.
   private func waitForMaster(of cluster: ClusterAddress, _ roles: RoleSupervisor) async throws {
     while !roles.isEnding {
-      let answer = try? await ReeveClient.with(cluster, outagePolicy: OutagePolicy(limit: .zero)) {
+      let answer = try? await ClusterClient.with(cluster, outagePolicy: OutagePolicy(limit: .zero)) {
         try await $0.masters()
       }
       if answer != nil { return }

@@ -1,9 +1,13 @@
 import ArgumentParser
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveJobFile
+import ReeveMaster
 import ReeveModel
 import ReeveOutput
 import ReeveRuntime
+import SwiftProtobuf
 
 struct SetPools: Verb {
   static let configuration = CommandConfiguration(
@@ -50,15 +54,15 @@ struct SetPools: Verb {
   @concurrent func perform() async throws -> Int32 {
     let listed = try file.map(Self.read)
     return try await connection.with { client in
-      let views = try await client.pools().pools
-      let known = views.map(\.pool)
+      let existing = try await client.pools()
+      let known = try existing.map { try MachinePool($0.spec, field: "pools") }
       let pools = try listed ?? [settings.pool(named: pool ?? "", among: known)]
       // Unchanged arguments pass, because the machines may run another version.
       for pool in pools
       where pool.agentArguments != known.first(where: { $0.name == pool.name })?.agentArguments {
         try Self.checkAgentArguments(of: pool)
       }
-      _ = try await client.order(.pools(.set(pools)), [])
+      try await Self.send(pools, client)
       let isNew = pools.map { pool in !known.contains { $0.name == pool.name } }
       output.report(
         [Field("pools", .strings(pools.map(\.name)))],
@@ -71,8 +75,24 @@ struct SetPools: Verb {
           hint: "run `reeve pools` after your first submission to see any errors"
         )
       }
-      if !output.json { for pool in pools { Self.noteOldMachines(of: pool, among: views) } }
+      if !output.json { for pool in pools { try Self.noteOldMachines(of: pool, among: existing) } }
       return ExitStatus.done
+    }
+  }
+
+  /// Sets the pools. Errors name the keys of files.
+  private static func send(_ pools: [MachinePool], _ client: ClusterClient) async throws {
+    try PoolCommand.set(pools).validate()
+    let request = Reeve_Api_V1_SetPoolsRequest.with { $0.pools = pools.map { Reeve_Api_V1_PoolSpec($0) } }
+    do { try await client.change { try await $0.cluster.setPools(request, options: $0.options) } } catch var
+      refusal as Refusal
+    {
+      if let (key, field) = Reeve_Api_V1_PoolSpec.fieldsByKey.first(where: {
+        refusal.field.contains($0.value)
+      }) {
+        refusal.field.replace(field, with: key, maxReplacements: 1)
+      }
+      throw refusal
     }
   }
 
@@ -93,14 +113,14 @@ struct SetPools: Verb {
   }
 
   /// Says if a change concerns only machines that start from now on.
-  private static func noteOldMachines(of pool: MachinePool, among views: [PoolView]) {
-    guard let old = views.first(where: { $0.pool.name == pool.name }) else { return }
-    var same = old.pool
+  private static func noteOldMachines(of pool: MachinePool, among existing: [Reeve_Api_V1_Pool]) throws {
+    guard let old = existing.first(where: { $0.spec.name == pool.name }) else { return }
+    var same = try MachinePool(old.spec, field: "pools")
     (same.machinesMax, same.idle, same.hourlyPrice) = (pool.machinesMax, pool.idle, pool.hourlyPrice)
     (same.finishWithin, same.joinWithin, same.keepOutputs) = (
       pool.finishWithin, pool.joinWithin, pool.keepOutputs
     )
-    let count = old.ordered + old.starting + old.running
+    let count = Int(old.orderedCount) + old.starting + old.running
     guard same != pool, count > 0 else { return }
     StandardError.notice(
       "the old settings still apply to \(Amounts.count(count, "machine")) of pool \(pool.name.quoted)",
@@ -115,7 +135,7 @@ struct SetPools: Verb {
     return try PoolFile.read(bytes, in: try wholePath(slash.map { String(file[...$0]) } ?? "."))
   }
 
-  private static func warnIfUnreachable(_ client: ReeveClient) async {
+  private static func warnIfUnreachable(_ client: ClusterClient) async {
     let addresses = ((try? await client.masters()) ?? []).compactMap { try? Address(parsing: $0.address) }
     guard !addresses.isEmpty, addresses.allSatisfy(\.isLoopback) else { return }
     StandardError.notice(

@@ -1,7 +1,11 @@
 import ArgumentParser
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
+import ReeveMaster
 import ReeveModel
 import ReeveOutput
+import SwiftProtobuf
 
 struct Frameworks: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -33,7 +37,7 @@ struct ListFrameworks: Verb {
   @concurrent func perform() async throws -> Int32 {
     let frameworks = try await connection.with { try await $0.frameworks() }
     let output = ListOutput<FrameworkRow>(list.format)
-    output.page(frameworks.map { FrameworkRow($0) })
+    output.page(frameworks.sorted { $0.createTime.wall < $1.createTime.wall }.map { FrameworkRow($0) })
     output.end()
     return ExitStatus.done
   }
@@ -56,8 +60,9 @@ struct RemoveFramework: Verb {
   @OptionGroup var connection: ConnectionOptions
 
   @concurrent func perform() async throws -> Int32 {
-    let ended = try await connection.with {
-      try await $0.order(.removeFramework(JobID(framework)), [])
+    let request = Reeve_Api_V1_RemoveFrameworkRequest.with { $0.frameworkID = framework }
+    let ended = try await connection.change {
+      Int(try await $0.cluster.removeFramework(request, options: $0.options).cancelledTaskCount)
     }
     output.report(
       [Field("framework", .text(framework)), Field("ended", .integer(ended))],
@@ -127,7 +132,7 @@ struct ListRoles: Verb {
     if users { return try await listUsers() }
     let roles = try await connection.with { try await $0.roles() }
     let output = ListOutput<RoleRow>(list.format)
-    output.page(roles.map { RoleRow($0) })
+    output.page(roles.sorted { $0.name < $1.name }.map { RoleRow($0) })
     output.end()
     return ExitStatus.done
   }
@@ -135,7 +140,7 @@ struct ListRoles: Verb {
   @concurrent private func listUsers() async throws -> Int32 {
     let users = try await connection.with { try await $0.users() }
     let output = ListOutput<UserRow>(list.format)
-    output.page(users.map { UserRow($0) })
+    output.page(users.sorted { $0.name < $1.name }.map { UserRow($0) })
     output.end()
     return ExitStatus.done
   }
@@ -185,12 +190,22 @@ struct SetRole: Verb {
       limit: try limit.map { try RoleChange.Quota(parsing: $0, field: "limit") }
     )
     try change.validate()
-    return try await connection.with { client in
-      _ = try await client.order(.role(change), [])
-      let row = try await client.roles().first { $0.role.name == role }.map { RoleRow($0) }
-      output.report(row?.fields ?? [], line: "updated role \(role)")
-      return ExitStatus.done
+    let request = Reeve_Api_V1_UpdateRoleRequest.with {
+      $0.role = role
+      if let weight = change.weight { $0.weight = weight }
+      if let quota = change.guarantee { $0.guarantee = Self.message(of: quota) }
+      if let quota = change.limit { $0.limit = Self.message(of: quota) }
     }
+    let updated = try await connection.change {
+      try await $0.cluster.updateRole(request, options: $0.options)
+    }
+    output.report(RoleRow(updated).fields, line: "updated role \(role)")
+    return ExitStatus.done
+  }
+
+  private static func message(of quota: RoleChange.Quota) -> Reeve_Api_V1_Quota {
+    guard case .amounts(let standard, let custom) = quota else { return Reeve_Api_V1_Quota() }
+    return Reeve_Api_V1_Quota(ResourceQuota(standard, custom: custom))
   }
 
   private static func weight(_ text: String) throws -> Double {
@@ -218,7 +233,8 @@ struct ForgetRole: Verb {
   @OptionGroup var connection: ConnectionOptions
 
   @concurrent func perform() async throws -> Int32 {
-    _ = try await connection.with { try await $0.order(.forgetRole(role), []) }
+    let request = Reeve_Api_V1_ResetRoleRequest.with { $0.role = role }
+    _ = try await connection.change { try await $0.cluster.resetRole(request, options: $0.options) }
     output.report([Field("role", .text(role))], line: "reset role \(role)")
     return ExitStatus.done
   }

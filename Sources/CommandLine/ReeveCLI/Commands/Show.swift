@@ -1,5 +1,7 @@
 import ArgumentParser
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
 import ReeveRuntime
@@ -56,20 +58,20 @@ struct Show: Verb {
       }
       let jobs = selector.task == nil && selector.label == nil ? try await self.jobs(selector, client) : []
       // People who ask for a job with a single command want to see that command.
-      if let job = jobs.first, !isSummary || job.counts.total != 1 || job.isOpen {
+      if let job = jobs.first, !isSummary || job.taskCounts.total != 1 || job.open {
         show(job)
       } else {
         let task = try await client.task(selector, details: true)
-        show(task, of: try await client.job(task.job))
+        show(task, of: try await client.job(task.jobID))
       }
       return ExitStatus.done
     }
   }
 
   /// Finds the job with this ID. Empty: there is none, but the text may name a task of an array.
-  private func jobs(_ selector: TaskSelector, _ client: ReeveClient) async throws -> [JobProgress] {
+  private func jobs(_ selector: TaskSelector, _ client: ClusterClient) async throws -> [Reeve_Api_V1_Job] {
     do {
-      return [try await client.job(JobID(selector.job))]
+      return [try await client.job(selector.job)]
     } catch let refusal as Refusal
       where refusal.code == .notFound && TaskSelector.indexed(selector.job) != nil
     {
@@ -77,17 +79,18 @@ struct Show: Verb {
     }
   }
 
-  private func show(_ job: JobProgress) {
-    guard isSummary else { return show(JobRow(job).fields, cancelledBy: job.cancelledBy) }
+  private func show(_ job: Reeve_Api_V1_Job) {
+    guard isSummary else { return show(JobRow(job).fields, cancelledBy: job.cancellingUsers) }
     StandardOutput.write(Summary(job).text)
   }
 
-  private func show(_ task: TaskView, of job: JobProgress) {
+  private func show(_ task: Reeve_Api_V1_Task, of job: Reeve_Api_V1_Job) {
     guard !isSummary else {
       return StandardOutput.write(Summary(task, of: job, at: BootClock().now().wall).text)
     }
-    let fields = TaskRow(task, labels: job.labels).fields + [Field("keptUntil", .time(job.keptUntil))]
-    show(fields, cancelledBy: [task.details?.cancelledBy ?? ""].filter { !$0.isEmpty })
+    let fields =
+      TaskRow(task, labels: job.labels).fields + [Field("keptUntil", .time(job.filesExpireTime.wall))]
+    show(fields, cancelledBy: [task.details.cancellingUser].filter { !$0.isEmpty })
   }
 
   private func show(_ fields: [Field], cancelledBy users: [String]) {

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Glibc
 import ReeveClient
+import ReeveCommandClient
 import ReeveJobFile
 import ReeveModel
 import ReeveOutput

@@ -1,8 +1,12 @@
 import ArgumentParser
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
+import ReeveMaster
 import ReeveModel
 import ReeveOutput
 import ReeveRuntime
+import SwiftProtobuf
 
 struct Tokens: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -85,12 +89,17 @@ struct CreateToken: Verb {
   func validate() throws { try check(user, of: "user", as: "--user") }
 
   @concurrent func perform() async throws -> Int32 {
-    let caller = Caller(user: user, access: access ?? .user)
-    let (record, login) = try await connection.with {
-      try await $0.createToken(for: caller, lifetime: expires ?? .seconds(30 * 86_400))
+    let request = Reeve_Api_V1_CreateTokenRequest.with {
+      $0.user = user
+      $0.accessLevel = Reeve_Api_V1_AccessLevel.allCases.first { $0.shown == access?.rawValue } ?? .user
+      if let expires { $0.lifetime = Google_Protobuf_Duration(expires) }
     }
+    let response = try await connection.change(once: true, fields: ["lifetime": "expires"]) {
+      try await $0.cluster.createToken(request, options: $0.options)
+    }
+    let login = try ClusterLogin(parsing: response.login, from: "the answer")
     output.report(
-      TokenRow(record).fields + [Field("login", .text(login.text))],
+      TokenRow(response.token).fields + [Field("login", .text(login.text))],
       line: login.text.last == "\n" ? String(login.text.dropLast()) : login.text
     )
     if !output.json { warnIfLocal(login.addresses) }
@@ -118,9 +127,9 @@ struct ListTokens: Verb {
   @OptionGroup var connection: ConnectionOptions
 
   @concurrent func perform() async throws -> Int32 {
-    let records = try await connection.with { try await $0.tokens() }
+    let tokens = try await connection.with { try await $0.tokens() }
     let output = ListOutput<TokenRow>(list.format)
-    output.page(records.sorted { ($0.expires, $0.id) < ($1.expires, $1.id) }.map { TokenRow($0) })
+    output.page(tokens.sorted { $0.expireTime.wall < $1.expireTime.wall }.map { TokenRow($0) })
     output.end()
     return ExitStatus.done
   }
@@ -153,7 +162,11 @@ struct RevokeToken: Verb {
   @OptionGroup var connection: ConnectionOptions
 
   @concurrent func perform() async throws -> Int32 {
-    let row = TokenRow(try await connection.with { try await $0.revokeToken(id) })
+    let request = Reeve_Api_V1_RevokeTokenRequest.with { $0.tokenID = CredentialRecord.text(ofID: id) }
+    let token = try await connection.change(once: true) {
+      try await $0.cluster.revokeToken(request, options: $0.options)
+    }
+    let row = TokenRow(token)
     output.report(row.fields, line: "\(row.state) \(row.selector) revoked")
     return ExitStatus.done
   }

@@ -1,7 +1,10 @@
 import ArgumentParser
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
+import SwiftProtobuf
 
 struct Top: Verb {
   static let configuration = CommandConfiguration(
@@ -35,11 +38,11 @@ struct Top: Verb {
     }
   }
 
-  private func show(_ overview: ClusterOverview, _ client: ReeveClient) async throws {
-    let jobs = try await client.jobs(Query.JobFilter(limit: 1_000))
+  private func show(_ overview: Reeve_Api_V1_Overview, _ client: ClusterClient) async throws {
+    let jobs = try await client.jobs(.with { $0.recent = true }, limit: 1_000)
     StandardOutput.write(OverviewSheet(overview).text)
     let output = ListOutput<JobRow>(.table)
-    output.page(jobs.filter { $0.counts.unfinished > 0 }.prefix(limit).map { JobRow($0) })
+    output.page(jobs.filter { $0.taskCounts.unfinished > 0 }.prefix(limit).map { JobRow($0) })
     output.end()
   }
 }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Foundation
+import ReeveAPI
 import ReeveClient
 import ReeveModel
 import ReeveOutput
@@ -27,11 +28,13 @@ struct UI: Verb {
 
   @concurrent func perform() async throws -> Int32 {
     let cluster = try await connection.cluster()
-    let page = try await connection.with { try await $0.webLink() }
-    var address = page.address
+    let page = try await connection.with { client in
+      try await client.call { try await $0.cluster.createLoginLink(.init(), options: $0.options) }
+    }
+    var address = try Address(parsing: page.address)
     // A master that listens on all interfaces is reached at the host that this client uses.
     if address.isAnywhere { address.host = cluster.addresses[0].host }
-    let base = "\(page.usesHTTPS ? "https" : "http")://\(address)"
+    let base = "\(page.https ? "https" : "http")://\(address)"
     let link = "\(base)/login?code=\(page.code)"
     output.report([Field("link", .text(link)), Field("api", .text("\(base)/v1"))], line: link)
     if address.isLoopback, let master = cluster.addresses.first, !master.isLoopback, !master.isAnywhere,

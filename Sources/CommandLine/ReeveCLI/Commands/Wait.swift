@@ -1,6 +1,8 @@
 import ArgumentParser
 import Glibc
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
 
@@ -64,7 +66,7 @@ struct JobWait: Sendable {
   var jobs: [JobID]
   var quiet: Bool
   var timeout: Duration?
-  var onEnd: @Sendable ([JobProgress]) -> Void = { _ in }
+  var onEnd: @Sendable ([Reeve_Api_V1_Job]) -> Void = { _ in }
 
   init(jobs: [JobID], quiet: Bool) {
     self.jobs = jobs
@@ -72,7 +74,7 @@ struct JobWait: Sendable {
   }
 
   /// - Returns: the exit status.
-  @concurrent func perform(_ client: ReeveClient) async throws -> Int32 {
+  @concurrent func perform(_ client: ClusterClient) async throws -> Int32 {
     let names = jobs.map(\.text).joined(separator: " ")
     let continues = jobs.count == 1 ? "the job continues" : "the jobs continue"
     Interruption.explain(
@@ -80,7 +82,7 @@ struct JobWait: Sendable {
       hint: "wait again with `reeve wait \(names)`"
     )
     let display = ProgressDisplay(jobs: jobs.count, quiet: quiet)
-    let ended = try await withThrowingTaskGroup(of: [JobProgress]?.self) { group in
+    let ended = try await withThrowingTaskGroup(of: [Reeve_Api_V1_Job]?.self) { group in
       group.addTask {
         try await client.watch(jobs, outagePolicy: .announced(display.say), onProgress: display.note)
       }
@@ -104,13 +106,13 @@ struct JobWait: Sendable {
   }
 
   /// Prints which tasks have failed and why.
-  private func nameFailures(in ended: [JobProgress], _ client: ReeveClient) async {
-    guard let failed = ended.first(where: { $0.counts[.failed] > 0 }) else { return }
+  private func nameFailures(in ended: [Reeve_Api_V1_Job], _ client: ClusterClient) async {
+    guard let failed = ended.first(where: { $0.taskCounts.failed > 0 }) else { return }
     do {
       for line in try await FailureReport.of(ended, client).lines { StandardError.write(line + "\n") }
     } catch {
       // The exit code is already known, even if the master has gone away.
-      StandardError.write("hint: list all failed tasks with `reeve ps \(failed.id) --state failed`\n")
+      StandardError.write("hint: list all failed tasks with `reeve ps \(failed.jobID) --state failed`\n")
     }
   }
 }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ReeveClient
+import ReeveCommandClient
 import ReeveJobFile
 import ReeveModel
 import ReeveOutput

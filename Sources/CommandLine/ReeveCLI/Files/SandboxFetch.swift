@@ -1,3 +1,4 @@
+import ReeveAPI
 import ReeveClient
 import ReeveModel
 import ReeveOutput
@@ -36,7 +37,7 @@ struct FetchResult: Sendable {
 
 /// Copies the files of tasks to the user's machine.
 final class SandboxFetch: Sendable {
-  let client: ReeveClient
+  let client: ClusterClient
   /// `nil`: all files.
   let path: String?
   /// `nil`: the latest attempt.
@@ -53,7 +54,7 @@ final class SandboxFetch: Sendable {
   }
 
   init(
-    _ client: ReeveClient,
+    _ client: ClusterClient,
     path: String?,
     attempt: AttemptChoice?,
     overwrites: Bool,
@@ -65,7 +66,7 @@ final class SandboxFetch: Sendable {
   }
 
   /// Fetches the files of a task. Other tasks can continue after a failure, unless a file can't be written.
-  func fetch(_ task: TaskView, into directory: String) async throws {
+  func fetch(_ task: Reeve_Api_V1_Task, into directory: String) async throws {
     do {
       try await copy(task, into: directory)
     } catch let refusal as Refusal {
@@ -77,18 +78,18 @@ final class SandboxFetch: Sendable {
     }
   }
 
-  private func copy(_ task: TaskView, into directory: String) async throws {
+  private func copy(_ task: Reeve_Api_V1_Task, into directory: String) async throws {
     let sandbox = try await client.sandbox(of: task, attempt)
-    let found = try await client.files(in: sandbox, path: path)
+    let found = try await client.connection.files(in: sandbox, path: path)
     guard !found.isEmpty else { throw task.emptySandbox }
     let hint = "use --overwrite, or --to for another directory"
     let target = try TargetDirectory(directory, for: found, overwrites: overwrites, conflictHint: hint)
     notice(target.plan.omitted.filter { !$0.isFailure }, of: task)
     defer { add(target.result, target.plan, of: task) }
-    try await client.copy(sandbox, to: target, outagePolicy: outagePolicy)
+    try await client.connection.copy(sandbox, to: target, outagePolicy: outagePolicy)
   }
 
-  private func add(_ copied: TargetDirectory.CopiedFiles, _ plan: FetchPlan, of task: TaskView) {
+  private func add(_ copied: TargetDirectory.CopiedFiles, _ plan: FetchPlan, of task: Reeve_Api_V1_Task) {
     var result = FetchResult(files: copied.count, bytes: copied.bytes, unchanged: plan.unchanged)
     result.unreadable = copied.unreadable + plan.omitted.filter(\.isFailure)
     for i in result.unreadable.indices {
@@ -97,7 +98,7 @@ final class SandboxFetch: Sendable {
     state.withLock { $0.result.add(result) }
   }
 
-  private func notice(_ omitted: [FetchPlan.OmittedFile], of task: TaskView) {
+  private func notice(_ omitted: [FetchPlan.OmittedFile], of task: Reeve_Api_V1_Task) {
     guard let first = omitted.first else { return }
     let others = omitted.count > 1 ? ", and \(Amounts.count(omitted.count - 1, "other file"))" : ""
     StandardError.write("reeve: \(task.fullName): left out \(first.path.quoted), \(first.reason)\(others)\n")

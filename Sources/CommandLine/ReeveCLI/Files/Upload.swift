@@ -47,7 +47,7 @@ struct Upload: Sendable {
   }
 
   /// Sends the archives that the cluster doesn't have.
-  func send(_ client: ReeveClient, isQuiet: Bool = false) async throws {
+  func send(_ client: ClusterClient, isQuiet: Bool = false) async throws {
     let size = archives.reduce(0) { $0 + Int64($1.bytes.count) }
     let notice = Task {
       try await Task.sleep(for: Self.silentMax)
@@ -57,7 +57,7 @@ struct Upload: Sendable {
     try await withThrowingTaskGroup(of: Void.self) { group in
       for (i, one) in archives.enumerated() {
         if i >= Self.parallelMax { try await group.next() }
-        group.addTask { try await client.upload(one) }
+        group.addTask { try await client.connection.upload(one) }
       }
       try await group.waitForAll()
     }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 
 /// Options for the connection to the cluster.
@@ -42,13 +43,22 @@ struct ConnectionOptions: ParsableArguments {
   }
 
   /// Runs `body` with a client, and closes its connection afterwards.
-  @concurrent func with<R: Sendable>(_ body: @Sendable (ReeveClient) async throws -> R) async throws -> R {
+  @concurrent func with<R: Sendable>(_ body: @Sendable (ClusterClient) async throws -> R) async throws -> R {
     guard let early = await EarlyConnection.take() else {
-      return try await ReeveClient.with(try await cluster(), outagePolicy: try outagePolicy, body: body)
+      return try await ClusterClient.with(try await cluster(), outagePolicy: try outagePolicy, body: body)
     }
-    let client = ReeveClient(continuing: early, outagePolicy: try outagePolicy)
+    let client = ClusterClient(ReeveClient(continuing: early, outagePolicy: try outagePolicy))
     defer { client.close() }
     return try await body(client)
+  }
+
+  /// Makes one call with `ClusterClient.change`.
+  @concurrent func change<Response: Sendable>(
+    once: Bool = false,
+    fields: [String: String] = [:],
+    _ body: @escaping @Sendable (ClusterClient.Services) async throws -> Response
+  ) async throws -> Response {
+    try await with { try await $0.change(once: once, fields: fields, body) }
   }
 }
 

@@ -1,6 +1,9 @@
 import ArgumentParser
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
+import SwiftProtobuf
 
 /// Selects tasks by a text that a user writes.
 ///
@@ -76,13 +79,13 @@ struct Selector: ExpressibleByArgument, Sendable {
 
   /// - Throws: `notFound` if the caller has no job for `last`; `UsageError` if the selector doesn't name a
   ///   job.
-  func jobID(_ client: ReeveClient) async throws -> JobID {
+  func jobID(_ client: ClusterClient) async throws -> JobID {
     guard label == nil else { throw noJob }
     return JobID(try await jobText(client))
   }
 
   func resolve(
-    _ client: ReeveClient,
+    _ client: ClusterClient,
     state: ShownState? = nil,
     user: String? = nil
   ) async throws -> TaskSelector {
@@ -98,24 +101,24 @@ struct Selector: ExpressibleByArgument, Sendable {
   /// Whether the text stands for the caller's newest job, as `last` and `last.17` do. `last.week` is a job ID.
   static func isLast(_ job: String) -> Bool { job == "last" || TaskSelector.indexed(job)?.name == "last" }
 
-  private func jobText(_ client: ReeveClient) async throws -> String {
+  private func jobText(_ client: ClusterClient) async throws -> String {
     guard Self.isLast(job) else { return job }
-    let filter = Query.JobFilter(user: client.user, all: true, limit: 1)
-    guard let newest = try await client.jobs(filter).first else {
+    let filter = Reeve_Api_V1_ListJobsRequest.with { $0.user = client.connection.user }
+    guard let newest = try await client.jobs(filter, limit: 1).first else {
       throw Refusal(
         .notFound,
         "job \"last\" not found: you haven't submitted a job yet",
         hint: "list the jobs of all users with `reeve ps --all`"
       )
     }
-    return newest.id.text + job.dropFirst("last".count)
+    return newest.jobID + job.dropFirst("last".count)
   }
 }
 
 extension [Selector] {
   /// Resolves all selectors, with packed ones unpacked.
   func resolve(
-    _ client: ReeveClient,
+    _ client: ClusterClient,
     state: ShownState? = nil,
     user: String? = nil
   ) async throws -> [TaskSelector] {

@@ -1,27 +1,29 @@
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
 
 /// An unfinished job that a submission found under its ID, so that nothing was submitted.
 struct EarlierJob: Sendable {
-  fileprivate let job: JobProgress
+  fileprivate let job: Reeve_Api_V1_Job
 
-  var line: String { "nothing submitted: job \(job.id) already exists (\(job.shown))" }
+  var line: String { "nothing submitted: job \(job.jobID) already exists (\(job.state.shown))" }
 
   /// The error if the job has ended, with the way to run it again. `nil`: it hasn't ended.
   fileprivate var refusal: Refusal? {
     let advice: String
-    switch job.shown {
+    switch job.state.shown {
     case "completed": advice = "to run it again, submit it with another ID or without one"
-    case "failed": advice = "run its failed tasks again with `reeve retry \(job.id)`"
-    case "cancelled": advice = "run it again with `reeve retry --cancelled \(job.id)`"
+    case "failed": advice = "run its failed tasks again with `reeve retry \(job.jobID)`"
+    case "cancelled": advice = "run it again with `reeve retry --cancelled \(job.jobID)`"
     default: return nil
     }
     return Refusal(.conflict, line, hint: advice)
   }
 }
 
-extension ReeveClient {
+extension ClusterClient {
   /// Finds the job that a submission found under its ID.
   ///
   /// `nil`: the submission created a job or extended an open one. That is also true if this client has
@@ -29,7 +31,7 @@ extension ReeveClient {
   /// - Throws: `conflict` if the job has ended, because nothing runs then.
   @concurrent func earlierJob(_ submitted: Submitted, _ spec: JobSpec) async throws -> EarlierJob? {
     guard submitted.known, spec.addition.isEmpty else { return nil }
-    let earlier = EarlierJob(job: try await job(submitted.id))
+    let earlier = EarlierJob(job: try await job(submitted.id.text))
     if let refusal = earlier.refusal { throw refusal }
     return earlier
   }

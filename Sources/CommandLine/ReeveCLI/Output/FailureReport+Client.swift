@@ -1,20 +1,25 @@
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
+import SwiftProtobuf
 
 extension FailureReport {
   /// Finds the first failed tasks of ended jobs.
-  @concurrent static func of(_ jobs: [JobProgress], _ client: ReeveClient) async throws -> FailureReport {
-    var tasks: [TaskView] = []
+  @concurrent static func of(_ jobs: [Reeve_Api_V1_Job], _ client: ClusterClient) async throws
+    -> FailureReport
+  {
+    var tasks: [Reeve_Api_V1_Task] = []
     var longer: JobID?
-    for job in jobs where job.counts[.failed] > 0 {
+    for job in jobs where job.taskCounts.failed > 0 {
       // If all failures come from dependencies on other jobs, the first one explains the others.
-      let count = max(1, job.ownFailures)
+      let count = max(1, job.taskCounts.ownFailures)
       let limit = min(count, Self.tasksMax - tasks.count)
       for name in try await Self.names(limit, of: job, client) {
-        tasks.append(try await client.task(TaskSelector(job: job.id, task: name), details: true))
+        tasks.append(try await client.task(name, in: job.jobID))
       }
-      if count > limit, longer == nil { longer = job.id }
+      if count > limit, longer == nil { longer = JobID(job.jobID) }
     }
     return FailureReport(tasks, longer: longer)
   }
@@ -22,17 +27,17 @@ extension FailureReport {
   /// The names of the first tasks that failed by themselves, or of the first skipped ones if there are none.
   static func names(
     _ limit: Int,
-    of job: JobProgress,
-    _ client: ReeveClient
+    of job: Reeve_Api_V1_Job,
+    _ client: ClusterClient
   ) async throws -> [String] {
     guard limit > 0 else { return [] }
-    var filter = Query.TaskFilter(what: TaskSelector(job: job.id.text, state: "failed"))
+    var request = Reeve_Api_V1_ListTasksRequest.with { ($0.jobID, $0.states) = (job.jobID, [.failed]) }
     var names: [String] = []
     repeat {
-      guard case .tasks(let tasks, let next) = try await client.ask(.tasks(filter)) else { break }
-      names += tasks.filter { job.ownFailures == 0 || !$0.isSkipped }.map(\.name)
-      filter.after = next
-    } while names.count < limit && filter.after != 0
+      let page = try await client.page(request)
+      names += page.tasks.filter { job.taskCounts.ownFailures == 0 || !$0.isSkipped }.map(\.taskID)
+      request.pageToken = page.nextPageToken
+    } while names.count < limit && !request.pageToken.isEmpty
     return Array(names.prefix(limit))
   }
 }

@@ -1,4 +1,6 @@
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
 import ReeveRuntime
@@ -6,7 +8,7 @@ import Synchronization
 
 /// Prints the output of the selected tasks.
 struct LogReader: Sendable {
-  let client: ReeveClient
+  let client: ClusterClient
   let what: TaskSelector
   var format: LogLines.LineFormat
   let outagePolicy: OutagePolicy
@@ -26,10 +28,12 @@ struct LogReader: Sendable {
   private static let followedMax = 100
   /// The shortest time between two searches for new tasks.
   private static let pause = Duration.milliseconds(300)
+  /// Searches start from the first page again after this time, because page tokens expire after a day.
+  private static let tokenAgeMax = Duration.seconds(3_600)
   /// Tasks per page.
   private static let page = 1_000
 
-  init(client: ReeveClient, what: TaskSelector, format: LogLines.LineFormat, outagePolicy: OutagePolicy) {
+  init(client: ClusterClient, what: TaskSelector, format: LogLines.LineFormat, outagePolicy: OutagePolicy) {
     self.client = client
     self.what = what
     self.format = format
@@ -67,11 +71,11 @@ struct LogReader: Sendable {
   private var isOpen: Bool {
     get async throws {
       guard what.isWholeJob, TaskSelector.indexed(what.job) == nil else { return false }
-      return try await client.job(JobID(what.job)).isOpen
+      return try await client.job(what.job).open
     }
   }
 
-  private func log(of task: TaskView, after previous: Promise<Void>?) -> TaskLog {
+  private func log(of task: Reeve_Api_V1_Task, after previous: Promise<Void>?) -> TaskLog {
     var format = format
     if withNames { format.prefix = "\(task.fullName): " }
     return TaskLog(task.fullName, format, streams, follows: follows, after: previous)
@@ -84,12 +88,12 @@ struct LogReader: Sendable {
     var selected = what
     if isOnlyFailed { selected.state = TaskState.failed.shown }
     try await withThrowingTaskGroup(of: Void.self) { group in
-      var next: Query.TaskFilter? = Query.TaskFilter(what: selected, limit: Self.page)
+      var next: String? = ""
       var running = 0
       var previous: Promise<Void>?
-      while let filter = next {
-        let page = try await client.page(filter, outagePolicy: outagePolicy)
-        next = page.next
+      while let token = next {
+        let page = try await list(selected, from: token)
+        next = page.nextPageToken.isEmpty ? nil : page.nextPageToken
         for task in page.tasks {
           guard hasOutput(task) else {
             summary.skip(task)
@@ -112,17 +116,16 @@ struct LogReader: Sendable {
     var reader = self
     try await withThrowingDiscardingTaskGroup { group in
       var search = LogSearch()
+      var renewed = ContinuousClock.now
       while true {
         let start = ContinuousClock.now
+        if start - renewed > Self.tokenAgeMax { (search.firstPageToken, renewed) = ("", start) }
         search.begin()
-        var next: Query.TaskFilter? = Query.TaskFilter(
-          what: what,
-          after: search.settledUpTo,
-          limit: Self.page
-        )
-        while let filter = next {
-          let page = try await client.page(filter, outagePolicy: outagePolicy)
-          next = page.next
+        var next: String? = search.firstPageToken
+        while let token = next {
+          let page = try await list(what, from: token)
+          defer { search.endPage(nextToken: page.nextPageToken) }
+          next = page.nextPageToken.isEmpty ? nil : page.nextPageToken
           for task in page.tasks {
             let hasRoom = followed.count < Self.followedMax
             guard search.take(task, hasOutput: hasOutput(task), hasRoom: hasRoom) else { continue }
@@ -143,30 +146,36 @@ struct LogReader: Sendable {
     }
   }
 
-  private func hasOutput(_ task: TaskView) -> Bool {
+  private func list(_ selector: TaskSelector, from token: String) async throws
+    -> Reeve_Api_V1_ListTasksResponse
+  {
+    var request = Reeve_Api_V1_ListTasksRequest(selector, pageSize: Self.page)
+    (request.pageToken, request.includeSettings) = (token, true)
+    return try await client.page(request, outagePolicy: outagePolicy)
+  }
+
+  private func hasOutput(_ task: Reeve_Api_V1_Task) -> Bool {
     if isOnlyFailed, task.state != .failed { return false }
     return task.hasRun && attempt?.exists(in: task) ?? true && sharedFiles.isFirst(task, streams)
   }
 
-  private func read(_ task: TaskView, into log: TaskLog, _ outagePolicy: OutagePolicy) async throws {
+  private func read(_ task: Reeve_Api_V1_Task, into log: TaskLog, _ outagePolicy: OutagePolicy) async throws {
     // Otherwise the next task would wait forever after an error.
     defer { log.isOver.give(()) }
-    var wanted = LogsWanted(
-      job: task.job,
-      task: task.name,
-      stdout: streams != .stderr,
-      stderr: streams != .stdout,
-      follow: follows
-    )
+    var wanted = Reeve_Api_V1_StreamLogsRequest()
+    (wanted.jobID, wanted.taskID, wanted.follow) = (task.jobID, task.taskID, follows)
+    if streams != .both { wanted.stream = streams == .stderr ? .stderr : .stdout }
     // All lines are needed to find the last ones that match.
-    if let tail = format.tail { wanted.lastLines = format.pattern == nil ? max(1, tail) : .max }
-    if let attempt { wanted.attempt = try await find(attempt, of: task) }
+    if let tail = format.tail {
+      wanted.tailLines = format.pattern == nil ? Int32(clamping: max(1, tail)) : .max
+    }
+    if let attempt { wanted.attemptID = try await find(attempt, of: task) }
     let end = try await client.logs(wanted, outagePolicy: outagePolicy) { await log.show($0) }
     let matches = await log.end()
     let last = end.task ?? task
     if last.mayLackOutput { summary.notePowerCut(of: last) }
     // Without a chosen attempt, it is enough if other tasks have output.
-    let couldNotStart = last.reason.precedesStart && attempt == nil && end.missing != nil
+    let couldNotStart = last.failure.precedesStart && attempt == nil && end.missing != nil
     if last.hasRun, !couldNotStart {
       summary.add(end, matches: matches)
     } else {
@@ -174,26 +183,26 @@ struct LogReader: Sendable {
     }
   }
 
-  private func find(_ attempt: AttemptChoice, of task: TaskView) async throws -> AttemptID {
-    let task = try await client.task(TaskSelector(job: task.job, task: task.name), details: true)
-    return try attempt.view(in: task).attempt
+  private func find(_ attempt: AttemptChoice, of task: Reeve_Api_V1_Task) async throws -> String {
+    let task = try await client.task(task.taskID, in: task.jobID)
+    return try attempt.view(in: task).attemptID
   }
 }
 
 /// Finds tasks that append to the same files, so that their output is shown once.
 private final class SharedOutputFiles: Sendable {
-  private let first = Mutex<[[String]: TaskNumber]>([:])
+  private let first = Mutex<[[String]: String]>([:])
 
   /// Whether no earlier task has the same files for the selected streams.
-  func isFirst(_ task: TaskView, _ streams: LogStreams) -> Bool {
-    guard task.outputFiles.appends else { return true }
+  func isFirst(_ task: Reeve_Api_V1_Task, _ streams: LogStreams) -> Bool {
+    guard task.details.appendOutput else { return true }
     let selected = streams == .both ? [false, true] : [streams == .stderr]
-    let files = selected.compactMap { task.outputFile(isStderr: $0, of: task.attempt, on: task.node) }
+    let files = selected.compactMap { task.outputFile(isStderr: $0) }
     guard files.count == selected.count, files.allSatisfy({ $0.hasPrefix("/") }) else { return true }
     return first.withLock { first in
       let key = [task.node] + files
-      first[key] = first[key] ?? task.number
-      return first[key] == task.number
+      first[key] = first[key] ?? task.fullName
+      return first[key] == task.fullName
     }
   }
 }

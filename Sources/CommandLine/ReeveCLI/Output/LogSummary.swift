@@ -1,4 +1,6 @@
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
 import Synchronization
@@ -15,7 +17,7 @@ final class LogSummary: Sendable {
     var missing: (reason: Refusal, count: Int)?
     var isLimitKnown = false
     /// The first task whose output a power cut may have destroyed, and the number of such tasks.
-    var powerCut: (task: TaskView, count: Int)?
+    var powerCut: (task: Reeve_Api_V1_Task, count: Int)?
   }
 
   private let state = Mutex(LogSummaryState())
@@ -32,11 +34,11 @@ final class LogSummary: Sendable {
   /// - Parameters:
   ///   - task: a task without output.
   ///   - reason: why it has none. `nil`: it never ran.
-  func skip(_ task: TaskView, because reason: Refusal? = nil) {
+  func skip(_ task: Reeve_Api_V1_Task, because reason: Refusal? = nil) {
     state.withLock { $0.skipped = $0.skipped ?? reason ?? task.reasonForNoOutput }
   }
 
-  func notePowerCut(of task: TaskView) {
+  func notePowerCut(of task: Reeve_Api_V1_Task) {
     state.withLock { $0.powerCut = ($0.powerCut?.task ?? task, ($0.powerCut?.count ?? 0) + 1) }
   }
 
@@ -76,9 +78,12 @@ final class LogSummary: Sendable {
   }
 }
 
-extension TaskView {
+extension Reeve_Api_V1_Task {
   /// Whether a power cut may have destroyed output. Files of `--stdout` and `--stderr` are never synced.
-  var mayLackOutput: Bool { isHitByPowerCut && !(hasDurableOutputs && outputFiles == .none) }
+  var mayLackOutput: Bool {
+    let isSynced = state == .completed && !details.outputs.isEmpty
+    return powerCut && !(isSynced && details.stdoutPath.isEmpty && details.stderrPath.isEmpty)
+  }
 
   fileprivate var reasonForNoOutput: Refusal {
     guard state.isTerminal else {

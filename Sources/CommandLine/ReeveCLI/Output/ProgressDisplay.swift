@@ -1,3 +1,4 @@
+import ReeveAPI
 import ReeveModel
 import ReeveOutput
 import ReeveRuntime
@@ -29,7 +30,7 @@ final class ProgressDisplay: Sendable {
     state = Mutex(ProgressDisplayState(progress: Progress(at: now), pace: pace))
   }
 
-  func note(_ job: JobProgress) {
+  func note(_ job: Reeve_Api_V1_Job) {
     let now = BootClock.boot()
     let delay = state.withLock { state -> TimeSpan? in
       state.progress.note(job)

@@ -1,4 +1,6 @@
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
 import ReeveRuntime
@@ -14,15 +16,15 @@ struct Screen {
   ///
   /// This function runs until it is cancelled or fails.
   @concurrent func keep(
-    _ client: ReeveClient,
-    show: @escaping @Sendable (ClusterOverview) async throws -> Void
+    _ client: ClusterClient,
+    show: @escaping @Sendable (Reeve_Api_V1_Overview) async throws -> Void
   ) async throws {
     let (changes, news) = AsyncStream.makeStream(
-      of: ClusterOverview.self,
+      of: Reeve_Api_V1_Overview.self,
       bufferingPolicy: .bufferingNewest(1)
     )
     try await withThrowingTaskGroup(of: Void.self) { group in
-      let last = LatestValue<ClusterOverview>()
+      let last = LatestValue<Reeve_Api_V1_Overview>()
       group.addTask {
         let outagePolicy = OutagePolicy.announced { StandardError.write($0 + "\n") }
         try await client.watchCluster(outagePolicy: outagePolicy) { overview in

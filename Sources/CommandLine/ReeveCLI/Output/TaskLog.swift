@@ -1,4 +1,5 @@
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
 import ReeveRuntime
@@ -12,7 +13,7 @@ final class TaskLog: Sendable {
   private struct TaskLogState {
     /// Standard output and standard error of the task.
     var lines: [LogLines]
-    var attempt = AttemptID.none
+    var attempt = ""
     /// Output that waits for the turn of this task.
     var held: [Part] = []
     var heldBytes = 0
@@ -50,7 +51,7 @@ final class TaskLog: Sendable {
   func show(_ piece: LogsPiece) async {
     let isFull = state.withLock { state in
       // The last lines of the first attempt are kept until all of its existing output is there.
-      if state.attempt != .none, state.attempt != piece.attempt { endLines(&state) }
+      if !state.attempt.isEmpty, state.attempt != piece.attempt { endLines(&state) }
       state.attempt = piece.attempt
       if let notice = piece.cutNotice(of: name) { write((true, Array(notice.utf8)), &state) }
       let stream = piece.isStderr ? 1 : 0
@@ -105,7 +106,7 @@ extension LogsPiece {
   /// Says how much output is missing before this piece. `nil`: nothing.
   func cutNotice(of task: String) -> String? {
     guard cut > 0 else { return nil }
-    let size = Amounts.size(Int64(clamping: cut))
+    let size = Amounts.size(cut)
     return "reeve: \(task): \(size) of output left out here, because it exceeded --keep-output\n"
   }
 }

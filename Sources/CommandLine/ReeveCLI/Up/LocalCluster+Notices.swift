@@ -1,6 +1,8 @@
 import Glibc
+import ReeveAPI
 import ReeveAgent
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
 import ReeveProcess
@@ -10,16 +12,18 @@ extension LocalCluster {
   /// Says how to use the cluster once each node has been up. Virtual nodes may go down before the last one
   /// is up.
   func announce(_ cluster: ClusterAddress, _ roles: RoleSupervisor) async throws {
-    try await ReeveClient.with(cluster, outagePolicy: OutagePolicy(limit: .zero)) { client in
+    try await ClusterClient.with(cluster, outagePolicy: OutagePolicy(limit: .zero)) { client in
       var notice = WaitNotice()
       var seen: Set<String> = []
       while !roles.isEnding {
         let all = try? await client.nodes()
-        let up = all?.filter { $0.status.state == .up && $0.status.name.hasPrefix("node-") } ?? []
-        seen.formUnion(up.lazy.map(\.status.name))
+        let up =
+          all?.filter { ![.suspect, .lost, .unknown].contains($0.state) && $0.name.hasPrefix("node-") } ?? []
+        seen.formUnion(up.lazy.map(\.name))
         if all != nil, seen.count >= nodes {
           // With a certificate, the page is at a host name that only `reeve ui` shows.
-          let page = masterOptions.contains("--http-cert") ? nil : try? await client.masters().first?.http
+          let page =
+            masterOptions.contains("--http-cert") ? nil : try? await client.masters().first?.httpAddress
           greet(up, page: page ?? "")
           try tell(cluster)
           if isDetached { try BackgroundStart.finish(loggingTo: "\(directory.logs)/up.log") }
@@ -41,7 +45,7 @@ extension LocalCluster {
   }
 
   /// Tells people on standard error. Scripts read the variables on standard output.
-  private func greet(_ up: [NodeView], page: String) {
+  private func greet(_ up: [Reeve_Api_V1_Node], page: String) {
     let lines =
       LocalClusterNotice.ready(
         nodes: nodes,

@@ -1,5 +1,7 @@
 import Glibc
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveFaults
 import ReeveModel
 
@@ -51,14 +53,14 @@ struct Trouble {
   let accounts: ProcessCosts
   private(set) var counts: [ChaosFault: Int] = [:]
   private let cluster: FragileCluster
-  private let client: ReeveClient
+  private let client: ClusterClient
   private var chance = SeededRandom(1)
   private var turn = 0
 
   /// The range of delays, in milliseconds.
   private static let delays = 0...20
 
-  init(of cluster: FragileCluster, client: ReeveClient, _ accounts: ProcessCosts) {
+  init(of cluster: FragileCluster, client: ClusterClient, _ accounts: ProcessCosts) {
     (self.cluster, self.client, self.accounts) = (cluster, client, accounts)
   }
 
@@ -85,7 +87,7 @@ struct Trouble {
   }
 
   /// Waits until the leader has synchronized with all racks.
-  private static func waitForRecovery(_ client: ReeveClient) async throws {
+  private static func waitForRecovery(_ client: ClusterClient) async throws {
     while (try? await client.racks())?.allSatisfy({ $0.state == .connected }) != true {
       try await Task.sleep(for: .milliseconds(50))
     }

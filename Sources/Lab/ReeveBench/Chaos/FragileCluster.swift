@@ -2,7 +2,9 @@ import Foundation
 import Glibc
 import NIOCore
 import NIOPosix
+import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveFaults
 import ReeveModel
 import ReeveReplication
@@ -86,9 +88,9 @@ struct FragileCluster: Sendable {
     return relays
   }
 
-  private func waitForNodes(_ count: Int, _ client: ReeveClient) async throws {
+  private func waitForNodes(_ count: Int, _ client: ClusterClient) async throws {
     let end = ContinuousClock.now + Self.timeout
-    while (try? await client.overview().nodesUp) ?? 0 < count {
+    while Int((try? await client.overview().upNodeCount) ?? 0) < count {
       guard ContinuousClock.now < end else {
         throw Refusal(.unavailable, "not all \(count) nodes were up within \(Self.timeout)")
       }

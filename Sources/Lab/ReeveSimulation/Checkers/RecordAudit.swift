@@ -62,7 +62,7 @@ package struct RecordAudit: Sendable {
   /// - Parameters:
   ///   - acknowledged: the number of acknowledged tasks of each job.
   ///   - shown: the last progress that was shown of these jobs.
-  package mutating func close(acknowledged: [JobID: Int], shown: [JobProgress]) {
+  package mutating func close(acknowledged: [JobID: Int], shown: [(id: JobID, counts: TaskCounts)]) {
     for i in tasks.indices where !tasks[i].state.isTerminal {
       find("\(name(of: i)) has not ended: it is \(tasks[i].state), and had attempt \(tasks[i].attempt)")
     }

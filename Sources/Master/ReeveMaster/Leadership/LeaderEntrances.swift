@@ -67,8 +67,8 @@ struct LeaderEntrances: Sendable {
       services: [
         RackSessionService(runtime: runtime), DirectoryService(runtime: runtime),
         SchedulerService(gate: users),
-        AccessService(gate: users, runtime: runtime, audit: gate.audit),
-        MastersService(gate: users), publicServices, health,
+        AccessService(runtime: runtime, audit: gate.audit),
+        publicServices, health,
         ReflectionService(gate: users),
       ],
       check: check
@@ -83,8 +83,6 @@ struct LeaderEntrances: Sendable {
       ([Reeve_V1_Access.Method.Join.descriptor], [.anonymous]),
       ([Reeve_V1_Access.Method.Renew.descriptor], [.process(.node)]),
       ([HealthService.check, HealthService.watch], [.anonymous, .user]),
-      // The service allows agents only one kind of query.
-      ([Reeve_V1_Scheduler.Method.Ask.descriptor], [.user, .process(.node)]),
     ]
     let pairs = rules.flatMap { methods, clients in methods.map { ($0.fullyQualifiedMethod, clients) } }
     return Dictionary(uniqueKeysWithValues: pairs)

@@ -1,69 +1,89 @@
+import Foundation
 import GRPCCore
-import ReeveCore
+import Logging
 import ReeveModel
 import ReeveRuntime
 import ReeveWire
 
-/// Creates, lists and revokes the tokens of users and the invitations of machines.
+/// Issues the certificates of nodes.
 struct AccessService: Reeve_V1_Access.SimpleServiceProtocol {
-  let gate: LeaderGate
   let runtime: MasterRuntime
   /// Gets the requests to join, which have no user.
   let audit: AuditLog
 
-  @concurrent func createToken(request: Reeve_V1_CreateTokenRequest, context: ServerContext) async throws
-    -> Reeve_V1_CreateTokenReply
+  @concurrent func join(request: Reeve_V1_JoinRequest, context: ServerContext) async throws
+    -> Reeve_V1_NodeCertificateReply
   {
-    let call = try gate.enter(context, for: .manageAccess)
-    guard let access = AccessLevel(rawValue: request.access) else {
-      let problem = "invalid access level \(request.access.quoted)"
-      throw Refusal(.invalid, field: "access", problem, hint: "use viewer, user or operator")
+    let key = Array(request.publicKey)
+    let record: CredentialRecord
+    do throws(Refusal) { record = try await enrol(request, key: key) } catch {
+      note(request, from: context.peer, result: error.code.rawValue)
+      throw error
     }
-    let (record, login) = try await call.createToken(
-      for: Caller(user: request.user, access: access),
-      lifetime: .microseconds(request.lifetimeMicros),
-      field: "expires"
+    note(request, from: context.peer, result: AuditRecord.success)
+    runtime.log.notice(
+      "node joined",
+      metadata: ["name": "\(request.node)", "peer": "\(context.peer.address)"]
     )
-    var reply = Reeve_V1_CreateTokenReply()
-    reply.record = Reeve_V1_CredentialRecord(record)
-    reply.login = login.text
-    return reply
+    return try certify(request.node, key: key, id: record.id)
   }
 
-  @concurrent func invite(request: Reeve_V1_InviteRequest, context: ServerContext) async throws
-    -> Reeve_V1_InviteReply
-  {
-    let call = try gate.enter(context, for: .manageAccess)
-    guard request.count > 0 else {
-      throw Refusal(.invalid, field: "count", "invalid number of machines 0", hint: "use 1 or more")
-    }
-    let (record, invitation) = try await call.invite(
-      count: request.count,
-      lifetime: .microseconds(request.lifetimeMicros),
-      field: "for"
+  private func note(_ request: Reeve_V1_JoinRequest, from peer: Peer, result: String) {
+    let object = "invitation=\(CredentialRecord.text(ofID: request.invitation)) node=\(request.node)"
+    let actor = result == AuditRecord.success ? "node \(request.node)" : ""
+    audit.record(
+      AuditRecord(actor: actor, peer: peer.address, action: "join", object: object, result: result)
     )
-    var reply = Reeve_V1_InviteReply()
-    reply.record = Reeve_V1_CredentialRecord(record)
-    reply.invitation = invitation.text
-    return reply
   }
 
-  @concurrent func listTokens(request: Reeve_V1_ListTokensRequest, context: ServerContext) async throws
-    -> Reeve_V1_ListTokensReply
+  private func enrol(_ request: Reeve_V1_JoinRequest, key: [UInt8]) async throws(Refusal) -> CredentialRecord
   {
-    var reply = Reeve_V1_ListTokensReply()
-    reply.records = try await gate.enter(context, for: .manageAccess).tokens().map {
-      Reeve_V1_CredentialRecord($0)
+    // The secret comes first, so that strangers cause no work in the core.
+    try Invitation.verify(id: request.invitation, secret: request.secret, with: runtime.token)
+    try TaskName.validate(request.node, of: "node", field: "name")
+    guard let digest = ProcessKey.digest(ofPublic: key) else {
+      throw Refusal(
+        .invalid,
+        field: "key",
+        "can't read the public key",
+        hint: "send a P-256 key in X9.63 format"
+      )
     }
-    return reply
+    let join = AccessRequest.join(
+      invitation: request.invitation,
+      id: CredentialRecord.randomID(),
+      node: request.node,
+      keyDigest: digest
+    )
+    guard let record = try await runtime.access(join).first else {
+      throw Refusal(.unavailable, "the credential wasn't recorded", hint: "try again")
+    }
+    return record
   }
 
-  @concurrent func revokeToken(request: Reeve_V1_RevokeTokenRequest, context: ServerContext) async throws
-    -> Reeve_V1_RevokeTokenReply
+  @concurrent func renew(request: Reeve_V1_RenewRequest, context: ServerContext) async throws
+    -> Reeve_V1_NodeCertificateReply
   {
-    let revoked = try await gate.enter(context, for: .manageAccess).revokeToken(request.id)
-    var reply = Reeve_V1_RevokeTokenReply()
-    if let revoked { reply.record = Reeve_V1_CredentialRecord(revoked) }
+    let key = Array(request.publicKey)
+    guard let process = context.peer.process, let digest = ProcessKey.digest(ofPublic: key),
+      try await runtime.access(.renew(process.id)).first?.purpose
+        == .node(name: process.name.name, keyDigest: digest)
+    else {
+      throw Refusal(
+        .denied,
+        field: "key",
+        "no node has joined with this name and key",
+        hint: "join again with an invitation from `reeve nodes invite`"
+      )
+    }
+    return try certify(process.name.name, key: key, id: process.id)
+  }
+
+  private func certify(_ node: String, key: [UInt8], id: UInt64) throws -> Reeve_V1_NodeCertificateReply {
+    var reply = Reeve_V1_NodeCertificateReply()
+    reply.certificate = Data(
+      try runtime.logins.authority.issue(to: ProcessName(.node, node), publicKey: key, id: id)
+    )
     return reply
   }
 }

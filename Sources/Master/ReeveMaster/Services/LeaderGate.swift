@@ -3,7 +3,6 @@ import ReeveCore
 import ReeveGateway
 import ReeveModel
 import ReeveRuntime
-import ReeveWire
 
 /// The only way from the gRPC services for users to the leader. A method must name its action to get through.
 struct LeaderGate: Sendable {
@@ -25,16 +24,6 @@ struct LeaderGate: Sendable {
   /// Creates the call of a caller that this gate or the HTTP gateway has admitted.
   func call(with cluster: GuardedCluster) -> UserCall {
     UserCall(cluster: cluster, runtime: leader.runtime, masters: leader.masterGroup)
-  }
-
-  /// Answers the only query that agents may send.
-  func answerAgent(_ request: Reeve_V1_Query) async throws(Refusal) -> Answer {
-    guard case .fileNeeds = request.question else {
-      throw Refusal(.denied, field: "certificate", "agents may only ask which files are still needed")
-    }
-    do { return await leader.answer(try Query(wire: request)) } catch {
-      return .refused(Refusal(ofRequest: error))
-    }
   }
 }
 

@@ -4,7 +4,7 @@ import ReeveModel
 import ReeveRuntime
 import ReeveWire
 
-// Requests that only gRPC has. Streams get promises, so that they can read further requests meanwhile.
+// Requests that need the runtime. Streams get promises, so that they can read further requests meanwhile.
 extension UserCall {
   func submit(_ wire: Reeve_V1_JobSpec) -> Promise<Result<Submission, Refusal>> {
     do { return submit(try JobSpec(wire: wire)) } catch { return kept(.failure(Refusal(ofRequest: error))) }
@@ -12,16 +12,6 @@ extension UserCall {
 
   func submit(_ spec: JobSpec) -> Promise<Result<Submission, Refusal>> {
     do { return runtime.submit(try permit.admit(spec), by: permit) } catch { return kept(.failure(error)) }
-  }
-
-  /// - Returns: The core's answer, which must still be completed and redacted.
-  func ask(_ wire: Reeve_V1_Query) -> Promise<Answer> {
-    do {
-      let query = try Query(wire: wire)
-      try permit.require(query.action, object: "query")
-      try query.validate()
-      return runtime.look(runtime.answers) { .asked($0, query) }
-    } catch { return kept(.refused(Refusal(ofRequest: error))) }
   }
 
   func resize(_ request: Reeve_V1_ResizeRequest) async throws(Refusal) -> Reeve_V1_ResizeReply {

@@ -49,11 +49,6 @@ package struct JobProgress: Hashable, Sendable {
     self.status = status
   }
 
-  /// Number of tasks that failed by themselves.
-  package var ownFailures: Int { counts[.failed] - dependencyFailures }
-  /// Number of tasks that never ran because of how others ended.
-  package var skipped: Int { counts[.skipped] + dependencyFailures }
-
   /// The state of the job, with the words for tasks. `failed` if any task failed.
   package var shown: String {
     if counts.unfinished > 0 || isOpen {

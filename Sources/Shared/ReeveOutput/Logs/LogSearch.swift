@@ -3,7 +3,7 @@ package import ReeveAPI
 /// Finds tasks whose output is to be followed, in repeated lists of a selection.
 package struct LogSearch: Sendable {
   /// The token of the first page with a task that isn't settled. The next list can start there.
-package var firstPageToken = ""
+  package var firstPageToken = ""
   /// Whether all tasks of the last list have ended, and their output was taken.
   package private(set) var isComplete = false
   /// Whether a task was left for later, because too many were followed.
@@ -27,10 +27,10 @@ package var firstPageToken = ""
     if isNew, !hasRoom { isFull = true }
     if !task.state.isTerminal || isNew && !hasRoom { isComplete = false }
     return isNew && hasRoom
-}
+  }
 
-/// Ends a page of the list. The last page has no `nextToken`, and is listed again, because it can grow.
-package mutating func endPage(nextToken: String) {
-if isComplete, !nextToken.isEmpty { firstPageToken = nextToken }
-}
+  /// Ends a page of the list. The last page has no `nextToken`, and is listed again, because it can grow.
+  package mutating func endPage(nextToken: String) {
+    if isComplete, !nextToken.isEmpty { firstPageToken = nextToken }
+  }
 }

@@ -16,7 +16,9 @@ extension Reeve_Api_V1_Job: EndedMessage {}
 
 extension EndedMessage {
   /// The reason, with its code and its rules. Both enums use the same numbers.
-  package var failure: FailureReason { FailureReason(rawValue: UInt8(clamping: reason.rawValue)) ?? .exitUnknown }
+  package var failure: FailureReason {
+    FailureReason(rawValue: UInt8(clamping: reason.rawValue)) ?? .exitUnknown
+  }
 
   /// The exit code, or the negated number of the signal. 0 if there is neither.
   package var status: Int32 { hasSignal ? -signal : exitCode }

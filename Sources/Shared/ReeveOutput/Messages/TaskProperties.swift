@@ -19,8 +19,12 @@ extension Reeve_Api_V1_Task {
     let file = isStderr ? details.stderrPath : details.stdoutPath
     guard !file.isEmpty else { return nil }
     return Placeholders(
-      job: JobID(jobID), task: taskID, attempt: AttemptID(text: attemptID) ?? AttemptID.none,
-      index: hasArrayIndex ? UInt32(clamping: arrayIndex) : nil, value: nil, node: node
+      job: JobID(jobID),
+      task: taskID,
+      attempt: AttemptID(text: attemptID) ?? AttemptID.none,
+      index: hasArrayIndex ? UInt32(clamping: arrayIndex) : nil,
+      value: nil,
+      node: node
     ).expand(file)
   }
 }

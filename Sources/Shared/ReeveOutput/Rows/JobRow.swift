@@ -56,9 +56,11 @@ package struct JobRow: Row {
 
   package func wideCells(at now: WallTime) -> [String] {
     [
-      "\(job.taskCounts.pending)", "\(job.taskCounts.running)", "\(job.taskCounts.stopped)", "\(job.taskCounts.skipped)",
+      "\(job.taskCounts.pending)", "\(job.taskCounts.running)", "\(job.taskCounts.stopped)",
+      "\(job.taskCounts.skipped)",
       job.user,
-      Cell.time(job.createTime.wall), Cell.time(job.endTime.wall), Cell.words(job.labels.sortedByKey.map { "\($0.key)=\($0.value)" }),
+      Cell.time(job.createTime.wall), Cell.time(job.endTime.wall),
+      Cell.words(job.labels.sortedByKey.map { "\($0.key)=\($0.value)" }),
     ]
   }
 }

@@ -33,7 +33,9 @@ package struct NodeRow: Row {
   }
 
   private var use: [Field] {
-    func field(_ name: String, _ value: (Reeve_Api_V1_NodeUsage) -> Value) -> Field { Field(name, node.hasUsage ? value(node.usage) : .null) }
+    func field(_ name: String, _ value: (Reeve_Api_V1_NodeUsage) -> Value) -> Field {
+      Field(name, node.hasUsage ? value(node.usage) : .null)
+    }
     return [
       field("cpusUsed") { .thousandths($0.cpus.millis) },
       field("memoryUsed") { .integer($0.memoryBytes) },
@@ -79,9 +81,9 @@ package struct NodeRow: Row {
   package func wideCells(at now: WallTime) -> [String] {
     [
       node.hasUsage ? Amounts.cpus(node.usage.cpus.millis) : "-",
-node.hasUsage ? Amounts.size(node.usage.memoryBytes) : "-",
-Cell.words(node.customResources.keys.sorted().map { "\(freeOfTotal($0)) \($0)" }),
-Cell.words(attributePairs), Cell.word(node.address),
+      node.hasUsage ? Amounts.size(node.usage.memoryBytes) : "-",
+      Cell.words(node.customResources.keys.sorted().map { "\(freeOfTotal($0)) \($0)" }),
+      Cell.words(attributePairs), Cell.word(node.address),
     ]
   }
 
@@ -89,20 +91,21 @@ Cell.words(attributePairs), Cell.word(node.address),
   package var optionalCell: String { freeOfTotal(CustomResourceAmount.gpuName) }
 
   private var attributePairs: [String] {
-node.attributes.sortedByKey.flatMap { name, values in
-values.split(separator: ",", omittingEmptySubsequences: false).map { "\(name)=\($0)" }
-}
-}
+    node.attributes.sortedByKey.flatMap { name, values in
+      values.split(separator: ",", omittingEmptySubsequences: false).map { "\(name)=\($0)" }
+    }
+  }
 
-/// Empty: the node doesn't have the resource.
-private func freeOfTotal(_ resource: String) -> String {
-node.customResources[resource].map { "\(Quantity.text(unitMillis: freeMillis(of: resource)))/\($0)" } ?? ""
-}
+  /// Empty: the node doesn't have the resource.
+  private func freeOfTotal(_ resource: String) -> String {
+    node.customResources[resource].map { "\(Quantity.text(unitMillis: freeMillis(of: resource)))/\($0)" }
+      ?? ""
+  }
 
-private func freeMillis(of resource: String) -> Int64 {
-if resource == CustomResourceAmount.gpuName { return node.freeGpus.millis }
-return node.freeCustomResources[resource, default: 0].saturatingMultiply(1_000)
-}
+  private func freeMillis(of resource: String) -> Int64 {
+    if resource == CustomResourceAmount.gpuName { return node.freeGpus.millis }
+    return node.freeCustomResources[resource, default: 0].saturatingMultiply(1_000)
+  }
 }
 
 /// A rack in `reeve racks`.
@@ -166,7 +169,8 @@ enum CapacityFields {
   static func cells(total: Reeve_Api_V1_Resources, free: Reeve_Api_V1_Resources) -> [String] {
     [
       "\(Amounts.cpus(free.cpuMillis))/\(Amounts.cpus(total.cpuMillis))",
-      Amounts.size(free.memoryBytes, of: total.memoryBytes), Amounts.size(free.diskBytes, of: total.diskBytes),
+      Amounts.size(free.memoryBytes, of: total.memoryBytes),
+      Amounts.size(free.diskBytes, of: total.diskBytes),
     ]
   }
 }

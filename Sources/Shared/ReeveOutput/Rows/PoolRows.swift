@@ -68,15 +68,21 @@ package struct PoolRow: Row {
   }
 
   package func cells(at now: WallTime) -> [String] {
-    let counts = [Int(pool.orderedCount), pool.starting, pool.running, pool.stopping, Int(pool.spec.maxMachines)]
+    let counts = [
+      Int(pool.orderedCount), pool.starting, pool.running, pool.stopping, Int(pool.spec.maxMachines),
+    ]
     return [selector, state] + counts.map { Amounts.count($0) }
-      + [Amounts.hundredths(pool.machineDuration.span.hours), pool.hasCost ? Amounts.hundredths(pool.cost) : "-"]
+      + [
+        Amounts.hundredths(pool.machineDuration.span.hours),
+        pool.hasCost ? Amounts.hundredths(pool.cost) : "-",
+      ]
   }
 
   package func wideCells(at now: WallTime) -> [String] {
     let spec = pool.spec
     return [
-      Amounts.cpus(spec.resources.cpuMillis), Amounts.size(spec.resources.memoryBytes), Amounts.span(spec.idle.span),
+      Amounts.cpus(spec.resources.cpuMillis), Amounts.size(spec.resources.memoryBytes),
+      Amounts.span(spec.idle.span),
       Amounts.count(Int(pool.interruptionCount)), spec.provider,
     ]
   }
@@ -87,7 +93,9 @@ package struct MachineRow: Row {
   private let pool: String
   private let machine: Reeve_Api_V1_Machine
 
-  package init(_ machine: Reeve_Api_V1_Machine, of pool: String) { (self.machine, self.pool) = (machine, pool) }
+  package init(_ machine: Reeve_Api_V1_Machine, of pool: String) {
+    (self.machine, self.pool) = (machine, pool)
+  }
 
   /// The machines of all pools.
   package static func all(in pools: [Reeve_Api_V1_Pool]) -> [MachineRow] {
@@ -129,34 +137,35 @@ package struct MachineRow: Row {
 package struct PoolLimitSheet {
   private let limit: Reeve_Api_V1_PoolLimit
 
-package init(_ limit: Reeve_Api_V1_PoolLimit) { self.limit = limit }
+  package init(_ limit: Reeve_Api_V1_PoolLimit) { self.limit = limit }
 
-private var hoursMax: Double? { limit.hasMaxMachineDuration ? limit.maxMachineDuration.span.hours : nil }
-private var hoursUsed: Double { limit.machineDuration.span.hours }
+  private var hoursMax: Double? { limit.hasMaxMachineDuration ? limit.maxMachineDuration.span.hours : nil }
+  private var hoursUsed: Double { limit.machineDuration.span.hours }
 
-package var fields: [Field] {
-[
-Field("machines", .integer(limit.maxMachines)),
-Field("machinesUsed", .integer(limit.machineCount)),
-Field("hours", hoursMax.map { .millionths(rounding: $0) } ?? .null),
-Field("hoursUsed", .millionths(rounding: hoursUsed)),
-Field("since", .time(limit.startTime.wall)),
-]
-}
+  package var fields: [Field] {
+    [
+      Field("machines", .integer(limit.maxMachines)),
+      Field("machinesUsed", .integer(limit.machineCount)),
+      Field("hours", hoursMax.map { .millionths(rounding: $0) } ?? .null),
+      Field("hoursUsed", .millionths(rounding: hoursUsed)),
+      Field("since", .time(limit.startTime.wall)),
+    ]
+  }
 
-package var text: String {
-let machines = "\(Amounts.count(Int(limit.machineCount))) of \(Amounts.count(Int(limit.maxMachines), "machine"))"
-guard let hoursMax else { return "\(machines) in use, no limit on hours" }
-let hours = "\(Amounts.hundredths(hoursUsed)) of \(Amounts.hundredths(hoursMax)) hours"
-return "\(machines) in use, \(hours) used since \(Timestamp.text(limit.startTime.wall))"
-}
+  package var text: String {
+    let machines =
+      "\(Amounts.count(Int(limit.machineCount))) of \(Amounts.count(Int(limit.maxMachines), "machine"))"
+    guard let hoursMax else { return "\(machines) in use, no limit on hours" }
+    let hours = "\(Amounts.hundredths(hoursUsed)) of \(Amounts.hundredths(hoursMax)) hours"
+    return "\(machines) in use, \(hours) used since \(Timestamp.text(limit.startTime.wall))"
+  }
 }
 
 extension Reeve_Api_V1_Pool {
-package var starting: Int { machines.count { $0.state == .starting } }
-package var running: Int { machines.count { $0.state == .running && !$0.interrupted } }
-/// The number of machines that are interrupted, draining or stopping.
-var stopping: Int { machines.count - starting - running }
+  package var starting: Int { machines.count { $0.state == .starting } }
+  package var running: Int { machines.count { $0.state == .running && !$0.interrupted } }
+  /// The number of machines that are interrupted, draining or stopping.
+  var stopping: Int { machines.count - starting - running }
 }
 
 extension TimeSpan {

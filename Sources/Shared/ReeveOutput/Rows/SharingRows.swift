@@ -19,16 +19,20 @@ package struct FrameworkRow: Row {
       Field("user", .word(framework.user)),
       Field("state", .text(state)),
       Field("failover", .thousandths(framework.failoverTimeout.span.milliseconds)),
-      Field("leaves", framework.hasRemainingFailover ? .thousandths(framework.remainingFailover.span.milliseconds) : .null),
+      Field(
+        "leaves",
+        framework.hasRemainingFailover ? .thousandths(framework.remainingFailover.span.milliseconds) : .null
+      ),
       Field("pending", .integer(framework.taskCounts.pending)),
       Field("running", .integer(framework.taskCounts.running)),
-    ] + Use.fields(used: framework.used, custom: framework.usedCustomResources, offered: framework.offered) + [
-      Field("share", Share.value(framework.share.actual)),
-      Field("fairShare", Share.value(framework.share.fair)),
-      Field("demands", .list(framework.demands.map { .object(Self.fields(of: $0)) })),
-      Field("code", .text(framework.waitReason.shown)),
-      Field("sentence", .text(framework.waitMessage)),
-    ]
+    ] + Use.fields(used: framework.used, custom: framework.usedCustomResources, offered: framework.offered)
+      + [
+        Field("share", Share.value(framework.share.actual)),
+        Field("fairShare", Share.value(framework.share.fair)),
+        Field("demands", .list(framework.demands.map { .object(Self.fields(of: $0)) })),
+        Field("code", .text(framework.waitReason.shown)),
+        Field("sentence", .text(framework.waitMessage)),
+      ]
   }
 
   private static func fields(of demand: Reeve_Api_V1_DemandStatus) -> [Field] {
@@ -158,11 +162,11 @@ package struct RoleRow: Row {
 
   /// The resources that a quota limits.
   private static func fields(of quota: Reeve_Api_V1_Quota) -> [Field] {
-[
-("cpus", quota.hasCpus, Value.thousandths(quota.cpus.millis)),
-("memory", quota.hasMemoryBytes, .integer(quota.memoryBytes)),
-("disk", quota.hasDiskBytes, .integer(quota.diskBytes)),
-].filter { $0.1 }.map { Field($0.0, $0.2) } + Use.fields(of: quota.customResources)
+    [
+      ("cpus", quota.hasCpus, Value.thousandths(quota.cpus.millis)),
+      ("memory", quota.hasMemoryBytes, .integer(quota.memoryBytes)),
+      ("disk", quota.hasDiskBytes, .integer(quota.diskBytes)),
+    ].filter { $0.1 }.map { Field($0.0, $0.2) } + Use.fields(of: quota.customResources)
   }
 
   package static var columns: [Table.Column] {
@@ -202,20 +206,24 @@ package struct RoleRow: Row {
   }
 
   private var blockedAmounts: Reeve_Api_V1_Quota {
-var amounts = Reeve_Api_V1_Quota()
-guard role.hasBlockedRequest else { return amounts }
-let request = role.blockedRequest
-(amounts.cpus, amounts.memoryBytes, amounts.diskBytes) = (request.cpus, request.memoryBytes, request.diskBytes)
-return amounts
-}
+    var amounts = Reeve_Api_V1_Quota()
+    guard role.hasBlockedRequest else { return amounts }
+    let request = role.blockedRequest
+    (amounts.cpus, amounts.memoryBytes, amounts.diskBytes) = (
+      request.cpus, request.memoryBytes, request.diskBytes
+    )
+    return amounts
+  }
 
-private static func text(_ quota: Reeve_Api_V1_Quota) -> String {
-var parts: [String] = []
-if quota.hasCpus { parts.append("cpus=\(Amounts.cpus(quota.cpus.millis))") }
-if quota.hasMemoryBytes { parts.append("memory=\(Amounts.size(quota.memoryBytes))") }
-if quota.hasDiskBytes { parts.append("disk=\(Amounts.size(quota.diskBytes))") }
-parts += quota.customResources.sortedByKey.map { "\($0.key)=\(Quantity.text(unitMillis: $0.value.millis))" }
-return Cell.words(parts)
+  private static func text(_ quota: Reeve_Api_V1_Quota) -> String {
+    var parts: [String] = []
+    if quota.hasCpus { parts.append("cpus=\(Amounts.cpus(quota.cpus.millis))") }
+    if quota.hasMemoryBytes { parts.append("memory=\(Amounts.size(quota.memoryBytes))") }
+    if quota.hasDiskBytes { parts.append("disk=\(Amounts.size(quota.diskBytes))") }
+    parts += quota.customResources.sortedByKey.map {
+      "\($0.key)=\(Quantity.text(unitMillis: $0.value.millis))"
+    }
+    return Cell.words(parts)
   }
 }
 
@@ -225,7 +233,9 @@ private enum Use {
     sums.sortedByKey.map { Field($0.key, .thousandths($0.value.millis)) }
   }
 
-  static func fields(used: Reeve_Api_V1_Resources, custom: [String: Double], offered: Reeve_Api_V1_Resources) -> [Field] {
+  static func fields(used: Reeve_Api_V1_Resources, custom: [String: Double], offered: Reeve_Api_V1_Resources)
+    -> [Field]
+  {
     [
       Field("cpus", .thousandths(used.cpuMillis)),
       Field("memory", .integer(used.memoryBytes)),

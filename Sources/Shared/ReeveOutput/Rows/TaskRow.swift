@@ -45,71 +45,76 @@ package struct TaskRow: Row {
       Field("writeBytes", isUsageUnknown ? .null : .integer(task.usage.writeBytes)),
       Field("labels", .variables(allLabels)),
       Field("inputs", .strings(details.inputs)),
-Field("outputs", .strings(details.outputs)),
-Field("constraints", .strings(details.constraints.map(\.text))),
-Field("placement", .word(details.placement.shown)),
-Field("exclusive", details.exclusive ? .flag(true) : .null),
-Field("apart", .word(details.apart)),
-Field("apartBy", .word(details.apartBy.shown)),
-Field("resources", .counts(details.units)),
-Field("memoryMax", details.maxMemoryBytes > 0 ? .integer(details.maxMemoryBytes) : .null),
-Field("powerCut", task.powerCut ? .flag(true) : .null),
-]
-guard task.hasDetails, !details.settingsOnly else { return fields }
-return fields + self.fields(of: details) + Self.liveFields(of: details) + [Field("container", Self.container(of: details))]
-}
+      Field("outputs", .strings(details.outputs)),
+      Field("constraints", .strings(details.constraints.map(\.text))),
+      Field("placement", .word(details.placement.shown)),
+      Field("exclusive", details.exclusive ? .flag(true) : .null),
+      Field("apart", .word(details.apart)),
+      Field("apartBy", .word(details.apartBy.shown)),
+      Field("resources", .counts(details.units)),
+      Field("memoryMax", details.maxMemoryBytes > 0 ? .integer(details.maxMemoryBytes) : .null),
+      Field("powerCut", task.powerCut ? .flag(true) : .null),
+    ]
+    guard task.hasDetails, !details.settingsOnly else { return fields }
+    return fields + self.fields(of: details) + Self.liveFields(of: details) + [
+      Field("container", Self.container(of: details))
+    ]
+  }
 
-private func fields(of details: Reeve_Api_V1_TaskDetails) -> [Field] {
-[
-Field("time", details.hasTimeLimit ? .thousandths(details.timeLimit.span.milliseconds) : .null),
-Field("begin", .time(details.beginTime.wall)),
-Field("command", .strings(details.command)),
-Field("value", details.hasArrayValue ? .text(details.arrayValue) : .null),
-Field("env", .variables(details.env)),
-Field("stdoutFile", .word(task.outputFile(isStderr: false) ?? "")),
-Field("stderrFile", .word(task.outputFile(isStderr: true) ?? "")),
-Field("after", .strings(details.dependencies)),
-Field("inheritedPriority", details.prioritySource.isEmpty ? .null : .integer(details.inheritedPriority)),
-Field("inheritedFrom", .word(details.prioritySource)),
-Field("message", .word(details.message)),
-Field("stdoutTail", .word(String(decoding: details.stdoutTail, as: UTF8.self))),
-Field("stderrTail", .word(String(decoding: details.stderrTail, as: UTF8.self))),
-Field("outputValues", .variables(details.results)),
-Field("durable", .time(details.commitTime.wall)),
-Field("queued", .time(details.queueTime.wall)),
-Field("history", .list(details.attempts.map { .object(AttemptFields.of($0)) })),
-]
-}
+  private func fields(of details: Reeve_Api_V1_TaskDetails) -> [Field] {
+    [
+      Field("time", details.hasTimeLimit ? .thousandths(details.timeLimit.span.milliseconds) : .null),
+      Field("begin", .time(details.beginTime.wall)),
+      Field("command", .strings(details.command)),
+      Field("value", details.hasArrayValue ? .text(details.arrayValue) : .null),
+      Field("env", .variables(details.env)),
+      Field("stdoutFile", .word(task.outputFile(isStderr: false) ?? "")),
+      Field("stderrFile", .word(task.outputFile(isStderr: true) ?? "")),
+      Field("after", .strings(details.dependencies)),
+      Field(
+        "inheritedPriority",
+        details.prioritySource.isEmpty ? .null : .integer(details.inheritedPriority)
+      ),
+      Field("inheritedFrom", .word(details.prioritySource)),
+      Field("message", .word(details.message)),
+      Field("stdoutTail", .word(String(decoding: details.stdoutTail, as: UTF8.self))),
+      Field("stderrTail", .word(String(decoding: details.stderrTail, as: UTF8.self))),
+      Field("outputValues", .variables(details.results)),
+      Field("durable", .time(details.commitTime.wall)),
+      Field("queued", .time(details.queueTime.wall)),
+      Field("history", .list(details.attempts.map { .object(AttemptFields.of($0)) })),
+    ]
+  }
 
-private static func liveFields(of details: Reeve_Api_V1_TaskDetails) -> [Field] {
-let (live, checkpoint) = (details.liveUsage, details.checkpoint)
-return [
-Field("cpusUsed", live.cpus.last.map { .thousandths($0.millis) } ?? .null),
-Field("memoryUsed", live.memoryBytes.last.map { .integer($0) } ?? .null),
-Field("processes", details.hasLiveUsage ? .integer(live.processCount) : .null),
-Field("cpusHistory", .list(live.cpus.map { .thousandths($0.millis) })),
-Field("memoryHistory", .list(live.memoryBytes.map { .integer($0) })),
-Field("progress", details.hasProgress ? .thousandths(Int64(details.progress * 1_000)) : .null),
-Field("progressMessage", .word(details.progressMessage)),
-Field("checkpointed", .time(checkpoint.saveTime.wall)),
-Field("checkpointBytes", details.hasCheckpoint ? .integer(checkpoint.sizeBytes) : .null),
-Field("resumedFrom", .time(checkpoint.resumedSaveTime.wall)),
-Field("checkpointProblem", .word(checkpoint.problem)),
-]
-}
+  private static func liveFields(of details: Reeve_Api_V1_TaskDetails) -> [Field] {
+    let (live, checkpoint) = (details.liveUsage, details.checkpoint)
+    return [
+      Field("cpusUsed", live.cpus.last.map { .thousandths($0.millis) } ?? .null),
+      Field("memoryUsed", live.memoryBytes.last.map { .integer($0) } ?? .null),
+      Field("processes", details.hasLiveUsage ? .integer(live.processCount) : .null),
+      Field("cpusHistory", .list(live.cpus.map { .thousandths($0.millis) })),
+      Field("memoryHistory", .list(live.memoryBytes.map { .integer($0) })),
+      Field("progress", details.hasProgress ? .thousandths(Int64(details.progress * 1_000)) : .null),
+      Field("progressMessage", .word(details.progressMessage)),
+      Field("checkpointed", .time(checkpoint.saveTime.wall)),
+      Field("checkpointBytes", details.hasCheckpoint ? .integer(checkpoint.sizeBytes) : .null),
+      Field("resumedFrom", .time(checkpoint.resumedSaveTime.wall)),
+      Field("checkpointProblem", .word(checkpoint.problem)),
+    ]
+  }
 
-private static func container(of details: Reeve_Api_V1_TaskDetails) -> Value {
-guard details.hasContainer else { return .null }
-return .object([
-Field("image", .word(details.image)),
-Field("driver", .word(details.driver)),
-Field("mounts", .strings(details.mounts.map(\.text))),
-Field("network", .text(details.network.shown)),
-Field("pull", .text(details.pull.shown)),
-])
-}
+  private static func container(of details: Reeve_Api_V1_TaskDetails) -> Value {
+    guard details.hasContainer else { return .null }
+    return .object([
+      Field("image", .word(details.image)),
+      Field("driver", .word(details.driver)),
+      Field("mounts", .strings(details.mounts.map(\.text))),
+      Field("network", .text(details.network.shown)),
+      Field("pull", .text(details.pull.shown)),
+    ])
+  }
 
-/// The labels of the job and the task. The task's own labels take precedence.
+  /// The labels of the job and the task. The task's own labels take precedence.
   var allLabels: [String: String] {
     labels.merging(task.labels) { _, ofTask in ofTask }
   }
@@ -125,16 +130,16 @@ Field("pull", .text(details.pull.shown)),
   var phase: String {
     if task.awaitsNode { return "waiting for its node" }
     if task.held, task.state == .pending, !task.isAssigned { return "held" }
-if task.state == .completed { return "succeeded" }
-if task.reason == .notNeeded { return "skipped" }
-return switch task.pendingPhase {
-case .blocked: "blocked"
-case .queued: "queued"
-case .assigned: "assigned"
-case .backingOff: "back-off"
-case .fetchingImage: "fetching image"
-case .unspecified, .UNRECOGNIZED: state
-}
+    if task.state == .completed { return "succeeded" }
+    if task.reason == .notNeeded { return "skipped" }
+    return switch task.pendingPhase {
+    case .blocked: "blocked"
+    case .queued: "queued"
+    case .assigned: "assigned"
+    case .backingOff: "back-off"
+    case .fetchingImage: "fetching image"
+    case .unspecified, .UNRECOGNIZED: state
+    }
   }
 
   package static var columns: [Table.Column] {

@@ -35,7 +35,8 @@ package struct TokenRow: Row {
 
   package func cells(at now: WallTime) -> [String] {
     [
-      selector, state, Cell.word(token.user), Cell.word(token.accessLevel.shown), usesLeft.map { "\($0)" } ?? "-",
+      selector, state, Cell.word(token.user), Cell.word(token.accessLevel.shown),
+      usesLeft.map { "\($0)" } ?? "-",
       Cell.time(token.expireTime.wall),
     ]
   }

@@ -70,35 +70,3 @@ extension PastAttempt {
     if wire.hasImage { image = ImageUse(wire: wire.image) }
   }
 }
-
-extension Reeve_V1_AttemptView {
-  init(_ view: AttemptView) {
-    self.init()
-    attempt = Reeve_V1_PastAttempt(
-      PastAttempt(
-        attempt: view.attempt,
-        node: NodeNumber(0),
-        rack: RackNumber(0),
-        placement: view.placement,
-        started: view.started,
-        ended: view.ended,
-        reason: view.reason,
-        status: view.status
-      )
-    )
-    if let use = view.image { attempt.image = Reeve_V1_ImageUse(use) }
-    node = view.node
-    rack = view.rack
-    over = view.isOver
-    assignedMicros = view.assigned.microseconds
-  }
-}
-
-extension AttemptView {
-  init(wire: Reeve_V1_AttemptView) throws(WireError) {
-    let known = try part("attempt") { () throws(WireError) in try PastAttempt(wire: wire.attempt) }
-    self.init(known, node: wire.node, rack: wire.rack)
-    isOver = wire.over
-    assigned = try WallTime("assigned_micros", wire: wire.assignedMicros)
-  }
-}

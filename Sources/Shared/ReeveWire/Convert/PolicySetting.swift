@@ -30,32 +30,6 @@ extension PolicySetting {
   }
 }
 
-extension Reeve_V1_PolicyOrder {
-  init(_ setting: PolicySetting) {
-    self.init()
-    name = setting.order.word
-    backfill = setting.backfills
-    if let most = setting.reservationsMax { reservationsMax = Int64(most) }
-    preempt = setting.preempts
-    if setting.criteria != .plain { criteria = Reeve_V1_PriorityCriteria(setting.criteria) }
-    placement = setting.placement?.word ?? ""
-  }
-}
-
-extension PolicySetting {
-  /// Decodes a command, which contains the policy's name as users enter it.
-  init(wire: Reeve_V1_PolicyOrder) throws(WireError) {
-    self.init(
-      try QueueOrder(wire: wire.name),
-      backfills: wire.backfill,
-      reservationsMax: wire.hasReservationsMax ? Int(wire.reservationsMax) : nil,
-      preempts: wire.preempt,
-      criteria: wire.hasCriteria ? try PriorityCriteria(wire: wire.criteria) : .plain,
-      placement: wire.placement.isEmpty ? nil : try PlacementRule.named("placement", wire.placement)
-    )
-  }
-}
-
 extension Reeve_V1_PriorityCriteria {
   fileprivate init(_ criteria: PriorityCriteria) {
     self.init()

@@ -92,3 +92,12 @@ extension NodeStatus {
     if wire.hasUse { use = NodeUse(wire: wire.use) }
   }
 }
+
+extension NodeStatus.Liveness {
+  fileprivate init(wire word: String) throws(WireError) {
+    guard let state = Self(rawValue: word) else {
+      throw WireError("state", "unknown node state \"\(word)\"")
+    }
+    self = state
+  }
+}

@@ -34,23 +34,12 @@ extension Reeve_V1_ResourceSet {
     disk = named(quota.standard.disk)
     custom = quota.sortedCustom.map(Reeve_V1_CustomSum.init)
   }
-
-  init(_ set: ResourceSet) {
-    self.init(quota: ResourceQuota(set.standard.clamped))
-    custom = set.custom.map(Reeve_V1_CustomSum.init)
-  }
 }
 
 extension Reeve_V1_CustomSum {
   fileprivate init(_ sum: ResourceSet.CustomSum) {
     self.init()
     (name, millis) = (sum.name, sum.millis.clamped(to: Limits.amounts))
-  }
-}
-
-extension ResourceSet {
-  init(_ field: String, wire: Reeve_V1_ResourceSet) throws(WireError) {
-    self = try ResourceQuota(field, quota: wire).finite
   }
 }
 
@@ -71,42 +60,5 @@ extension ResourceQuota {
       }
       custom[sum.name] = try check("\(field).custom.millis", sum.millis, in: Limits.amounts)
     }
-  }
-}
-
-extension Reeve_V1_RoleOrder {
-  package init(_ change: RoleChange) {
-    self.init()
-    name = change.name
-    weight = change.weight ?? 0
-    if let quota = change.guarantee { guarantee = Reeve_V1_Quota(quota) }
-    if let quota = change.limit { limit = Reeve_V1_Quota(quota) }
-  }
-}
-
-extension RoleChange {
-  package init(wire: Reeve_V1_RoleOrder) throws(WireError) {
-    self.init(
-      name: wire.name,
-      weight: wire.weight == 0 ? nil : wire.weight,
-      guarantee: wire.hasGuarantee ? try Quota("guarantee", wire: wire.guarantee) : nil,
-      limit: wire.hasLimit ? try Quota("limit", wire: wire.limit) : nil
-    )
-  }
-}
-
-extension Reeve_V1_Quota {
-  fileprivate init(_ quota: RoleChange.Quota) {
-    self.init()
-    if case .amounts(let amounts, let custom) = quota {
-      self.amounts = Reeve_V1_ResourceSet(quota: ResourceQuota(amounts, custom: custom))
-    }
-  }
-}
-
-extension RoleChange.Quota {
-  fileprivate init(_ field: String, wire: Reeve_V1_Quota) throws(WireError) {
-    let quota = try ResourceQuota(field, quota: wire.amounts)
-    self = wire.hasAmounts ? .amounts(quota.standard, custom: quota.custom) : .none
   }
 }

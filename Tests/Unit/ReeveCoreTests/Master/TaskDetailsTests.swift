@@ -63,7 +63,7 @@ import Testing
     }
     #expect(details("t0")?.failedDependency == nil)
     let job = progress()
-    #expect(job?.ownFailures == 1 && job?.skipped == 3)
+    #expect(job?.counts[.failed] == 4 && job?.dependencyFailures == 3)
   }
 
   @Test mutating func `in a task-by-task dependency, each task names its own failure`() {
@@ -86,6 +86,6 @@ import Testing
     let origin = details("t0", of: "next")?.failedDependency
     #expect(origin?.name == "first/t0" && origin?.state == .cancelled && origin?.reason == .cancelled)
     let job = progress("next")
-    #expect(job?.ownFailures == 0 && job?.skipped == 1)
+    #expect(job?.counts[.failed] == 1 && job?.dependencyFailures == 1)
   }
 }

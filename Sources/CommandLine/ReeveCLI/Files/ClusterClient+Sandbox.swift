@@ -1,33 +1,33 @@
+import ReeveAPI
 import ReeveClient
 import ReeveModel
 import ReeveOutput
 
-extension ReeveClient {
+extension ClusterClient {
   /// Finds the sandbox of an attempt. Throws if there is no such attempt.
   ///
   /// Without a choice, it is the latest attempt that has started.
-  func sandbox(of task: TaskView, _ choice: AttemptChoice?) async throws -> AttemptSandbox {
-    func sandbox(_ attempt: AttemptID) -> AttemptSandbox {
-      AttemptSandbox(job: task.job.text, task: task.name, attempt: attempt.description)
+  func sandbox(of task: Reeve_Api_V1_Task, _ choice: AttemptChoice?) async throws -> AttemptSandbox {
+    func sandbox(_ attempt: String) -> AttemptSandbox {
+      AttemptSandbox(job: task.jobID, task: task.taskID, attempt: attempt)
     }
-    if choice == nil, task.started != .none { return sandbox(task.attempt) }
+    if choice == nil, task.hasStartTime { return sandbox(task.attemptID) }
     guard task.hasRun else { throw task.reasonForNoFiles }
-    let what = TaskSelector(job: task.job, task: task.name)
-    let details = task.details == nil ? try await self.task(what, details: true) : task
-    let found = try choice?.view(in: details) ?? details.details?.attempts.last { $0.started != .none }
-    guard let found, found.started != .none else { throw task.reasonForNoFiles }
-    return sandbox(found.attempt)
+    let detailed = task.hasDetails ? task : try await self.task(task.taskID, in: task.jobID)
+    let found = try choice?.view(in: detailed) ?? detailed.details.attempts.last { $0.hasStartTime }
+    guard let found, found.hasStartTime else { throw task.reasonForNoFiles }
+    return sandbox(found.attemptID)
   }
 }
 
 extension AttemptChoice {
   /// Finds the attempt in the details of a task.
   /// - Throws: `notFound` if it isn't known.
-  func view(in task: TaskView) throws(Refusal) -> AttemptView {
-    let attempts = task.details?.attempts ?? []
-    if let id = find(in: task), let view = attempts.first(where: { $0.attempt == id }) { return view }
-    let all = "\(task.fullName) has had \(Amounts.count(task.attempts, "attempt"))"
-    let known = attempts.count < task.attempts ? ", and the last \(attempts.count) are known" : ""
+  func view(in task: Reeve_Api_V1_Task) throws(Refusal) -> Reeve_Api_V1_Attempt {
+    if let attempt = find(in: task) { return attempt }
+    let (attempts, count) = (task.details.attempts, Int(task.attemptCount))
+    let all = "\(task.fullName) has had \(Amounts.count(count, "attempt"))"
+    let known = attempts.count < count ? ", and the last \(attempts.count) are known" : ""
     throw Refusal(
       .notFound,
       field: "--attempt",
@@ -37,13 +37,13 @@ extension AttemptChoice {
   }
 }
 
-extension TaskView {
+extension Reeve_Api_V1_Task {
   fileprivate var reasonForNoFiles: Refusal {
     guard state.isTerminal else {
       return Refusal(
         .unavailable,
         "\(fullName) hasn't started yet, so it has no files",
-        hint: "wait for it with `reeve wait \(job)`"
+        hint: "wait for it with `reeve wait \(jobID)`"
       )
     }
     return Refusal(

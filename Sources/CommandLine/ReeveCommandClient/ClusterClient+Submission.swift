@@ -1,22 +1,75 @@
 import GRPCCore
+import GRPCNIOTransportHTTP2
+package import ReeveClient
 package import ReeveModel
 import ReeveRuntime
 import ReeveWire
 import Synchronization
 
-/// Submits many jobs on one stream, because unary calls cost ten times as much.
-extension ReeveClient {
+/// The result of a submission.
+package struct Submitted: Hashable, Sendable {
+  package var id: JobID
+  package var tasks: Int
+  /// Whether an earlier call had submitted the same job.
+  package var known: Bool
+
+  package init(id: JobID, tasks: Int, known: Bool) {
+    self.id = id
+    self.tasks = tasks
+    self.known = known
+  }
+
+  init(wire: Reeve_V1_SubmitReply) throws {
+    if wire.hasProblem { throw try Refusal(wire: wire.problem) }
+    self.init(id: JobID(wire.id), tasks: Int(clamping: wire.tasks), known: wire.known)
+  }
+}
+
+// Submits jobs as columns, which cost a tenth of the public messages.
+extension ClusterClient {
+  /// Larger jobs are sent in chunks.
+  private static var unaryBytesMax: Int { 900 << 10 }
+
+  /// Submits a job. If the answer is lost, the call is repeated with the same key, so that there is one job.
+  @concurrent package func submit(_ job: JobSpec) async throws -> Submitted {
+    var job = job
+    job.addKey()
+    return job.wireBytesMax > Self.unaryBytesMax ? try await submitLarge(job) : try await submitSmall(job)
+  }
+
+  private func submitSmall(_ job: JobSpec) async throws -> Submitted {
+    let request = Reeve_V1_SubmitRequest(job)
+    let reply = try await call { services in
+      try await services.scheduler.submit(request, options: callOptions)
+    }
+    return try Submitted(wire: reply)
+  }
+
+  private func submitLarge(_ job: JobSpec) async throws -> Submitted {
+    let reply = try await call { services in
+      try await services.scheduler.submitLarge(
+        options: callOptions,
+        requestProducer: { writer in
+          for chunk in job.chunks() { try await writer.write(chunk) }
+        }
+      )
+    }
+    return try Submitted(wire: reply)
+  }
+
   /// Maximum number of unanswered submissions.
   package static var window: Int { 64 }
 
-  /// Submits jobs from `next` until it returns `nil`. Answers arrive in the same order.
+  /// Submits many jobs on one stream, because unary calls cost ten times as much.
+  ///
+  /// It takes jobs from `next` until it returns `nil`. Answers arrive in the same order.
   @concurrent package func submissions(
     _ next: @escaping @Sendable () async -> JobSpec?,
     onAnswer: @escaping @Sendable (Result<Submitted, Refusal>) async throws -> Void
   ) async throws {
     let window = SubmissionWindow(Self.window)
-    try await call(once: true) { stub in
-      try await stub.submissions(
+    try await call(once: true) { services in
+      try await services.scheduler.submissions(
         options: callOptions,
         requestProducer: { writer in
           while await window.enter(), let job = await next() {
@@ -40,6 +93,19 @@ extension ReeveClient {
     } catch let refusal as Refusal {
       return .failure(refusal)
     }
+  }
+}
+
+extension ClusterClient.Services {
+  fileprivate var scheduler: some Reeve_V1_Scheduler.ClientProtocol {
+    Reeve_V1_Scheduler.Client(wrapping: channel)
+  }
+}
+
+extension Reeve_V1_SubmitRequest {
+  init(_ spec: JobSpec) {
+    self.init()
+    job = Reeve_V1_JobSpec(spec)
   }
 }
 

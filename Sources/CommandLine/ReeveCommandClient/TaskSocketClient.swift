@@ -1,4 +1,5 @@
 import Glibc
+package import ReeveClient
 package import ReeveModel
 import ReeveWire
 

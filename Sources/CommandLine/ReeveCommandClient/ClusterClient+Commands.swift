@@ -1,0 +1,115 @@
+import GRPCCore
+package import ReeveAPI
+package import ReeveClient
+package import ReeveModel
+import ReeveRuntime
+import SwiftProtobuf
+
+/// A change of selected tasks.
+package enum TaskChange: Sendable {
+  case cancel, hold, release
+  case priority(Int32)
+  case retry(alsoCancelled: Bool)
+}
+
+extension ClusterClient {
+  /// The command line's names for fields of the public API.
+  private static let argumentsByField = [
+    "job_id": "job", "job_ids": "job", "task_id": "task", "attempt_id": "attempt", "memory_bytes": "memory",
+    "disk_bytes": "disk", "framework_id": "framework", "token_id": "id", "selectors": "what",
+    "selectors.job_id": "job", "selectors.task_id": "task", "selectors.user": "user",
+  ]
+
+  /// Replaces the field of a request by the argument of the command line.
+  package static func namingArgument(_ refusal: Refusal) -> Refusal {
+    refusal.withField(from: argumentsByField)
+  }
+
+  /// Creates a client whose calls throw a `Refusal` that names an argument of the command line.
+  package convenience init(_ connection: ReeveClient) {
+    self.init(connection) { ClusterClient.namingArgument($0) }
+  }
+
+  package convenience init(_ cluster: ClusterAddress) { self.init(ReeveClient(cluster)) }
+
+  /// Runs `body` with a client, and closes its connection afterwards.
+  @concurrent package static func with<R: Sendable>(
+    _ cluster: ClusterAddress,
+    outagePolicy: OutagePolicy = OutagePolicy(limit: OutagePolicy.usualLimit),
+    body: @Sendable (ClusterClient) async throws -> R
+  ) async throws -> R {
+    let client = ClusterClient(ReeveClient(cluster, outagePolicy: outagePolicy))
+    defer { client.close() }
+    return try await body(client)
+  }
+
+  /// Calls a method that changes the cluster. If the leader itself answers `unavailable`, that is no outage.
+  /// - Parameters:
+  ///   - once: Whether a call that may have reached a master must not be repeated.
+  ///   - fields: The command's own names for fields of the request.
+  ///   - body: The call.
+  /// - Returns: The response.
+  /// - Throws: `Refusal`.
+  @discardableResult
+  @concurrent package func change<Response: Sendable>(
+    once: Bool = false,
+    fields: [String: String] = [:],
+    _ body: @escaping @Sendable (Services) async throws -> Response
+  ) async throws -> Response {
+    try await call(once: once) { services -> Result<Response, Refusal> in
+      do { return .success(try await body(services)) } catch let error as RPCError {
+        guard error.metadata.contains(where: { $0.key == "reeve-code" }), let refusal = Refusal(status: error)
+        else { throw error }
+        return .failure(ClusterClient.namingArgument(refusal.withField(from: fields)))
+      }
+    }.get()
+  }
+
+  /// - Returns: The number of changed tasks.
+  @concurrent package func apply(_ taskChange: TaskChange, to selectors: [TaskSelector]) async throws -> Int {
+    for selector in selectors { try selector.validateNamed() }
+    let messages = selectors.map { Reeve_Api_V1_TaskSelector($0) }
+    let response = try await change { services -> Reeve_Api_V1_ChangeTasksResponse in
+      let (tasks, options) = (services.tasks, services.options)
+      switch taskChange {
+      case .cancel: return try await tasks.cancelTasks(.with { $0.selectors = messages }, options: options)
+      case .hold: return try await tasks.holdTasks(.with { $0.selectors = messages }, options: options)
+      case .release: return try await tasks.releaseTasks(.with { $0.selectors = messages }, options: options)
+      case .priority(let priority):
+        return try await tasks.updateTasks(
+          .with { ($0.selectors, $0.priority) = (messages, priority) },
+          options: options
+        )
+      case .retry(let alsoCancelled):
+        return try await tasks.retryTasks(
+          .with { ($0.selectors, $0.includeCancelled) = (messages, alsoCancelled) },
+          options: options
+        )
+      }
+    }
+    return Int(response.changedCount)
+  }
+
+  /// - Returns: The new policy.
+  @concurrent package func setPolicy(_ policy: Reeve_Api_V1_Policy) async throws -> Reeve_Api_V1_Policy {
+    try await change { try await $0.cluster.setPolicy(.with { $0.policy = policy }, options: $0.options) }
+  }
+
+  /// Makes a standby master the leader. `nil`: the one that is least behind.
+  /// - Returns: Its address.
+  @concurrent package func promote(_ address: String?) async throws -> String {
+    // Always names the successor, so that the call can be repeated. The answer may be lost when the old
+    // leader exits.
+    let others = try await masters().dropFirst()
+    let successor = address ?? others.min { $0.lag < $1.lag }?.address ?? ""
+    return try await change {
+      try await $0.cluster.promoteMaster(.with { $0.address = successor }, options: $0.options).address
+    }
+  }
+}
+
+extension Refusal {
+  fileprivate func withField(from names: [String: String]) -> Refusal {
+    Refusal(code, field: names[field] ?? field, message, hint: hint)
+  }
+}

@@ -1,0 +1,110 @@
+import FoundationEssentials
+import GRPCCore
+package import ReeveAPI
+package import ReeveClient
+package import ReeveModel
+import Synchronization
+
+/// The status of a task at the end of its output.
+package struct LogsEnd: Sendable {
+  /// The ended task. `nil`: it hasn't ended.
+  package var task: Reeve_Api_V1_Task?
+  /// The reason why some output is missing. `nil`: the output is complete.
+  package var missing: Refusal?
+}
+
+/// A part of a task's output.
+package struct LogsPiece: Sendable {
+  package var attempt: String
+  package var isStderr: Bool
+  /// Number of discarded bytes before this part.
+  package var cut: Int64
+  package var bytes: [UInt8]
+  /// Whether the stream had more output when the first part was read.
+  package var hasMore: Bool
+}
+
+extension ClusterClient {
+
+  /// Reads the output of a task as it is written. Waits for the task to start.
+  ///
+  /// If the master restarts, the output continues without repetition.
+  @concurrent package func logs(
+    _ request: Reeve_Api_V1_StreamLogsRequest,
+    outagePolicy: OutagePolicy = OutagePolicy(),
+    onOutput: @escaping @Sendable (LogsPiece) async -> Void
+  ) async throws -> LogsEnd {
+    let delivered = DeliveredOutput(startsAtEnd: request.tailLines > 0)
+    return try await stream(outagePolicy: outagePolicy) { services, heard -> LogsEnd? in
+      var next = request
+      // Delivered output is skipped by its position, counted from the beginning.
+      if delivered.count > 0 { next.tailLines = 0 }
+      let end = try await services.tasks.streamLogs(next, options: services.options) { response in
+        var end = LogsEnd()
+        for try await message in response.messages {
+          if !message.attemptID.isEmpty, let piece = delivered.news(in: message) {
+            heard()
+            await onOutput(piece)
+          }
+          if message.hasTask { end.task = message.task }
+          if message.hasWarningError {
+            end.missing = ClusterClient.namingArgument(Refusal(reply: message.warningError))
+          }
+        }
+        return end
+      }
+      return end.task != nil || !request.follow ? end : nil
+    }
+  }
+}
+
+extension Refusal {
+  fileprivate init(reply error: Reeve_Api_V1_ApiError) {
+    self.init(Code(rawValue: error.code) ?? .unavailable, field: error.field, error.message, hint: error.hint)
+  }
+}
+
+/// Tracks how much output of the last attempt was delivered.
+private final class DeliveredOutput: Sendable {
+  private struct DeliveryState {
+    var attempt = ""
+    /// End positions of standard output and standard error. `nil`: the next part begins the stream.
+    var ends: [Int64?]
+    /// The sizes of both streams when their first parts were read.
+    var sizes: [Int64] = [0, 0]
+    var count = 0
+  }
+
+  private let state: Mutex<DeliveryState>
+
+  /// - Parameter startsAtEnd: Whether the first parts needn't be the beginnings of the streams.
+  init(startsAtEnd: Bool) { state = Mutex(DeliveryState(ends: startsAtEnd ? [nil, nil] : [0, 0])) }
+
+  /// Number of parts delivered so far.
+  var count: Int { state.withLock { $0.count } }
+
+  /// Returns the bytes that haven't been delivered. `nil`: there are none.
+  func news(in reply: Reeve_Api_V1_StreamLogsResponse) -> LogsPiece? {
+    state.withLock { state in
+      if state.attempt != reply.attemptID {
+        if !state.attempt.isEmpty { state.ends = [0, 0] }
+        (state.attempt, state.sizes) = (reply.attemptID, [0, 0])
+      }
+      let stream = reply.stream == .stderr ? 1 : 0
+      let told = state.ends[stream] ?? reply.offset
+      let end = reply.offset + Int64(reply.data.count)
+      // The first part is empty if all output is new.
+      guard end > told || state.ends[stream] == nil else { return nil }
+      if state.sizes[stream] == 0 { state.sizes[stream] = reply.sizeBytes }
+      state.ends[stream] = end
+      state.count += 1
+      return LogsPiece(
+        attempt: reply.attemptID,
+        isStderr: reply.stream == .stderr,
+        cut: reply.offset > told ? reply.offset - told : 0,
+        bytes: Array(reply.data.dropFirst(told > reply.offset ? Int(told - reply.offset) : 0)),
+        hasMore: end < state.sizes[stream]
+      )
+    }
+  }
+}

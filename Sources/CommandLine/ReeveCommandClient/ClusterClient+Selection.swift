@@ -1,0 +1,142 @@
+import GRPCCore
+package import ReeveAPI
+package import ReeveClient
+package import ReeveModel
+import ReeveOutput
+import SwiftProtobuf
+
+// Finds jobs and tasks as the command line selects them.
+extension ClusterClient {
+  /// The limit of `BatchGetJobs`.
+  private static let batchJobsMax = 1_000
+
+  /// Returns the newest jobs that match, at most `limit`.
+  @concurrent package func jobs(_ filter: Reeve_Api_V1_ListJobsRequest, limit: Int) async throws
+    -> [Reeve_Api_V1_Job]
+  {
+    var (request, found) = (filter, [Reeve_Api_V1_Job]())
+    repeat {
+      request.pageSize = Int32(clamping: limit - found.count)
+      let page = try await call { [request] in try await $0.jobs.listJobs(request, options: $0.options) }
+      found += page.jobs
+      request.pageToken = page.nextPageToken
+    } while !request.pageToken.isEmpty && found.count < limit
+    return found
+  }
+
+  /// - Throws: `notFound` if one of the jobs doesn't exist.
+  @concurrent package func jobs(withIDs ids: [String]) async throws -> [Reeve_Api_V1_Job] {
+    var found: [Reeve_Api_V1_Job] = []
+    for start in stride(from: 0, to: ids.count, by: Self.batchJobsMax) {
+      let batch = Array(ids[start...].prefix(Self.batchJobsMax))
+      found += try await call {
+        try await $0.jobs.batchGetJobs(.with { $0.jobIds = batch }, options: $0.options).jobs
+      }
+    }
+    return found
+  }
+
+  /// Returns the one task that matches.
+  /// - Throws: `notFound` if no task matches, `invalid` if several do.
+  @concurrent package func task(_ selector: TaskSelector, details: Bool) async throws -> Reeve_Api_V1_Task {
+    let found = try await firstTasks(2, of: selector, details: details)
+    guard found.count == 1 else {
+      throw Refusal(
+        .invalid,
+        field: "task",
+        "\(selector.description.quoted) selects several tasks",
+        hint: "name one, such as \(found[0].fullName)"
+      )
+    }
+    return found[0]
+  }
+
+  /// Returns the first tasks that match, at most `count`, and at least one.
+  /// - Throws: `notFound` if no task matches.
+  @concurrent package func firstTasks(_ count: Int, of selector: TaskSelector, details: Bool = false)
+    async throws -> [Reeve_Api_V1_Task]
+  {
+    var request = Reeve_Api_V1_ListTasksRequest(selector, pageSize: count)
+    request.includeDetails = details
+    var found: [Reeve_Api_V1_Task] = []
+    repeat {
+      let response = try await page(request)
+      found += response.tasks
+      request.pageToken = response.nextPageToken
+    } while found.count < count && !request.pageToken.isEmpty
+    guard !found.isEmpty else {
+      throw Refusal(
+        .notFound,
+        field: "task",
+        "no task matches \(selector.description.quoted)",
+        hint: "list the jobs with `reeve ps`"
+      )
+    }
+    return Array(found.prefix(count))
+  }
+
+  /// Calls `onPage` with all matching tasks, page by page.
+  @concurrent package func tasks(
+    _ request: Reeve_Api_V1_ListTasksRequest,
+    onPage: @Sendable ([Reeve_Api_V1_Task]) async throws -> Void
+  ) async throws {
+    var response = try await page(request)
+    while !response.nextPageToken.isEmpty {
+      var next = request
+      next.pageToken = response.nextPageToken
+      // The master prepares the next page while this one is processed.
+      async let following = page(next)
+      try await onPage(response.tasks)
+      response = try await following
+    }
+    try await onPage(response.tasks)
+  }
+
+  /// Returns one page of tasks. `outagePolicy` replaces the policy for short calls.
+  @concurrent package func page(_ request: Reeve_Api_V1_ListTasksRequest, outagePolicy: OutagePolicy? = nil)
+    async throws -> Reeve_Api_V1_ListTasksResponse
+  {
+    guard let outagePolicy else {
+      return try await call { try await $0.tasks.listTasks(request, options: $0.options) }
+    }
+    return try await stream(outagePolicy: outagePolicy) { services, _ -> Reeve_Api_V1_ListTasksResponse? in
+      let response = try await services.tasks.listTasks(request, options: services.options)
+      return response
+    }
+  }
+}
+
+extension Reeve_Api_V1_TaskSelector {
+  init(_ selector: TaskSelector) {
+    self.init()
+    (jobID, taskID, user) = (selector.job, selector.task ?? "", selector.user ?? "")
+    state = Reeve_Api_V1_TaskState.allCases.first { $0.shown == selector.state } ?? .unspecified
+    label = selector.label.map { "\($0.name)=\($0.value)" } ?? ""
+  }
+}
+
+extension Reeve_Api_V1_ListTasksRequest {
+  package init(_ selector: TaskSelector, pageSize: Int) {
+    self.init()
+    let message = Reeve_Api_V1_TaskSelector(selector)
+    (jobID, taskID, label, user) = (message.jobID, message.taskID, message.label, message.user)
+    if message.state != .unspecified { states = [message.state] }
+    self.pageSize = Int32(clamping: pageSize)
+  }
+}
+
+extension Reeve_Api_V1_Job {
+  /// The ID and the counts by the states of the journal, for audits of a journal.
+  package var journalCounts: (id: JobID, counts: TaskCounts) {
+    var counts = TaskCounts()
+    let shown = taskCounts
+    let states: [(TaskState, Int32)] = [
+      (.blocked, shown.blocked), (.queued, shown.queued),
+      (.assigned, shown.pending - shown.blocked - shown.queued),
+      (.running, shown.running), (.succeeded, shown.completed), (.failed, shown.failed),
+      (.cancelled, shown.cancelled - shown.notNeeded), (.skipped, shown.notNeeded),
+    ]
+    for (state, count) in states { counts[state] = Int(count) }
+    return (JobID(jobID), counts)
+  }
+}

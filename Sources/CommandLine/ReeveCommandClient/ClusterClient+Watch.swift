@@ -1,0 +1,53 @@
+import GRPCCore
+package import ReeveAPI
+package import ReeveClient
+package import ReeveModel
+import SwiftProtobuf
+import Synchronization
+
+extension ClusterClient {
+  /// Reports the progress of jobs until all have ended, even if the master restarts.
+  ///
+  /// - Returns: the ended jobs, in the order of `jobs`.
+  @concurrent package func watch(
+    _ jobs: [JobID],
+    outagePolicy: OutagePolicy = OutagePolicy(),
+    onProgress: @escaping @Sendable (Reeve_Api_V1_Job) -> Void = { _ in }
+  ) async throws -> [Reeve_Api_V1_Job] {
+    let ids = jobs.map(\.text)
+    let ended = Mutex<[String: Reeve_Api_V1_Job]>([:])
+    return try await stream(outagePolicy: outagePolicy) { services, heard -> [Reeve_Api_V1_Job]? in
+      let open = ended.withLock { ended in ids.filter { ended[$0] == nil } }
+      if !open.isEmpty {
+        try await services.jobs.watchJobs(.with { $0.jobIds = open }, options: services.options) { response in
+          for try await job in response.messages {
+            heard()
+            ended.withLock { $0[job.jobID] = job.hasEndTime ? job : nil }
+            onProgress(job)
+          }
+        }
+      }
+      let found = ended.withLock { ended in ids.compactMap { ended[$0] } }
+      return found.count == ids.count ? found : nil
+    }
+  }
+
+  /// Reports the cluster's state now and after each change, even if the master restarts.
+  ///
+  /// - Throws: only if the task is cancelled or the cluster rejects the call.
+  @concurrent package func watchCluster(
+    outagePolicy: OutagePolicy = OutagePolicy(),
+    onChange: @escaping @Sendable (Reeve_Api_V1_Overview) -> Void
+  ) async throws {
+    _ = try await stream(outagePolicy: outagePolicy) { services, heard -> Bool? in
+      try await services.cluster.watchTopics(.with { $0.overview = true }, options: services.options) {
+        response in
+        for try await event in response.messages {
+          heard()
+          if case .overview(let overview) = event.state { onChange(overview) }
+        }
+      }
+      return nil
+    }
+  }
+}
